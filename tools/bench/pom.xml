@@ -53,6 +53,10 @@
       <artifactId>picocli</artifactId>
     </dependency>
     <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-buffer</artifactId>
     </dependency>
@@ -127,7 +131,7 @@
           </annotationProcessorPaths>
         </configuration>
       </plugin>
-      <!-- Writes the class path for tools/bench/run and tools/bench/micro. -->
+      <!-- Writes the class path for the scripts in tools/bench. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>

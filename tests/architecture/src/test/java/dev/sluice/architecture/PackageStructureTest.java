@@ -55,7 +55,7 @@ class PackageStructureTest {
 
           audit: . > report client.jvm client.external > client > config > ledger
 
-          bench: . micro > report scenario > process > load > stub > model
+          bench: . micro roll > report scenario > process > load > stub > model
           """)
   void shouldDependOnlyOnLowerPackages(String module, String layers) {
     var ranks = ranks(module, layers);

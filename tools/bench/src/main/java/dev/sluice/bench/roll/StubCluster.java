@@ -1,0 +1,376 @@
+package dev.sluice.bench.roll;
+
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
+import org.apache.kafka.common.message.DescribeClusterResponseData;
+import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsPartition;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsResult;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsTopic;
+import org.apache.kafka.common.message.DescribeQuorumResponseData;
+import org.apache.kafka.common.message.DescribeQuorumResponseData.ReplicaState;
+import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
+import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData;
+import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.DescribeTopicPartitionsResponsePartition;
+import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.DescribeTopicPartitionsResponseTopic;
+import org.apache.kafka.common.message.ListConfigResourcesResponseData;
+import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.requests.RequestUtils;
+import org.apache.kafka.common.utils.Utils;
+
+/**
+ * Serves the metadata of a healthy cluster over the Kafka protocol, with one port per broker and
+ * full-size responses. Each partition has one replica in each of three racks.
+ */
+final class StubCluster implements AutoCloseable {
+  private static final int RACKS = 3;
+
+  /** Few brokers make large DescribeLogDirs responses. The IDs are outside the Integer cache. */
+  static final List<Integer> BROKER_IDS = IntStream.rangeClosed(1001, 1012).boxed().toList();
+
+  private static final int CONTROLLER_ID = 1;
+  private static final String HOST = "127.0.0.1";
+  private static final int CONFIGS_PER_TOPIC = 35;
+  private static final byte DEFAULT_CONFIG_SOURCE = 5;
+
+  /** The default of {@code max.request.partition.size.limit}. */
+  private static final int MAX_PAGE_PARTITIONS = 2_000;
+
+  private static final int UNSUPPORTED = -1;
+
+  /** The APIs available to the roller. */
+  enum ApiProfile {
+    KAFKA_4_4,
+    /** Denies ListConfigResources, which needs DescribeConfigs on the cluster. */
+    KAFKA_4_4_MINIMUM_ACLS,
+    KAFKA_3_9,
+    KAFKA_3_6;
+
+    int maxVersion(ApiKeys key) {
+      if (this != KAFKA_3_9 && this != KAFKA_3_6) {
+        return key.latestVersion();
+      }
+      return switch (key) {
+        case API_VERSIONS -> key.latestVersion();
+        case METADATA -> 12;
+        case DESCRIBE_CONFIGS, DESCRIBE_LOG_DIRS -> 4;
+        case LIST_PARTITION_REASSIGNMENTS -> 0;
+        case DESCRIBE_CLUSTER -> this == KAFKA_3_9 ? 1 : 0;
+        case DESCRIBE_QUORUM -> this == KAFKA_3_9 ? 2 : 1;
+        case LIST_CONFIG_RESOURCES, DESCRIBE_TOPIC_PARTITIONS ->
+            this == KAFKA_3_9 ? 0 : UNSUPPORTED;
+        default -> UNSUPPORTED;
+      };
+    }
+  }
+
+  private final String clusterId = "stub-" + Uuid.randomUuid();
+  private final ApiProfile profile;
+  private final Map<Integer, ServerSocket> listeners = new TreeMap<>();
+  private final Map<String, List<List<Integer>>> assignments = new LinkedHashMap<>();
+  private final LongAdder describedPartitions = new LongAdder();
+
+  /**
+   * Starts the brokers.
+   *
+   * @param partitionCounts the size of each topic, in the order of the topic names
+   */
+  StubCluster(ApiProfile profile, List<Integer> partitionCounts) throws IOException {
+    this.profile = profile;
+    var random = new SplittableRandom(1);
+    for (int count : partitionCounts) {
+      assignments.put(
+          "payments.transactions.events-%06d".formatted(assignments.size()),
+          Stream.generate(() -> placeReplicas(random)).limit(count).toList());
+    }
+    for (int id : BROKER_IDS) {
+      listeners.put(id, new ServerSocket(0, 0, InetAddress.ofLiteral(HOST)));
+    }
+    listeners.forEach((id, listener) -> Thread.ofVirtual().start(() -> accept(id, listener)));
+  }
+
+  private static List<Integer> placeReplicas(SplittableRandom random) {
+    return IntStream.range(0, RACKS)
+        .mapToObj(rack -> BROKER_IDS.get(rack + RACKS * random.nextInt(BROKER_IDS.size() / RACKS)))
+        .toList();
+  }
+
+  static String rack(int brokerId) {
+    return "rack-" + brokerId % RACKS;
+  }
+
+  String bootstrapServer() {
+    return HOST + ":" + listeners.values().iterator().next().getLocalPort();
+  }
+
+  /** Returns the number of partitions served for requests that named their topic. */
+  long describedPartitions() {
+    return describedPartitions.sum();
+  }
+
+  private void accept(int brokerId, ServerSocket listener) {
+    try {
+      while (true) {
+        Socket connection = listener.accept();
+        Thread.ofPlatform().daemon().start(() -> serve(brokerId, connection));
+      }
+    } catch (IOException _) {
+      // The cluster was closed.
+    }
+  }
+
+  private void serve(int brokerId, Socket connection) {
+    try (connection;
+        var in = new DataInputStream(connection.getInputStream());
+        var out = new DataOutputStream(new BufferedOutputStream(connection.getOutputStream()))) {
+      connection.setTcpNoDelay(true);
+      while (true) {
+        ByteBuffer response = respond(brokerId, ByteBuffer.wrap(in.readNBytes(in.readInt())));
+        out.writeInt(response.remaining());
+        out.write(Utils.toArray(response));
+        out.flush();
+      }
+    } catch (IOException _) {
+      // The client disconnected.
+    }
+  }
+
+  private ByteBuffer respond(int brokerId, ByteBuffer bytes) {
+    var header = RequestHeader.parse(bytes);
+    short version = header.apiVersion();
+    ApiMessage request =
+        AbstractRequest.parseRequest(header.apiKey(), version, new ByteBufferAccessor(bytes))
+            .request
+            .data();
+    ApiMessage response =
+        switch (header.apiKey()) {
+          case API_VERSIONS -> apiVersions();
+          case METADATA -> metadata((MetadataRequestData) request);
+          case DESCRIBE_CLUSTER -> describeCluster();
+          case DESCRIBE_QUORUM -> describeQuorum();
+          case DESCRIBE_LOG_DIRS -> describeLogDirs(brokerId);
+          case DESCRIBE_CONFIGS -> describeConfigs((DescribeConfigsRequestData) request);
+          case DESCRIBE_TOPIC_PARTITIONS ->
+              describePartitions((DescribeTopicPartitionsRequestData) request);
+          case LIST_CONFIG_RESOURCES -> listConfigResources();
+          case LIST_PARTITION_REASSIGNMENTS -> new ListPartitionReassignmentsResponseData();
+          default ->
+              throw new IllegalStateException("The stub does not implement " + header.apiKey());
+        };
+    return RequestUtils.serialize(
+        header.toResponseHeader().data(),
+        header.apiKey().responseHeaderVersion(version),
+        response,
+        version);
+  }
+
+  private ApiMessage apiVersions() {
+    var response = new ApiVersionsResponseData();
+    for (ApiKeys key : ApiKeys.brokerApis()) {
+      int maxVersion = profile.maxVersion(key);
+      if (maxVersion != UNSUPPORTED) {
+        var version = new ApiVersion().setApiKey(key.id).setMaxVersion((short) maxVersion);
+        response.apiKeys().add(version);
+      }
+    }
+    return response;
+  }
+
+  private ApiMessage describeCluster() {
+    var response = new DescribeClusterResponseData().setClusterId(clusterId);
+    listeners.forEach(
+        (id, listener) -> {
+          var broker = new DescribeClusterBroker().setBrokerId(id).setRack(rack(id));
+          response.brokers().add(broker.setHost(HOST).setPort(listener.getLocalPort()));
+        });
+    return response.setControllerId(BROKER_IDS.getFirst());
+  }
+
+  private ApiMessage metadata(MetadataRequestData request) {
+    var response = new MetadataResponseData().setClusterId(clusterId);
+    listeners.forEach(
+        (id, listener) -> {
+          var broker = new MetadataResponseBroker().setNodeId(id).setRack(rack(id));
+          response.brokers().add(broker.setHost(HOST).setPort(listener.getLocalPort()));
+        });
+    if (request.topics() == null) {
+      assignments.keySet().forEach(name -> response.topics().add(topicMetadata(name)));
+    } else {
+      for (var topic : request.topics()) {
+        response.topics().add(topicMetadata(topic.name()));
+        describedPartitions.add(assignment(topic.name()).size());
+      }
+    }
+    return response.setControllerId(BROKER_IDS.getFirst());
+  }
+
+  private MetadataResponseTopic topicMetadata(String name) {
+    var partitions = new ArrayList<MetadataResponsePartition>();
+    for (List<Integer> replicas : assignment(name)) {
+      partitions.add(
+          new MetadataResponsePartition()
+              .setPartitionIndex(partitions.size())
+              .setLeaderId(replicas.getFirst())
+              .setLeaderEpoch(1)
+              .setReplicaNodes(replicas)
+              .setIsrNodes(replicas));
+    }
+    return new MetadataResponseTopic()
+        .setName(name)
+        .setTopicId(topicId(name))
+        .setPartitions(partitions);
+  }
+
+  private ApiMessage describePartitions(DescribeTopicPartitionsRequestData request) {
+    var response = new DescribeTopicPartitionsResponseData();
+    int remaining = Math.min(request.responsePartitionLimit(), MAX_PAGE_PARTITIONS);
+    var cursor =
+        Objects.requireNonNullElseGet(
+            request.cursor(), DescribeTopicPartitionsRequestData.Cursor::new);
+    var names = new TreeSet<String>();
+    request.topics().forEach(topic -> names.add(topic.name()));
+    for (String name : names.tailSet(cursor.topicName())) {
+      var assignment = assignment(name);
+      var partitions = new ArrayList<DescribeTopicPartitionsResponsePartition>();
+      int index = name.equals(cursor.topicName()) ? cursor.partitionIndex() : 0;
+      for (; index < assignment.size() && remaining > 0; index++, remaining--) {
+        List<Integer> replicas = assignment.get(index);
+        partitions.add(
+            new DescribeTopicPartitionsResponsePartition()
+                .setPartitionIndex(index)
+                .setLeaderId(replicas.getFirst())
+                .setReplicaNodes(replicas)
+                .setIsrNodes(replicas)
+                .setEligibleLeaderReplicas(List.of())
+                .setLastKnownElr(List.of()));
+      }
+      if (!partitions.isEmpty()) {
+        var topic = new DescribeTopicPartitionsResponseTopic().setName(name);
+        response.topics().add(topic.setTopicId(topicId(name)).setPartitions(partitions));
+        describedPartitions.add(partitions.size());
+      }
+      if (index < assignment.size()) {
+        return response.setNextCursor(
+            new DescribeTopicPartitionsResponseData.Cursor()
+                .setTopicName(name)
+                .setPartitionIndex(index));
+      }
+    }
+    return response;
+  }
+
+  private ApiMessage describeLogDirs(Integer brokerId) {
+    var topics = new ArrayList<DescribeLogDirsTopic>();
+    assignments.forEach(
+        (name, assignment) -> {
+          var hosted =
+              IntStream.range(0, assignment.size())
+                  .filter(index -> assignment.get(index).contains(brokerId))
+                  .mapToObj(index -> new DescribeLogDirsPartition().setPartitionIndex(index))
+                  .toList();
+          if (!hosted.isEmpty()) {
+            topics.add(new DescribeLogDirsTopic().setName(name).setPartitions(hosted));
+          }
+        });
+    return new DescribeLogDirsResponseData()
+        .setResults(List.of(new DescribeLogDirsResult().setLogDir("/data").setTopics(topics)));
+  }
+
+  private ApiMessage listConfigResources() {
+    var response = new ListConfigResourcesResponseData();
+    if (profile == ApiProfile.KAFKA_4_4_MINIMUM_ACLS) {
+      return response.setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code());
+    }
+    for (String name : assignments.keySet()) {
+      var resource = new ListConfigResourcesResponseData.ConfigResource().setResourceName(name);
+      response.configResources().add(resource.setResourceType(ConfigResource.Type.TOPIC.id()));
+    }
+    return response;
+  }
+
+  private static ApiMessage describeConfigs(DescribeConfigsRequestData request) {
+    var configs =
+        IntStream.range(0, CONFIGS_PER_TOPIC)
+            .mapToObj(i -> i == 0 ? "min.insync.replicas" : "other.topic.config." + i)
+            .map(name -> new DescribeConfigsResourceResult().setName(name).setValue("2"))
+            .map(config -> config.setConfigSource(DEFAULT_CONFIG_SOURCE))
+            .toList();
+    var response = new DescribeConfigsResponseData();
+    for (var resource : request.resources()) {
+      var result = new DescribeConfigsResult().setResourceName(resource.resourceName());
+      response.results().add(result.setResourceType(resource.resourceType()).setConfigs(configs));
+    }
+    return response;
+  }
+
+  private static ApiMessage describeQuorum() {
+    var partition =
+        new DescribeQuorumResponseData.PartitionData()
+            .setLeaderId(CONTROLLER_ID)
+            .setCurrentVoters(List.of(caughtUp(CONTROLLER_ID)))
+            .setObservers(BROKER_IDS.stream().map(StubCluster::caughtUp).toList());
+    var topic = new DescribeQuorumResponseData.TopicData().setTopicName("__cluster_metadata");
+    return new DescribeQuorumResponseData()
+        .setTopics(List.of(topic.setPartitions(List.of(partition))));
+  }
+
+  private static ReplicaState caughtUp(int nodeId) {
+    long now = System.currentTimeMillis();
+    return new ReplicaState()
+        .setReplicaId(nodeId)
+        .setLastFetchTimestamp(now)
+        .setLastCaughtUpTimestamp(now);
+  }
+
+  private List<List<Integer>> assignment(String topic) {
+    return Objects.requireNonNull(assignments.get(topic), topic);
+  }
+
+  private static Uuid topicId(String name) {
+    return new Uuid(name.hashCode(), 1);
+  }
+
+  @Override
+  public void close() throws IOException {
+    for (ServerSocket listener : listeners.values()) {
+      listener.close();
+    }
+  }
+}

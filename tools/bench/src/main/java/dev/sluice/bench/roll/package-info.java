@@ -1,0 +1,5 @@
+/** Benchmarks of the roller, which run the {@code sluice roll} commands of a distribution. */
+@NullMarked
+package dev.sluice.bench.roll;
+
+import org.jspecify.annotations.NullMarked;
