@@ -111,6 +111,10 @@ public final class AdminClients implements AutoCloseable {
     return brokers.admin();
   }
 
+  Map<String, Object> brokerConfig() {
+    return brokers.config();
+  }
+
   Optional<Admin> controllers() {
     return controllers.map(ConfiguredClient::admin);
   }

@@ -203,9 +203,7 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
             .submit(
                 "partitions",
                 partitionProbeRunner.newDeadlineNanos(),
-                () ->
-                    PartitionProbe.describe(
-                        context.adminClients().brokers(), brokers, context.timeout()))
+                () -> PartitionProbe.describe(context.adminClients(), brokers, context.timeout()))
             .await();
     ClusterSnapshot snapshot =
         new ClusterSnapshot(

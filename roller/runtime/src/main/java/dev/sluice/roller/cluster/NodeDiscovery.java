@@ -244,8 +244,7 @@ public final class NodeDiscovery {
   private Optional<String> addReplicas(Brokers brokers) throws InterruptedException {
     try {
       PartitionTable table =
-          PartitionProbe.describe(adminClients.brokers(), brokers.byId().values(), timeout)
-              .partitions();
+          PartitionProbe.describe(adminClients, brokers.byId().values(), timeout).partitions();
       Arrays.stream(table.nodeIds()).forEach(replicaIds::add);
       return table.visibility().missingAcls().stream()
           .findFirst()

@@ -12,6 +12,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -36,15 +37,10 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
  */
 final class PartitionProbe {
 
-  /**
-   * Chunks are sized to this target using the average partition count of the topics read so far.
-   */
+  /** A larger topic is a chunk of its own, because the Admin client returns whole topics. */
   static final int TARGET_CHUNK_PARTITIONS = 2_000;
 
   static final int MAX_CHUNK_TOPICS = 250;
-
-  /** Small, because the average partition count is not known yet. */
-  private static final int INITIAL_CHUNK_TOPICS = 16;
 
   private static final String MIN_ISR_CONFIG = "min.insync.replicas";
   private static final int[] NO_IDS = new int[0];
@@ -56,8 +52,6 @@ final class PartitionProbe {
   private final List<String> underMinIsr = new ArrayList<>();
   private final MissingAclCollector missingAcls = new MissingAclCollector();
   private final NavigableSet<String> unknownTopics = new TreeSet<>();
-  private int topicCount;
-  private int partitionCount;
 
   record Result(
       PartitionTable partitions,
@@ -75,18 +69,19 @@ final class PartitionProbe {
    * @param brokers the registered brokers
    * @param timeout the timeout of each request
    */
-  static Result describe(Admin admin, Collection<Node> brokers, Duration timeout)
+  static Result describe(AdminClients clients, Collection<Node> brokers, Duration timeout)
       throws ExecutionException, InterruptedException, TimeoutException {
-    return new PartitionProbe(admin, timeout).readAll(brokers);
+    return new PartitionProbe(clients.brokers(), timeout).readAll(clients, brokers);
   }
 
-  private Result readAll(Collection<Node> brokers)
+  private Result readAll(AdminClients clients, Collection<Node> brokers)
       throws ExecutionException, InterruptedException, TimeoutException {
-    var lister = new TopicLister(admin, brokers, Duration.ofMillis(timeoutMs), missingAcls);
-    readInChunks(List.copyOf(lister.list()));
+    var lister = new TopicLister(clients, brokers, Duration.ofMillis(timeoutMs), missingAcls);
+    readInChunks(lister.list());
     if (!unknownTopics.isEmpty()) {
       // An unknown topic was either deleted or is too new for the broker that responded.
-      List<String> stillListed = lister.list().stream().filter(unknownTopics::contains).toList();
+      var stillListed = lister.list();
+      stillListed.keySet().retainAll(unknownTopics);
       unknownTopics.clear();
       readInChunks(stillListed);
     }
@@ -99,22 +94,27 @@ final class PartitionProbe {
     return new Result(builder.build(), nonPreferredLeaders, underMinIsr);
   }
 
-  private void readInChunks(List<String> names)
+  private void readInChunks(NavigableMap<String, Integer> topicSizes)
       throws ExecutionException, InterruptedException, TimeoutException {
-    for (int from = 0; from < names.size(); ) {
-      int to = Math.min(from + nextChunkSize(), names.size());
-      readChunk(names.subList(from, to));
-      from = to;
+    while (!topicSizes.isEmpty()) {
+      readChunk(pollChunk(topicSizes));
     }
   }
 
-  private int nextChunkSize() {
-    return topicCount == 0
-        ? INITIAL_CHUNK_TOPICS
-        : Math.clamp(
-            (long) TARGET_CHUNK_PARTITIONS * topicCount / Math.max(1, partitionCount),
-            1,
-            MAX_CHUNK_TOPICS);
+  /** Removes and returns the first topics that fit into a chunk, at least one. */
+  static List<String> pollChunk(NavigableMap<String, Integer> topicSizes) {
+    List<String> chunk = new ArrayList<>();
+    int partitions = 0;
+    for (var topic : topicSizes.entrySet()) {
+      partitions += topic.getValue();
+      if (chunk.size() == MAX_CHUNK_TOPICS
+          || (partitions > TARGET_CHUNK_PARTITIONS && !chunk.isEmpty())) {
+        break;
+      }
+      chunk.add(topic.getKey());
+    }
+    chunk.forEach(topicSizes::remove);
+    return chunk;
   }
 
   private void readChunk(List<String> names)
@@ -176,10 +176,10 @@ final class PartitionProbe {
   }
 
   private void addTopic(String name, int minIsr, List<TopicPartitionInfo> infos) {
-    topicCount++;
+
     builder.topic(name, minIsr);
     for (TopicPartitionInfo info : infos) {
-      partitionCount++;
+
       int[] isr = ids(info.isr());
       builder.partition(info.partition(), ids(info.replicas()), isr, ids(info.elr()));
       checkPreferredLeader(name, info);

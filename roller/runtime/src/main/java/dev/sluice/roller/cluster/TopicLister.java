@@ -5,16 +5,14 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
+import java.util.NavigableMap;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Gatherers;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeLogDirsOptions;
 import org.apache.kafka.clients.admin.ListConfigResourcesOptions;
-import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.clients.admin.LogDirDescription;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.Node;
@@ -33,41 +31,51 @@ import org.apache.kafka.common.errors.UnsupportedVersionException;
  */
 final class TopicLister {
 
-  /** Bounds memory: each response lists all replicas of a broker. */
   private static final int MAX_CONCURRENT_REQUESTS = 4;
 
+  /** Bounds memory, because a DescribeLogDirs response lists all replicas of a broker. */
+  private static final long MAX_CONCURRENT_PARTITIONS = 16_000;
+
+  /** The partition count assumed for a topic that is hidden or was just created. */
+  private static final int ASSUMED_SIZE = 1;
+
   /** Leaves time for the rest of the observation when a broker does not respond. */
-  private static final int LOG_DIRS_TIMEOUT_DIVISOR = 2;
+  private static final int BROKER_TIMEOUT_DIVISOR = 2;
 
   private final Admin admin;
+  private final Map<String, Object> clientConfig;
   private final Collection<Node> brokers;
   private final Duration timeout;
   private final MissingAclCollector missingAcls;
   private final Map<Integer, String> unverifiedBrokers = new HashMap<>();
 
   TopicLister(
-      Admin admin, Collection<Node> brokers, Duration timeout, MissingAclCollector missingAcls) {
-    this.admin = admin;
+      AdminClients clients,
+      Collection<Node> brokers,
+      Duration timeout,
+      MissingAclCollector missingAcls) {
+    this.admin = clients.brokers();
+    this.clientConfig = clients.brokerConfig();
     this.brokers = brokers;
     this.timeout = timeout;
     this.missingAcls = missingAcls;
   }
 
-  NavigableSet<String> list() throws ExecutionException, InterruptedException, TimeoutException {
-    NavigableSet<String> topics = new TreeSet<>();
+  /** Returns the partition count of each topic. */
+  NavigableMap<String, Integer> list()
+      throws ExecutionException, InterruptedException, TimeoutException {
+    var topics =
+        TopicSizeProbe.describe(brokers, clientConfig, timeout.dividedBy(BROKER_TIMEOUT_DIVISOR));
     try {
       var options = new ListConfigResourcesOptions().timeoutMs((int) timeout.toMillis());
       AdminClients.get(
               admin.listConfigResources(Set.of(ConfigResource.Type.TOPIC), options).all(), timeout)
-          .forEach(resource -> topics.add(resource.name()));
+          .forEach(resource -> topics.putIfAbsent(resource.name(), ASSUMED_SIZE));
     } catch (ExecutionException e) {
       if (!(e.getCause() instanceof UnsupportedVersionException
           || e.getCause() instanceof ClusterAuthorizationException)) {
         throw e;
       }
-      // Metadata adds the topics that have no log on any live broker.
-      var options = new ListTopicsOptions().listInternal(true).timeoutMs((int) timeout.toMillis());
-      topics.addAll(AdminClients.get(admin.listTopics(options).names(), timeout));
       addHostedTopics(topics);
     }
     return topics;
@@ -78,7 +86,7 @@ final class TopicLister {
     return unverifiedBrokers;
   }
 
-  private void addHostedTopics(Set<String> topics) throws InterruptedException {
+  private void addHostedTopics(Map<String, Integer> topics) throws InterruptedException {
     // A fenced broker matters only as an eligible leader replica. Those exist since Kafka 4.0,
     // which is also the first version to report the address of a fenced broker.
     brokers.stream()
@@ -86,14 +94,21 @@ final class TopicLister {
         .forEach(
             broker ->
                 unverifiedBrokers.put(broker.id(), "a fenced broker cannot list its replicas"));
+    long partitionsPerBroker =
+        topics.values().stream().mapToLong(size -> size).sum() / brokers.size();
+    int concurrency =
+        Math.clamp(
+            MAX_CONCURRENT_PARTITIONS / Math.max(1, partitionsPerBroker),
+            1,
+            MAX_CONCURRENT_REQUESTS);
     List<List<Integer>> batches =
         brokers.stream()
             .filter(broker -> !broker.isFenced())
             .map(Node::id)
-            .gather(Gatherers.windowFixed(MAX_CONCURRENT_REQUESTS))
+            .gather(Gatherers.windowFixed(concurrency))
             .toList();
     var options =
-        new DescribeLogDirsOptions().timeoutMs((int) timeout.toMillis() / LOG_DIRS_TIMEOUT_DIVISOR);
+        new DescribeLogDirsOptions().timeoutMs((int) timeout.toMillis() / BROKER_TIMEOUT_DIVISOR);
     for (List<Integer> batch : batches) {
       for (var response : admin.describeLogDirs(batch, options).descriptions().entrySet()) {
         addHostedTopics(topics, response.getKey(), response.getValue());
@@ -102,7 +117,9 @@ final class TopicLister {
   }
 
   private void addHostedTopics(
-      Set<String> topics, int brokerId, KafkaFuture<Map<String, LogDirDescription>> response)
+      Map<String, Integer> topics,
+      int brokerId,
+      KafkaFuture<Map<String, LogDirDescription>> response)
       throws InterruptedException {
     try {
       for (LogDirDescription directory : AdminClients.get(response, timeout).values()) {
@@ -110,7 +127,10 @@ final class TopicLister {
         if (directory.error() != null && !(directory.error() instanceof KafkaStorageException)) {
           onLogDirsFailed(brokerId, directory.error());
         }
-        directory.replicaInfos().keySet().forEach(partition -> topics.add(partition.topic()));
+        directory
+            .replicaInfos()
+            .keySet()
+            .forEach(partition -> topics.putIfAbsent(partition.topic(), ASSUMED_SIZE));
       }
     } catch (ExecutionException | TimeoutException e) {
       onLogDirsFailed(brokerId, e);

@@ -1,7 +1,6 @@
 package dev.sluice.roller.cluster;
 
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -15,7 +14,10 @@ final class PartitionProbeMain {
       for (int iteration = 1; iteration <= 2; iteration++) {
         long startNanos = System.nanoTime();
         var result =
-            PartitionProbe.describe(adminClients.brokers(), List.of(), Duration.ofSeconds(60));
+            PartitionProbe.describe(
+                adminClients,
+                adminClients.brokers().describeCluster().nodes().get(),
+                Duration.ofSeconds(60));
         System.out.printf(
             "probe %d: %d partitions, %d bytes, %d ms, heap %d MB%n",
             iteration,

@@ -245,13 +245,23 @@ final class SyntheticClusterServer implements AutoCloseable {
     if (allTopics) {
       topicNames().stream()
           .filter(name -> !hiddenTopics.contains(name))
-          .forEach(
-              name ->
-                  metadata
-                      .topics()
-                      .add(new MetadataResponseData.MetadataResponseTopic().setName(name)));
+          .forEach(name -> metadata.topics().add(topicMetadata(name)));
     }
     return metadata;
+  }
+
+  private MetadataResponseData.MetadataResponseTopic topicMetadata(String name) {
+    var topic = new MetadataResponseData.MetadataResponseTopic().setName(name);
+    for (var partition : describeTopic(name, 0, partitionsPerTopic).partitions()) {
+      topic
+          .partitions()
+          .add(
+              new MetadataResponseData.MetadataResponsePartition()
+                  .setPartitionIndex(partition.partitionIndex())
+                  .setReplicaNodes(partition.replicaNodes())
+                  .setIsrNodes(partition.isrNodes()));
+    }
+    return topic;
   }
 
   private ApiMessage describeCluster() {
