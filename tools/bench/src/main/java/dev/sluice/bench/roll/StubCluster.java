@@ -23,6 +23,8 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
+import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureKey;
+import org.apache.kafka.common.message.ApiVersionsResponseData.SupportedFeatureKey;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
@@ -46,6 +48,7 @@ import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
+import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
@@ -74,6 +77,10 @@ final class StubCluster implements AutoCloseable {
   private static final int MAX_PAGE_PARTITIONS = 2_000;
 
   private static final int UNSUPPORTED = -1;
+  private static final String METADATA_VERSION = "metadata.version";
+
+  /** The feature level of 3.6-IV2, which all profiles can run. */
+  private static final short LEVEL = 14;
 
   /** The APIs available to the roller. */
   enum ApiProfile {
@@ -88,7 +95,7 @@ final class StubCluster implements AutoCloseable {
         return key.latestVersion();
       }
       return switch (key) {
-        case API_VERSIONS -> key.latestVersion();
+        case API_VERSIONS, SASL_HANDSHAKE -> key.latestVersion();
         case METADATA -> 12;
         case DESCRIBE_CONFIGS, DESCRIBE_LOG_DIRS -> 4;
         case LIST_PARTITION_REASSIGNMENTS -> 0;
@@ -182,6 +189,8 @@ final class StubCluster implements AutoCloseable {
     ApiMessage response =
         switch (header.apiKey()) {
           case API_VERSIONS -> apiVersions();
+          case SASL_HANDSHAKE ->
+              new SaslHandshakeResponseData().setErrorCode(Errors.ILLEGAL_SASL_STATE.code());
           case METADATA -> metadata((MetadataRequestData) request);
           case DESCRIBE_CLUSTER -> describeCluster();
           case DESCRIBE_QUORUM -> describeQuorum();
@@ -202,7 +211,11 @@ final class StubCluster implements AutoCloseable {
   }
 
   private ApiMessage apiVersions() {
-    var response = new ApiVersionsResponseData();
+    var response = new ApiVersionsResponseData().setFinalizedFeaturesEpoch(1);
+    var supported = new SupportedFeatureKey().setName(METADATA_VERSION);
+    response.supportedFeatures().add(supported.setMinVersion(LEVEL).setMaxVersion(LEVEL));
+    var finalized = new FinalizedFeatureKey().setName(METADATA_VERSION);
+    response.finalizedFeatures().add(finalized.setMinVersionLevel(LEVEL).setMaxVersionLevel(LEVEL));
     for (ApiKeys key : ApiKeys.brokerApis()) {
       int maxVersion = profile.maxVersion(key);
       if (maxVersion != UNSUPPORTED) {
