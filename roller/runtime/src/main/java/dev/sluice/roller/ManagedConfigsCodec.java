@@ -4,8 +4,8 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import dev.sluice.planner.config.ConfigFingerprint;
 import dev.sluice.planner.config.ManagedConfig;
+import dev.sluice.planner.config.NodeConfigFingerprint;
 import dev.sluice.planner.history.ManagedConfigs;
 import java.io.IOException;
 import java.time.DateTimeException;
@@ -47,7 +47,7 @@ public final class ManagedConfigsCodec {
 
   public static ManagedConfigs decode(String json) throws IOException {
     Map<Integer, Set<ManagedConfig>> byNode = new TreeMap<>();
-    Map<Integer, ConfigFingerprint> fingerprints = new TreeMap<>();
+    Map<Integer, NodeConfigFingerprint> fingerprints = new TreeMap<>();
     try {
       for (JsonNode entry : new ObjectMapper().readTree(json)) {
         if (entry.has("digests")) {
@@ -70,13 +70,13 @@ public final class ManagedConfigsCodec {
     return new ManagedConfigs(byNode, fingerprints);
   }
 
-  private static ConfigFingerprint decodeFingerprint(JsonNode entry) {
+  private static NodeConfigFingerprint decodeFingerprint(JsonNode entry) {
     Map<String, String> digests = new TreeMap<>();
     entry
         .required("digests")
         .properties()
         .forEach(field -> digests.put(field.getKey(), field.getValue().asText()));
-    return new ConfigFingerprint(
+    return new NodeConfigFingerprint(
         Instant.parse(entry.required("processStartedAt").asText()), digests);
   }
 }

@@ -3,8 +3,8 @@ package dev.sluice.roller;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.planner.config.ConfigFingerprint;
 import dev.sluice.planner.config.ManagedConfig;
+import dev.sluice.planner.config.NodeConfigFingerprint;
 import dev.sluice.planner.history.ManagedConfigs;
 import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.RestartProgress;
@@ -44,7 +44,7 @@ class FileJournalTest {
             Map.of(3, Set.of(new ManagedConfig("num.io.threads", "16"))),
             Map.of(
                 3,
-                new ConfigFingerprint(
+                new NodeConfigFingerprint(
                     Instant.ofEpochSecond(5, 7), Map.of("super.users", "digest"))));
     try (var journal = FileJournal.open(file())) {
       journal.saveManagedConfigs(configs);

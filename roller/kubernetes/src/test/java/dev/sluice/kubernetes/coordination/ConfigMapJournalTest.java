@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.sluice.kubernetes.SimApiServer;
 import dev.sluice.kubernetes.SimKubelet;
 import dev.sluice.kubernetes.client.NamespacedApi;
-import dev.sluice.planner.config.ConfigFingerprint;
 import dev.sluice.planner.config.ManagedConfig;
+import dev.sluice.planner.config.NodeConfigFingerprint;
 import dev.sluice.planner.history.HaltSnapshot;
 import dev.sluice.planner.history.ManagedConfigs;
 import dev.sluice.planner.history.NodeHistory;
@@ -68,7 +68,7 @@ class ConfigMapJournalTest {
             Map.of(3, Set.of(new ManagedConfig("num.io.threads", "16"))),
             Map.of(
                 3,
-                new ConfigFingerprint(
+                new NodeConfigFingerprint(
                     Instant.ofEpochSecond(5, 7), Map.of("super.users", "digest"))));
     var journal = open();
     journal.appendRequest(REQUEST);

@@ -25,7 +25,7 @@ public record ConfigDiff(
     Set<ManagedConfig> managed,
     Map<String, String> desiredClusterDefaults,
     List<String> rejectedAtStartup,
-    Optional<ConfigFingerprint> fingerprint,
+    Optional<NodeConfigFingerprint> fingerprint,
     boolean compared) {
 
   public static final ConfigDiff NONE = of(List.of(), List.of());

@@ -25,7 +25,7 @@ public sealed interface ConfigFileChanges {
    *
    * @param fingerprint the values of the running process, to be saved for later rolls
    */
-  record Exact(Set<String> keys, Optional<ConfigFingerprint> fingerprint)
+  record Exact(Set<String> keys, Optional<NodeConfigFingerprint> fingerprint)
       implements ConfigFileChanges {
     public Exact {
       keys = Set.copyOf(keys);
@@ -47,8 +47,8 @@ public sealed interface ConfigFileChanges {
    *     this does not depend on the node's clock.
    */
   static ConfigFileChanges detect(
-      ConfigFingerprint desired,
-      Optional<ConfigFingerprint> saved,
+      NodeConfigFingerprint desired,
+      Optional<NodeConfigFingerprint> saved,
       Optional<Instant> modifiedAt,
       Optional<Instant> restartedAt) {
     Instant startedAt = desired.processStartedAt();

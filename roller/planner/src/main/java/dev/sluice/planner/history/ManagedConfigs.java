@@ -1,10 +1,10 @@
 package dev.sluice.planner.history;
 
 import dev.sluice.planner.config.ConfigDiff;
-import dev.sluice.planner.config.ConfigFingerprint;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.config.ManagedConfig;
+import dev.sluice.planner.config.NodeConfigFingerprint;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
@@ -22,7 +22,7 @@ import java.util.TreeMap;
  * @param fingerprints the unreported values that each node was last known to run with
  */
 public record ManagedConfigs(
-    Map<Integer, Set<ManagedConfig>> byNode, Map<Integer, ConfigFingerprint> fingerprints) {
+    Map<Integer, Set<ManagedConfig>> byNode, Map<Integer, NodeConfigFingerprint> fingerprints) {
 
   public static final ManagedConfigs NONE = new ManagedConfigs(Map.of(), Map.of());
 
@@ -41,7 +41,7 @@ public record ManagedConfigs(
    */
   public ManagedConfigs after(RollDecision decision) {
     Map<Integer, Set<ManagedConfig>> next = new TreeMap<>();
-    Map<Integer, ConfigFingerprint> nextFingerprints = new TreeMap<>();
+    Map<Integer, NodeConfigFingerprint> nextFingerprints = new TreeMap<>();
     for (NodeAssessment node : decision.nodes()) {
       node.configDiff()
           .flatMap(ConfigDiff::fingerprint)

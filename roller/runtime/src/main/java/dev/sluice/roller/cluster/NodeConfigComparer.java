@@ -3,11 +3,11 @@ package dev.sluice.roller.cluster;
 import dev.sluice.planner.config.ConfigApprovals;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigFileChanges;
-import dev.sluice.planner.config.ConfigFingerprint;
 import dev.sluice.planner.config.ConfigKeyCatalog;
 import dev.sluice.planner.config.CurrentConfig;
 import dev.sluice.planner.config.DesiredConfig;
 import dev.sluice.planner.config.ManagedConfig;
+import dev.sluice.planner.config.NodeConfigFingerprint;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.PlatformStatus;
@@ -102,7 +102,7 @@ final class NodeConfigComparer {
         .valuesToFingerprint(current)
         .forEach((key, value) -> digests.put(key, digest(key, value.strip())));
     return ConfigFileChanges.detect(
-        new ConfigFingerprint(process.since(), digests),
+        new NodeConfigFingerprint(process.since(), digests),
         Optional.ofNullable(history.managedConfigs().fingerprints().get(nodeId)),
         // No restart could catch up with a time in the future.
         desired.modifiedAt().filter(time -> !time.isAfter(clock.instant())),

@@ -8,9 +8,9 @@ import java.util.Map;
  *
  * @param digests a one-way hash of each value, by config name
  */
-public record ConfigFingerprint(Instant processStartedAt, Map<String, String> digests) {
+public record NodeConfigFingerprint(Instant processStartedAt, Map<String, String> digests) {
 
-  public ConfigFingerprint {
+  public NodeConfigFingerprint {
     digests = Map.copyOf(digests);
   }
 }
