@@ -23,9 +23,9 @@ class UnmanagedNodeTrackerTest {
       new ClusterSnapshot(
           Instant.EPOCH,
           new TreeMap<>(),
-          Observed.missing(""),
-          Observed.missing(""),
-          Observed.missing(""),
+          Observed.missing("no response"),
+          Observed.missing("no response"),
+          Observed.missing("no response"),
           Optional.empty());
 
   @Test
