@@ -23,6 +23,11 @@ public interface RollActionExecutor {
     return Optional.empty();
   }
 
+  /** Returns the ACLs whose absence has made an action fail since the last call. */
+  default List<String> pollMissingAcls() {
+    return List.of();
+  }
+
   /** Runs a preferred leader election for the partitions on a best-effort basis. */
   void electPreferredLeaders(List<Observation.NonPreferredLeader> partitions)
       throws InterruptedException;

@@ -88,7 +88,8 @@ public final class RollLoop {
       Observation observation = observe(history, policy);
       history = maintenance.advance(stepResults, observation.snapshot(), history, policy);
       history = recordLateFailures(history, observation.snapshot().now());
-      RollDecision decision = Planner.decide(observation.snapshot(), history, policy);
+      RollDecision decision =
+          haltIfActionWasDenied(Planner.decide(observation.snapshot(), history, policy));
       publishPlan(observation, history, policy);
       listener.onDecision(observation, decision);
       maybeElectPreferredLeaders(observation, decision);
@@ -123,6 +124,19 @@ public final class RollLoop {
         }
       }
     }
+  }
+
+  /** Otherwise the planner would retry a denied config update and then restart the node. */
+  private RollDecision haltIfActionWasDenied(RollDecision decision) {
+    List<String> acls = executor.pollMissingAcls();
+    return acls.isEmpty()
+        ? decision
+        : new RollDecision.Halt(
+            decision.time(),
+            decision.nodes(),
+            new HaltReason.ConfigRejected(
+                "cannot update dynamic configs because the Kafka principal lacks these ACLs: "
+                    + String.join("; ", acls)));
   }
 
   private void publishPlan(Observation observation, RollHistory history, RollPolicy policy) {

@@ -51,6 +51,7 @@ final class FakeRollCluster implements ClusterStateSource, RollActionExecutor {
   Optional<List<ActionResult>> ineffectiveResults = Optional.empty();
 
   final List<ActionResult> lateResults = new ArrayList<>();
+  List<String> missingAcls = List.of();
   Runnable beforeExecute = () -> {};
   Runnable afterObserve = () -> {};
 
@@ -165,5 +166,10 @@ final class FakeRollCluster implements ClusterStateSource, RollActionExecutor {
     var results = List.copyOf(lateResults);
     lateResults.clear();
     return results;
+  }
+
+  @Override
+  public List<String> pollMissingAcls() {
+    return missingAcls;
   }
 }

@@ -82,6 +82,14 @@ class RollLoopTest {
   }
 
   @Test
+  void shouldHaltAfterDeniedAction() throws Exception {
+    cluster.beforeExecute = () -> cluster.missingAcls = List.of("AlterConfigs on Cluster");
+
+    assertThat(roll().message()).contains("halted", "AlterConfigs on Cluster");
+    assertThat(cluster.actions).filteredOn(action -> action.startsWith("restart")).hasSize(1);
+  }
+
+  @Test
   void shouldElectPreferredLeaderAfterNodeReturns() throws Exception {
     roll();
     assertThat(cluster.actions).endsWith("restart 1", "elect 1");

@@ -49,6 +49,7 @@ public final class ClusterRollActionExecutor implements RollActionExecutor, Auto
 
   private final AdminClients adminClients;
   private final Platform platform;
+  private final MissingAclCollector missingAcls = new MissingAclCollector();
   private final Map<Integer, RollNode> nodes = new LinkedHashMap<>();
   private final Map<Future<Optional<String>>, Integer> nodeIdByLateAction = new LinkedHashMap<>();
   private final Duration batchTimeout;
@@ -123,6 +124,11 @@ public final class ClusterRollActionExecutor implements RollActionExecutor, Auto
     return platform.stepExecutor(List.copyOf(nodes.values()));
   }
 
+  @Override
+  public List<String> pollMissingAcls() {
+    return missingAcls.drain();
+  }
+
   private Optional<String> executeAction(
       int nodeId, RequiredAction action, Optional<Instant> expectedSince)
       throws IOException, InterruptedException, ExecutionException, TimeoutException {
@@ -137,8 +143,13 @@ public final class ClusterRollActionExecutor implements RollActionExecutor, Auto
             adminClients
                 .forNode(node)
                 .orElseThrow(() -> new IOException(AdminClients.NO_CONTROLLER_CLIENT));
-        yield new DynamicConfigUpdater(admin, nodeId, reconfigurationTimeout, keyCatalog)
-            .apply(operations);
+        try {
+          yield new DynamicConfigUpdater(admin, nodeId, reconfigurationTimeout, keyCatalog)
+              .apply(operations);
+        } catch (ExecutionException e) {
+          missingAcls.onClusterRequestFailed(MissingAclCollector.ALTER_CONFIGS, e);
+          throw e;
+        }
       }
       case RequiredAction.None _, RequiredAction.Undetermined _ ->
           throw new IllegalStateException("Action is not executable: " + action);

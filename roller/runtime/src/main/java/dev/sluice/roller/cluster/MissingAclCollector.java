@@ -14,6 +14,7 @@ import org.apache.kafka.common.errors.ClusterAuthorizationException;
 final class MissingAclCollector {
 
   static final String ALTER = "Alter";
+  static final String ALTER_CONFIGS = "AlterConfigs";
   static final String DESCRIBE = "Describe";
   static final String DESCRIBE_CONFIGS = "DescribeConfigs";
 

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 
 class PermanentErrorDetectorTest {
 
-  private static final Exception REJECTED = new SaslAuthenticationException("rejected");
+  private final Exception rejected = new SaslAuthenticationException("rejected");
 
   private final PermanentErrorDetector detector = new PermanentErrorDetector();
   private RollHistory history = RollHistory.EMPTY;
@@ -35,7 +35,7 @@ class PermanentErrorDetectorTest {
     var errors =
         Map.of(
             "cannot authenticate",
-            REJECTED,
+            rejected,
             "not authorized",
             new ClusterAuthorizationException(""),
             "unsupported Kafka version",
@@ -52,9 +52,9 @@ class PermanentErrorDetectorTest {
 
   @Test
   void shouldForgetErrorAfterSuccess() {
-    assertThat(observe("brokers", REJECTED, 0)).isEmpty();
+    assertThat(observe("brokers", rejected, 0)).isEmpty();
     detector.onSuccess("brokers");
-    assertThat(observe("brokers", REJECTED, 60)).isEmpty();
+    assertThat(observe("brokers", rejected, 60)).isEmpty();
   }
 
   @Test
@@ -84,11 +84,11 @@ class PermanentErrorDetectorTest {
                 List.of(),
                 List.of()));
 
-    assertThat(observe("node 1", REJECTED, 0)).isEmpty();
-    assertThat(observe("node 2", REJECTED, 0)).isEmpty();
-    assertThat(observe("node 1", REJECTED, 29)).isEmpty();
-    assertThat(observe("node 1", REJECTED, 30)).hasSize(1);
-    assertThat(observe("node 2", REJECTED, 30)).isEmpty();
+    assertThat(observe("node 1", rejected, 0)).isEmpty();
+    assertThat(observe("node 2", rejected, 0)).isEmpty();
+    assertThat(observe("node 1", rejected, 29)).isEmpty();
+    assertThat(observe("node 1", rejected, 30)).hasSize(1);
+    assertThat(observe("node 2", rejected, 30)).isEmpty();
   }
 
   private List<String> observe(String probe, Exception error, int second) {

@@ -80,7 +80,6 @@ class SecuredRollIT {
       }
       assertOutagesAndUnfinishedRollAreReported(
           cluster, roller.brokerPassword(SecuredCluster.PASSWORD));
-      assertConnectionErrorsEndWait(cluster);
     }
   }
 
@@ -134,6 +133,7 @@ class SecuredRollIT {
       assertFullRoll(
           cluster,
           new SecuredRoller(cluster, directory, USER).grantMinimumAcls().useControllerListener());
+      assertConnectionErrorsEndWait(cluster);
     }
   }
 

@@ -63,6 +63,12 @@ final class PlannerMutants {
                 mutateSnapshot(
                     snapshot -> snapshot.withPartitions(mutatePartitions(snapshot, -2, false)))),
         new Mutant<>(
+            "ignores forbidOutages",
+            Set.of(RollInvariant.FORBIDDEN_OUTAGES_ARE_AVOIDED),
+            () ->
+                (snapshot, history, policy) ->
+                    Planner.decide(snapshot, history, withOutagesAllowed(policy))),
+        new Mutant<>(
             "ignores the quorum",
             Set.of(RollInvariant.QUORUM_MAJORITY_IS_PRESERVED),
             () -> mutateSnapshot(PlannerMutants::withAllVotersCaughtUp)),
@@ -404,5 +410,21 @@ final class PlannerMutants {
         snapshot.permanentErrors(),
         snapshot.estimatedChanges(),
         snapshot.unmanagedNodes());
+  }
+
+  private static RollPolicy withOutagesAllowed(RollPolicy policy) {
+    return new RollPolicy(
+        policy.timeouts(),
+        policy.maxParallel(),
+        policy.minIsrMargin(),
+        policy.maxRestarts(),
+        policy.maxReconfigurations(),
+        policy.continueWithNodesDown(),
+        false,
+        policy.skippedNodes(),
+        policy.exemptions(),
+        policy.maintenanceWindows(),
+        policy.estimates(),
+        policy.configApprovals());
   }
 }

@@ -11,6 +11,8 @@ public enum RollInvariant {
   ELIGIBLE_LEADERS_ARE_PRESERVED,
   /** No action leaves the quorum without a majority of caught-up voters. */
   QUORUM_MAJORITY_IS_PRESERVED,
+  /** If outages are forbidden, only an exempt action stops a partition without a spare replica. */
+  FORBIDDEN_OUTAGES_ARE_AVOIDED,
   /** At most one running controller is restarted at a time. */
   ONE_CONTROLLER_AT_A_TIME,
   /** No node is restarted during log recovery. */

@@ -43,7 +43,7 @@ final class RollInvariantChecker {
     attempts.clear();
   }
 
-  void beforeAction(RollDecision.Execute action) {
+  void beforeAction(RollDecision.Execute action, boolean forbidOutages) {
     List<SimNode> stopped = new ArrayList<>();
     for (Map.Entry<Integer, RequiredAction> target : action.targets().entrySet()) {
       SimNode node = cluster.nodes.get(target.getKey());
@@ -64,6 +64,9 @@ final class RollInvariantChecker {
     }
     checkNoOtherRestartPending(action);
     checkQuorum(stopped);
+    if (forbidOutages && action.exempted().isEmpty()) {
+      checkNoOutage(stopped);
+    }
     checkPartitions(stopped, !action.exempted().isEmpty());
     action
         .targets()
@@ -187,6 +190,17 @@ final class RollInvariantChecker {
           exempted || (partition.elr & batchMask) == 0 || liveIsrSize >= partition.minIsr,
           () ->
               "restarting %s stops an eligible leader replica of %s".formatted(stopped, partition));
+    }
+  }
+
+  private void checkNoOutage(List<SimNode> stopped) {
+    int stoppedMask = stopped.stream().mapToInt(node -> 1 << node.id).sum() & cluster.servingMask();
+    for (SimPartition partition : cluster.partitions) {
+      RollInvariant.FORBIDDEN_OUTAGES_ARE_AVOIDED.require(
+          partition.hasSpareReplica()
+              || changedRecently(partition)
+              || (partition.isr & stoppedMask) == 0,
+          () -> "restarting %s causes an outage of %s".formatted(stopped, partition));
     }
   }
 

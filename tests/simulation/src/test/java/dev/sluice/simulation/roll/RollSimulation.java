@@ -26,6 +26,8 @@ public final class RollSimulation implements Simulation {
   /** Comparing configs is slow, so only one in this many seeds models them in full. */
   private static final int CONFIG_SEED_INTERVAL = 10;
 
+  private static final int FORBID_OUTAGES_SEED_INTERVAL = 50;
+
   private final Trace trace = new Trace();
   private final VirtualTime time = new VirtualTime();
   private final SimKafkaCluster cluster;
@@ -47,6 +49,9 @@ public final class RollSimulation implements Simulation {
     }
     checker = new RollInvariantChecker(cluster);
     roller = new SimRoller(cluster, planner, checker, onDecision);
+    if ((seed + 1) % FORBID_OUTAGES_SEED_INTERVAL == 0) {
+      roller.forbidOutages();
+    }
     faultInjector = new FaultInjector(cluster);
     faultPhaseDuration = MIN_FAULT_PHASE_DURATION.plus(random.durationMs(0, 360_000));
     trace.append(faults.toString());

@@ -9,6 +9,7 @@ import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeAssessment.RestartStatus;
 import dev.sluice.planner.model.NodeState;
+import dev.sluice.planner.model.Outage;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RestartReason;
 import dev.sluice.planner.model.RollDecision;
@@ -108,6 +109,7 @@ class RollSimulationTest {
       case RollDecision.Execute action -> {
         covered.add(action.stage().name());
         action.warnings().forEach(warning -> covered.add(warning.getClass().getSimpleName()));
+        action.outages().forEach(outage -> covered.add(outage.type().name()));
         recordCoverage(action.blocked(), covered);
         if (action.targets().size() > 1) {
           covered.add(action.stage() + " together");
@@ -145,6 +147,7 @@ class RollSimulationTest {
         .flatMap(type -> Stream.of(type.getPermittedSubclasses()))
         .filter(type -> !EXCLUDED_FROM_COVERAGE.contains(type))
         .forEach(type -> expected.add(type.getSimpleName()));
+    Stream.of(Outage.Type.values()).forEach(type -> expected.add(type.name()));
     Stream.of(RollStage.values()).forEach(stage -> expected.add(stage.name()));
     Stream.of(RestartStatus.values()).forEach(status -> expected.add(status.name()));
     expected.addAll(

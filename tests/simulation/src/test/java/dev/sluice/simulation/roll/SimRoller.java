@@ -7,6 +7,7 @@ import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.policy.Exemption;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.simulation.SeededRandom;
@@ -52,6 +53,10 @@ final class SimRoller {
     this.time = cluster.time;
     this.policy = cluster.faults.policy();
     this.crashesEnabled = cluster.faults.rollerCrashes();
+  }
+
+  void forbidOutages() {
+    policy = policy.withOutagesForbidden();
   }
 
   void start() {
@@ -148,7 +153,7 @@ final class SimRoller {
     if (expectedEpoch != epoch) {
       return;
     }
-    checker.beforeAction(action);
+    checker.beforeAction(action, policy.forbidOutages());
     cluster.configs.ifPresent(model -> model.onAction(action, policy));
     action
         .targets()
@@ -172,7 +177,7 @@ final class SimRoller {
 
   /**
    * Simulates an operator who starts a new roll. The operator exempts unhealthy nodes that are
-   * blocked as eligible leaders or because no broker is serving.
+   * blocked as eligible leaders or because no broker is serving, and accepts forbidden outages.
    */
   private void resumeAfterHalt(int expectedEpoch, HaltReason reason) {
     if (expectedEpoch != epoch) {
@@ -186,6 +191,11 @@ final class SimRoller {
           .forEach(
               blockedNode ->
                   exemptions.add(new Exemption(blockedNode.nodeId(), blockedNode.reason().rule())));
+      policy = withExemptions(policy, exemptions);
+    }
+    if (reason instanceof HaltReason.OutageForbidden(List<BlockedNode> blocked)) {
+      Set<Exemption> exemptions = new HashSet<>(policy.exemptions());
+      blocked.forEach(node -> exemptions.add(new Exemption(node.nodeId(), SafetyRule.OUTAGE)));
       policy = withExemptions(policy, exemptions);
     }
     if (!finalRoll) {
