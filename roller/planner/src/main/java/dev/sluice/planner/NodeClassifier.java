@@ -83,7 +83,8 @@ final class NodeClassifier {
                 pendingRestart ->
                     expectsDowntime(node)
                         ? RestartStatus.IN_PROGRESS
-                        : restartStatus(pendingRestart, nodeHistory, state, processStartedAt))
+                        : restartStatus(
+                            node.id(), pendingRestart, nodeHistory, state, processStartedAt))
             .orElse(RestartStatus.NONE));
   }
 
@@ -318,6 +319,7 @@ final class NodeClassifier {
   }
 
   private RestartStatus restartStatus(
+      int nodeId,
       PendingRestart pendingRestart,
       NodeHistory nodeHistory,
       NodeState state,
@@ -326,7 +328,14 @@ final class NodeClassifier {
         processStartedAt.isPresent() && processStartedAt.equals(pendingRestart.processStartedAt());
     boolean sameState = state instanceof NodeState.Ready || state instanceof NodeState.NotRunning;
     if (sameProcess && sameState) {
-      return hasElapsed(pendingRestart.startedAt(), timeouts.actionStartTimeout())
+      Instant lastStepAt =
+          history
+              .maintenance()
+              .forNode(nodeId)
+              .filter(node -> !node.isComplete())
+              .map(NodeMaintenance::since)
+              .orElse(pendingRestart.startedAt());
+      return hasElapsed(lastStepAt, timeouts.actionStartTimeout())
           ? RestartStatus.NOT_STARTED
           : RestartStatus.IN_PROGRESS;
     }

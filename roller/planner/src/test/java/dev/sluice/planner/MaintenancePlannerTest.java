@@ -78,6 +78,15 @@ class MaintenancePlannerTest {
     assertThat(node().message()).isEqualTo("the start command of node 0 started");
   }
 
+  /** A later time would make a properties file that was edited meanwhile look loaded. */
+  @Test
+  void shouldKeepRestartTimeOnResume() {
+    var later = cluster.advanceTime(Duration.ofHours(1)).snapshot().now();
+    var resumed = history.afterStep(MaintenancePlanner.resume(history, later).getFirst());
+
+    assertThat(resumed.restartedAt(0, later)).isEqualTo(history.lastActionAt());
+  }
+
   @Test
   void shouldRefuseRollThatAbandonsHook() {
     var state = history.afterHalt().maintenance();

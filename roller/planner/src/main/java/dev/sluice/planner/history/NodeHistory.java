@@ -142,13 +142,7 @@ public record NodeHistory(
 
   /** Replaces the pending restart and measures its progress from the given time. */
   NodeHistory withPendingRestart(Optional<PendingRestart> restart, Instant time) {
-    return withProgress(
-        restart.map(
-            pending ->
-                new PendingRestart(
-                    time, pending.processStartedAt(), pending.reasons(), pending.outOfSyncCount())),
-        Optional.of(RestartProgress.none(time)),
-        Optional.empty());
+    return withProgress(restart, Optional.of(RestartProgress.none(time)), Optional.empty());
   }
 
   private NodeHistory withRestartStarted(

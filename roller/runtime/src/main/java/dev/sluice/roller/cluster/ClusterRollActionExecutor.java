@@ -51,11 +51,13 @@ public final class ClusterRollActionExecutor implements RollActionExecutor, Auto
   private final Platform platform;
   private final MissingAclCollector missingAcls = new MissingAclCollector();
   private final Map<Integer, RollNode> nodes = new LinkedHashMap<>();
-  private final Map<Future<Optional<String>>, Integer> nodeIdByLateAction = new LinkedHashMap<>();
+  private final List<LateAction> lateActions = new ArrayList<>();
   private final Duration batchTimeout;
   private final Duration reconfigurationTimeout;
   private final ConfigKeyCatalog keyCatalog = ConfigKeyCatalogLoader.load();
   private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
+
+  private record LateAction(int nodeId, Future<Optional<String>> failure) {}
 
   /**
    * Creates an executor.
@@ -108,12 +110,13 @@ public final class ClusterRollActionExecutor implements RollActionExecutor, Auto
   @Override
   public List<ActionResult> pollLateResults() throws InterruptedException {
     List<ActionResult> results = new ArrayList<>();
-    for (var action : new LinkedHashMap<>(nodeIdByLateAction).entrySet()) {
-      if (action.getKey().isDone()) {
-        int nodeId = action.getValue();
-        nodeIdByLateAction.remove(action.getKey());
+    for (LateAction action : List.copyOf(lateActions)) {
+      if (action.failure().isDone()) {
+        lateActions.remove(action);
         results.add(
-            new ActionResult(nodeId, awaitFailure(nodeId, action.getKey(), System.nanoTime())));
+            new ActionResult(
+                action.nodeId(),
+                awaitFailure(action.nodeId(), action.failure(), System.nanoTime())));
       }
     }
     return results;
@@ -161,7 +164,7 @@ public final class ClusterRollActionExecutor implements RollActionExecutor, Auto
     try {
       return future.get(Math.max(0, deadlineNanos - System.nanoTime()), TimeUnit.NANOSECONDS);
     } catch (TimeoutException _) {
-      nodeIdByLateAction.put(future, nodeId);
+      lateActions.add(new LateAction(nodeId, future));
       return Optional.empty();
     } catch (ExecutionException e) {
       return Optional.of(ParallelProbeRunner.errorMessage(e));
