@@ -53,7 +53,15 @@ class MaintenancePlannerTest {
 
   @Test
   void shouldNotRunHookWhileStatusIsUnknown() {
-    cluster.notRunning("stopped", 0).platformUnavailable(0);
+    cluster.notRunning("stopped", 0).unresponsive(0).platformUnavailable(0);
+
+    assertThat(decide()).isInstanceOf(RollDecision.Wait.class);
+    assertThat(node().isRunning()).isFalse();
+  }
+
+  @Test
+  void shouldNotRunHookWhileNodeStillResponds() {
+    cluster.notRunning("stopped", 0);
 
     assertThat(decide()).isInstanceOf(RollDecision.Wait.class);
     assertThat(node().isRunning()).isFalse();
@@ -61,7 +69,7 @@ class MaintenancePlannerTest {
 
   @Test
   void shouldStartNodeAgainWithoutHookAfterFailedStartup() {
-    cluster.notRunning("invalid config", 0);
+    cluster.notRunning("invalid config", 0).unresponsive(0);
     for (var step : List.of(MaintenanceStep.WHILE_STOPPED, MaintenanceStep.START)) {
       decide();
       assertThat(node().message()).endsWith(step.description() + " of node 0 started");
