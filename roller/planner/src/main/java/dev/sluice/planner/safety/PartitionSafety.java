@@ -166,7 +166,7 @@ public final class PartitionSafety {
     Map<Outage.Type, Integer> counts = new EnumMap<>(Outage.Type.class);
     partitions.forEach(
         partition -> {
-          if (!partition.hasSpareReplica() && losesIsrMember(partition, candidateIndexes)) {
+          if (!partition.hasSpareReplica() && mayLoseIsrMember(partition, candidateIndexes)) {
             int stopping = collectIsrCandidates(partition, candidateIndexes, isrCandidates);
             Outage.Type type =
                 stopping == liveIsrSize(partition)
@@ -183,10 +183,13 @@ public final class PartitionSafety {
     return outages;
   }
 
-  private boolean losesIsrMember(PartitionCursor partition, int[] candidateIndexes) {
+  private boolean mayLoseIsrMember(PartitionCursor partition, int[] candidateIndexes) {
     for (int i = 0; i < partition.replicaCount(); i++) {
       int index = partition.nodeIndex(i);
-      if (candidateIndexes[index] >= 0 && !stopped[index] && partition.isInSync(i)) {
+      // A serving replica can rejoin the ISR between this check and the stop.
+      if (candidateIndexes[index] >= 0
+          && !stopped[index]
+          && (partition.isInSync(i) || serving[index])) {
         return true;
       }
     }
