@@ -23,6 +23,7 @@ import dev.sluice.planner.snapshot.QuorumStatus.Replica;
 import dev.sluice.simulation.Mutant;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -68,6 +69,14 @@ final class PlannerMutants {
             () ->
                 (snapshot, history, policy) ->
                     Planner.decide(snapshot, history, withOutagesAllowed(policy))),
+        new Mutant<>(
+            "ignores unmanaged nodes",
+            Set.of(RollInvariant.UNMANAGED_NODES_ARE_REPORTED),
+            () -> mutateSnapshot(snapshot -> snapshot.withUnmanagedNodes(Map.of()))),
+        new Mutant<>(
+            "ignores permanent errors",
+            Set.of(RollInvariant.PERMANENT_ERRORS_END_WAITING),
+            () -> mutateSnapshot(PlannerMutants::withoutPermanentErrors)),
         new Mutant<>(
             "ignores the quorum",
             Set.of(RollInvariant.QUORUM_MAJORITY_IS_PRESERVED),
@@ -239,7 +248,11 @@ final class PlannerMutants {
           refreshTimestamp(stale.quorum(), current),
           refreshTimestamp(stale.partitions(), current),
           refreshTimestamp(stale.reassignments(), current),
-          stale.concurrentRoll());
+          stale.concurrentRoll(),
+          current.missingAcls(),
+          current.permanentErrors(),
+          current.estimatedChanges(),
+          current.unmanagedNodes());
     }
 
     private static <T> Observed<T> refreshTimestamp(Observed<T> observed, ClusterSnapshot current) {
@@ -356,7 +369,11 @@ final class PlannerMutants {
         snapshot.quorum(),
         snapshot.partitions(),
         snapshot.reassignments(),
-        snapshot.concurrentRoll());
+        snapshot.concurrentRoll(),
+        snapshot.missingAcls(),
+        snapshot.permanentErrors(),
+        snapshot.estimatedChanges(),
+        snapshot.unmanagedNodes());
   }
 
   private static NodeStatus withObservations(
@@ -426,5 +443,19 @@ final class PlannerMutants {
         policy.maintenanceWindows(),
         policy.estimates(),
         policy.configApprovals());
+  }
+
+  private static ClusterSnapshot withoutPermanentErrors(ClusterSnapshot snapshot) {
+    return new ClusterSnapshot(
+        snapshot.now(),
+        snapshot.nodes(),
+        snapshot.quorum(),
+        snapshot.partitions(),
+        snapshot.reassignments(),
+        snapshot.concurrentRoll(),
+        snapshot.missingAcls(),
+        List.of(),
+        snapshot.estimatedChanges(),
+        snapshot.unmanagedNodes());
   }
 }

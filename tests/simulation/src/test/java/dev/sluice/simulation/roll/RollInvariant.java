@@ -37,6 +37,10 @@ public enum RollInvariant {
   PLAN_SHOWS_EVERY_CONFIG_CHANGE,
   /** No node is reconfigured or restarted more often in one roll than the policy allows. */
   RETRIES_ARE_LIMITED,
+  /** A roll does not complete while the cluster has a node that it cannot manage. */
+  UNMANAGED_NODES_ARE_REPORTED,
+  /** A roll does not wait while a permanent error hides the cluster. */
+  PERMANENT_ERRORS_END_WAITING,
   /** Once faults stop, the roll completes with every node in its desired state. */
   ROLL_CONVERGES;
 

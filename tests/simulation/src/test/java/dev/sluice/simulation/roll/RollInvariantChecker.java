@@ -43,6 +43,13 @@ final class RollInvariantChecker {
     attempts.clear();
   }
 
+  void afterDecision(RollDecision decision) {
+    RollInvariant.UNMANAGED_NODES_ARE_REPORTED.require(
+        !(cluster.hasUnmanagedNode && decision instanceof RollDecision.Done), decision::message);
+    RollInvariant.PERMANENT_ERRORS_END_WAITING.require(
+        !(cluster.rejectsCredentials && decision instanceof RollDecision.Wait), decision::message);
+  }
+
   void beforeAction(RollDecision.Execute action, boolean forbidOutages) {
     List<SimNode> stopped = new ArrayList<>();
     for (Map.Entry<Integer, RequiredAction> target : action.targets().entrySet()) {

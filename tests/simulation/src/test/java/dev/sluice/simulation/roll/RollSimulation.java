@@ -26,7 +26,8 @@ public final class RollSimulation implements Simulation {
   /** Comparing configs is slow, so only one in this many seeds models them in full. */
   private static final int CONFIG_SEED_INTERVAL = 10;
 
-  private static final int FORBID_OUTAGES_SEED_INTERVAL = 50;
+  /** Each condition that needs an operator occurs in one of this many seeds. */
+  private static final int HALT_SEED_INTERVAL = 50;
 
   private final Trace trace = new Trace();
   private final VirtualTime time = new VirtualTime();
@@ -49,8 +50,12 @@ public final class RollSimulation implements Simulation {
     }
     checker = new RollInvariantChecker(cluster);
     roller = new SimRoller(cluster, planner, checker, onDecision);
-    if ((seed + 1) % FORBID_OUTAGES_SEED_INTERVAL == 0) {
-      roller.forbidOutages();
+    switch (Math.floorMod(seed, HALT_SEED_INTERVAL)) {
+      case 24 -> cluster.hasUnmanagedNode = true;
+      case 36 ->
+          time.schedule(random.durationMs(0, 120_000), () -> cluster.rejectsCredentials = true);
+      case 49 -> roller.forbidOutages();
+      default -> {}
     }
     faultInjector = new FaultInjector(cluster);
     faultPhaseDuration = MIN_FAULT_PHASE_DURATION.plus(random.durationMs(0, 360_000));

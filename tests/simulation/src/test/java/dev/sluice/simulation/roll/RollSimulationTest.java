@@ -39,7 +39,6 @@ class RollSimulationTest {
   private static final Set<Class<?>> EXCLUDED_FROM_COVERAGE =
       Set.of(
           BlockReason.Skipped.class,
-          BlockReason.ForbiddenByPlatform.class,
           BlockReason.StaleDecision.class,
           BlockReason.UnsafeBatch.class);
 
@@ -154,6 +153,8 @@ class RollSimulationTest {
         List.of(
             HaltReason.RestartTimedOut.class.getSimpleName(),
             HaltReason.MissingAcls.class.getSimpleName(),
+            HaltReason.PermanentErrors.class.getSimpleName(),
+            HaltReason.UnmanagedNodes.class.getSimpleName(),
             HaltReason.RestartLoop.class.getSimpleName(),
             HaltReason.ConfigRejected.class.getSimpleName(),
             HaltReason.TooManyReconfigurations.class.getSimpleName(),

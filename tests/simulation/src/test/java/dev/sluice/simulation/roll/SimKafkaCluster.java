@@ -25,6 +25,8 @@ final class SimKafkaCluster {
   final VirtualTime time;
   final Trace trace;
   Optional<SimConfigs> configs = Optional.empty();
+  boolean hasUnmanagedNode;
+  boolean rejectsCredentials;
   String desiredRevision = "r0";
   Instant desiredSince;
   String badRevision = "";

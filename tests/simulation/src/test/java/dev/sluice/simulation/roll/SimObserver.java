@@ -21,6 +21,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SortedMap;
@@ -62,7 +63,9 @@ final class SimObserver {
   ClusterSnapshot complete(RollHistory history, RollPolicy policy) {
     Instant now = cluster.time.now();
     boolean timedOut =
-        cluster.servingMask() == 0 || (cluster.faults.adminTimeouts() && cluster.random.oneIn(12));
+        cluster.rejectsCredentials
+            || cluster.servingMask() == 0
+            || (cluster.faults.adminTimeouts() && cluster.random.oneIn(12));
     SortedMap<Integer, NodeStatus> nodes = new TreeMap<>();
     probeResults.forEach(
         (id, probes) ->
@@ -70,12 +73,16 @@ final class SimObserver {
     return new ClusterSnapshot(
         now,
         nodes,
-        quorum(now),
+        cluster.rejectsCredentials ? Observed.missing("cannot authenticate") : quorum(now),
         timedOut ? Observed.missing("ListTopics timed out") : Observed.known(partitions(), now),
         timedOut
             ? Observed.missing("ListPartitionReassignments timed out")
             : Observed.known(reassignments(), now),
-        Optional.empty());
+        Optional.empty(),
+        List.of(),
+        cluster.rejectsCredentials ? List.of("cannot authenticate") : List.of(),
+        Map.of(),
+        cluster.hasUnmanagedNode ? Map.of(cluster.nodes.size(), "its host is unknown") : Map.of());
   }
 
   private static Observed<PlatformStatus> platform(

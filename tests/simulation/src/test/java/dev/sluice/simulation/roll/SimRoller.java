@@ -100,6 +100,7 @@ final class SimRoller {
       return;
     }
     RollDecision decision = planner.decide(observer.complete(history, policy), history, policy);
+    checker.afterDecision(decision);
     if (cluster.faults.recheckEnabled() && decision instanceof RollDecision.Execute action) {
       time.schedule(random.durationMs(20, 1_500), () -> recheck(expectedEpoch, action));
     } else {
@@ -177,7 +178,8 @@ final class SimRoller {
 
   /**
    * Simulates an operator who starts a new roll. The operator exempts unhealthy nodes that are
-   * blocked as eligible leaders or because no broker is serving, and accepts forbidden outages.
+   * blocked as eligible leaders or because no broker is serving, accepts forbidden outages, removes
+   * an unmanaged node and corrects rejected credentials.
    */
   private void resumeAfterHalt(int expectedEpoch, HaltReason reason) {
     if (expectedEpoch != epoch) {
@@ -198,6 +200,8 @@ final class SimRoller {
       blocked.forEach(node -> exemptions.add(new Exemption(node.nodeId(), SafetyRule.OUTAGE)));
       policy = withExemptions(policy, exemptions);
     }
+    cluster.hasUnmanagedNode &= !(reason instanceof HaltReason.UnmanagedNodes);
+    cluster.rejectsCredentials &= !(reason instanceof HaltReason.PermanentErrors);
     if (!finalRoll) {
       cluster.configs.ifPresent(model -> policy = model.randomRequest(policy));
     }
