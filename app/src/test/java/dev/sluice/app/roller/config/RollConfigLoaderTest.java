@@ -163,7 +163,8 @@ class RollConfigLoaderTest {
         """;
 
     assertThat(issues(COMMAND_CONFIG + nodes))
-        .anyMatch(issue -> issue.contains("nodes 1 and 2 share the command 'ssh a restart'"));
+        .anyMatch(
+            issue -> issue.contains("nodes 1 and 2 share the command 'ssh' and its arguments"));
     assertThat(
             load(
                 COMMAND_CONFIG

@@ -120,8 +120,8 @@ public final class CommandPlatform implements Platform {
           Integer otherNodeId = nodeByCommand.putIfAbsent(command, node.id());
           if (otherNodeId != null) {
             return Optional.of(
-                "nodes %d and %d share the command '%s'"
-                    .formatted(otherNodeId, node.id(), String.join(" ", command)));
+                "nodes %d and %d share the command '%s' and its arguments"
+                    .formatted(otherNodeId, node.id(), command.getFirst()));
           }
         } catch (IllegalArgumentException _) {
           // An undefined placeholder is reported when the command is run.

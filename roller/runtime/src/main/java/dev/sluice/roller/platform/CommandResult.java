@@ -78,7 +78,8 @@ record CommandResult(int exitCode, String output) {
     }
   }
 
+  /** Omits the arguments, which may contain secrets. */
   private static String quote(List<String> command) {
-    return "'" + String.join(" ", command) + "'";
+    return "'" + command.getFirst() + "'";
   }
 }

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -50,6 +51,24 @@ class CommandPlatformTest {
 
   private static CommandTemplate shell(String script) {
     return new CommandTemplate(List.of("/bin/sh", "-c", script, "sh", "{id}", "{host}"));
+  }
+
+  @Test
+  void shouldNotRevealArgumentsInErrors() {
+    var command = new CommandTemplate(List.of("false", "--token=hunter2"));
+    var timeout = Duration.ofMinutes(1);
+    var commands =
+        new CommandPlatform.Commands(
+            command, command, Optional.empty(), Optional.empty(), timeout, timeout);
+    var brokers =
+        Stream.of(1, 2)
+            .map(id -> new RollNode(id, Set.of(NodeRole.BROKER), Optional.empty()))
+            .toList();
+
+    assertThatThrownBy(() -> new CommandResult(1, "denied").outputOrThrow(command.arguments()))
+        .hasMessage("'false' exited with status 1: denied");
+    assertThat(CommandPlatform.findSharedCommand(commands, brokers, Map.of()))
+        .contains("nodes 1 and 2 share the command 'false' and its arguments");
   }
 
   @Test
@@ -207,13 +226,13 @@ class CommandPlatformTest {
     assertThat(CommandPlatform.findSharedCommand(commands(perNode, perNode), nodes, variables))
         .isEmpty();
     assertThat(CommandPlatform.findSharedCommand(commands(shared, perNode), nodes, variables))
-        .contains("nodes 3 and 4 share the command 'systemctl restart kafka'");
+        .contains("nodes 3 and 4 share the command 'systemctl' and its arguments");
     assertThat(
             CommandPlatform.findSharedCommand(
                 commands(perNode, perNode),
                 nodes,
                 Map.of(3, Map.of("host", "a"), 4, Map.of("host", "a"))))
-        .contains("nodes 3 and 4 share the command 'ssh a systemctl restart kafka'");
+        .contains("nodes 3 and 4 share the command 'ssh' and its arguments");
   }
 
   private static Commands commands(CommandTemplate restart, CommandTemplate status) {
