@@ -71,7 +71,7 @@ public final class RollSession implements AutoCloseable {
               + adminConfig.bootstrapServers()
               + ": "
               + e.getMessage()
-              + ". Check kafka.bootstrapServers and kafka.properties.";
+              + ". Check the address and the client settings (--command-config or kafka.properties).";
       throw AdminClients.isTimeout(e)
           ? new ClusterUnreachableException(message)
           : new IOException(message, e);

@@ -1,6 +1,7 @@
 package dev.sluice.app.cli.roller;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.sluice.app.config.ConfigIssue;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.Terminal;
@@ -88,10 +89,7 @@ final class RollClusterOptions {
             ConfigSchema.loadRoll(), environment, otherOverrides.andThen(this::override));
     var result = file == null ? loader.load("{}", Path.of("")) : loader.load(file);
     for (var issue : result.issues()) {
-      terminal
-          .err()
-          .println(
-              file == null ? issue.path() + ": " + issue.message() : issue.format(file.toString()));
+      terminal.err().println(format(issue));
     }
     return switch (result) {
       case Accepted(var config, _) -> config;
@@ -100,6 +98,24 @@ final class RollClusterOptions {
               ? usageError("Invalid options.")
               : new CommandFailedException("Cannot load the configuration from " + file + ".");
     };
+  }
+
+  /** Names the option if the value came from the command line. */
+  private String format(ConfigIssue issue) {
+    var option =
+        switch (issue.path()) {
+          case "kafka.bootstrapServers" -> bootstrapServers == null ? null : "--bootstrap-server";
+          case "kafka.bootstrapControllers" ->
+              bootstrapControllers == null ? null : "--bootstrap-controller";
+          case "kafka.propertiesFile" -> commandConfig == null ? null : "--command-config";
+          case "kafka.controllerPropertiesFile" ->
+              controllerCommandConfig == null ? null : "--controller-command-config";
+          default -> null;
+        };
+    if (option != null) {
+      return option + ": " + issue.message();
+    }
+    return file == null ? issue.path() + ": " + issue.message() : issue.format(file.toString());
   }
 
   private void override(ObjectNode root) {

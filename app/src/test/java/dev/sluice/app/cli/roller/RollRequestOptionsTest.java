@@ -1,6 +1,7 @@
 package dev.sluice.app.cli.roller;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.roller.config.RollConfig;
@@ -20,6 +21,20 @@ class RollRequestOptionsTest {
 
   static final class TestCommand {
     @Mixin final RollRequestOptions options = new RollRequestOptions(_ -> Optional.empty());
+  }
+
+  @Test
+  void shouldNameOptionInsteadOfConfigKey(@TempDir Path dir) {
+    var command =
+        CommandLine.populateCommand(
+            new TestCommand(), "--bootstrap-server=kafka:1", "--command-config=" + dir);
+    var output = new StringWriter();
+    var writer = new PrintWriter(output);
+
+    assertThatThrownBy(() -> command.options.loadConfig(new Terminal(writer, writer, false)))
+        .hasMessage("Invalid options.");
+
+    assertThat(output.toString()).startsWith("--command-config: cannot read");
   }
 
   @Test

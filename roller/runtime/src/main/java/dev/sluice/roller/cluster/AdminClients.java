@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 public final class AdminClients implements AutoCloseable {
 
   static final String NO_CONTROLLER_CLIENT =
-      "access to a dedicated controller needs kafka.bootstrapControllers and metadata.version 3.7 or later";
+      "access to a dedicated controller needs --bootstrap-controller or kafka.bootstrapControllers, and metadata.version 3.7 or later";
 
   private static final Logger LOG = LoggerFactory.getLogger(AdminClients.class);
 
@@ -206,8 +206,12 @@ public final class AdminClients implements AutoCloseable {
     try {
       return result.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException | ExecutionException e) {
-      if (e.getCause() instanceof AuthenticationException) {
-        throw new ExecutionException(ParallelProbeRunner.errorMessage(e), e);
+      // One client may have been rejected while the other is still waiting.
+      for (var request : requests) {
+        if (request.isCompletedExceptionally()
+            && request.exceptionNow() instanceof AuthenticationException cause) {
+          throw new ExecutionException(ParallelProbeRunner.errorMessage(cause), cause);
+        }
       }
       String subject = controllers().isPresent() ? "no broker or controller" : "no broker";
       throw new ExecutionException(

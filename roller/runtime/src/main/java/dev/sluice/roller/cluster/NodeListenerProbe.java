@@ -77,7 +77,9 @@ final class NodeListenerProbe {
     if (address == null) {
       throw new IOException(
           "the node's address is unknown"
-              + (node.isBroker() ? "" : "; set kafka.bootstrapControllers"));
+              + (node.isBroker()
+                  ? ""
+                  : "; set --bootstrap-controller or kafka.bootstrapControllers"));
     }
     Duration timeout = context.timeout().dividedBy(TIMEOUT_DIVISOR);
     ApiVersionsProbe.Result handshake =

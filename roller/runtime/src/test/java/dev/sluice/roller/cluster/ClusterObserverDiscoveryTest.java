@@ -2,7 +2,10 @@ package dev.sluice.roller.cluster;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.config.DesiredConfig;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.NodeRole;
@@ -19,6 +22,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
@@ -60,6 +65,55 @@ class ClusterObserverDiscoveryTest {
     }
   }
 
+  @Test
+  void shouldCompareConfigFileWhenControllersAreTooOld() throws Exception {
+    try (var broker = new SyntheticClusterServer(1, 1);
+        var controller = new SyntheticClusterServer(1, 1)) {
+      controller.errors.put(ApiKeys.DESCRIBE_CLUSTER, Errors.UNSUPPORTED_VERSION);
+      var node = new RollNode(9000, Set.of(NodeRole.CONTROLLER), Optional.empty());
+      var edited =
+          new DesiredConfig(
+              new TreeMap<>(Map.of("num.io.threads", "9")),
+              Set.of(),
+              Optional.of(Instant.EPOCH.plusSeconds(3600)));
+      try (var adminClients =
+              AdminClients.open(broker.address(), Optional.of(controller.address()), Map.of());
+          var observer =
+              new ClusterObserver(
+                  new ClusterObserver.Context(
+                      "generated",
+                      adminClients,
+                      new AlwaysRunningPlatform(),
+                      LogRecoveryProbe.NONE,
+                      _ -> Optional.of(edited),
+                      List.of(node),
+                      Optional.empty(),
+                      TIMEOUT),
+                  Clock.systemUTC())) {
+        var snapshot = observer.observe(RollHistory.EMPTY, RollPolicy.DEFAULT).snapshot();
+
+        var diff = requireNonNull(snapshot.nodes().get(node.id())).configDiff();
+        assertThat(diff).isInstanceOf(Observed.Known.class);
+        assertThat(((Observed.Known<ConfigDiff>) diff).value().restartKeys())
+            .containsExactly("num.io.threads");
+      }
+    }
+  }
+
+  @Test
+  void shouldNotMistakeRejectedCredentialsForOutageWhenControllersAreUnreachable()
+      throws Exception {
+    try (var broker = new SyntheticClusterServer(1, 1);
+        var adminClients =
+            AdminClients.open(broker.address(), Optional.of("127.0.0.1:1"), Map.of())) {
+      assertThat(adminClients.brokersRespond(TIMEOUT)).isTrue();
+      broker.errors.put(ApiKeys.DESCRIBE_CLUSTER, Errors.SASL_AUTHENTICATION_FAILED);
+
+      assertThatThrownBy(() -> adminClients.fetchClusterId(Duration.ofSeconds(3)))
+          .hasRootCauseInstanceOf(SaslAuthenticationException.class);
+    }
+  }
+
   private static ClusterObserver.Context context(AdminClients adminClients) {
     return new ClusterObserver.Context(
         "generated",
@@ -75,7 +129,8 @@ class ClusterObserverDiscoveryTest {
   record AlwaysRunningPlatform() implements Platform {
     @Override
     public PlatformStatus status(RollNode node) {
-      return new PlatformStatus(ProcessState.RUNNING, Instant.EPOCH, true, "", "", "", List.of());
+      return new PlatformStatus(
+          ProcessState.RUNNING, Instant.EPOCH.plusSeconds(1), true, "", "", "", List.of());
     }
 
     @Override
