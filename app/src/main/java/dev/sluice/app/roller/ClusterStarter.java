@@ -8,7 +8,10 @@ import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.MaintenanceWindow;
+import dev.sluice.roller.FileRollStore;
 import dev.sluice.roller.RollOptions;
+import dev.sluice.roller.RollRequest;
+import dev.sluice.roller.RollStore;
 import dev.sluice.roller.cluster.ColdStart;
 import dev.sluice.roller.cluster.NodeInventory;
 import dev.sluice.roller.cluster.RollRunner;
@@ -21,7 +24,9 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 
-/** Opens the session for one {@code roll run}, after a {@link ColdStart} if no broker responds. */
+/**
+ * Opens the session for one command, and plans or runs a {@link ColdStart} if no broker responds.
+ */
 public final class ClusterStarter {
   private final RollConfig config;
   private final Consumer<String> progress;
@@ -62,6 +67,36 @@ public final class ClusterStarter {
     }
   }
 
+  /**
+   * Opens a session like {@link #open}, but starts nothing and takes no lock.
+   *
+   * @return empty if a cold start is needed, after passing its batches to the confirmation
+   */
+  public Optional<RollSession> openReadOnly() throws IOException, InterruptedException {
+    if (config.platform() instanceof PlatformConfig.None) {
+      return Optional.of(RollSession.open(config));
+    }
+    try {
+      return Optional.of(connect());
+    } catch (ClusterUnreachableException outage) {
+      boolean controllersRespond = clusterId.isPresent();
+      var kubernetes = RollSession.maybeOpenKubernetes(config);
+      try {
+        var batches = plan(createFactory(kubernetes), outage).batches();
+        if (!batches.isEmpty()) {
+          confirmation.accept(batches);
+          return Optional.empty();
+        }
+      } finally {
+        kubernetes.ifPresent(KubernetesRollContext::close);
+      }
+      if (unfinishedMaintenance.isEmpty() && !controllersRespond) {
+        throw outage;
+      }
+      return Optional.of(RollSession.open(config, clusterId));
+    }
+  }
+
   /** Returns the options for the roll that follows {@link #open}. */
   public RollOptions options() {
     return options;
@@ -73,7 +108,9 @@ public final class ClusterStarter {
 
   /** Returns what the cold start has left undone although the roll finished. */
   public Optional<String> findOmission(RollDecision.Done done) {
+    // With a reason, the roll has restarted the nodes again to run their hooks.
     if (!startedIds.isEmpty()
+        && options.reason().isEmpty()
         && config.platform() instanceof PlatformConfig.Command(var commands)
         && !commands.hooks().isEmpty()) {
       return Optional.of(
@@ -100,26 +137,10 @@ public final class ClusterStarter {
       Optional<KubernetesRollContext> kubernetes, ClusterUnreachableException outage)
       throws IOException, InterruptedException {
     boolean controllersRespond = clusterId.isPresent();
-    if (!controllersRespond && config.platform() instanceof PlatformConfig.Command) {
-      clusterId =
-          NodeInventory.find(config.stateDir(), config.kafka().bootstrapServers())
-              .map(NodeInventory::clusterId);
-    }
-    // Without a cluster ID, the lock is named after the bootstrap servers.
-    var factory =
-        new RollComponentsFactory(
-            config,
-            clusterId.orElse(
-                "unknown-" + Integer.toHexString(config.kafka().bootstrapServers().hashCode())),
-            kubernetes);
-    ColdStart coldStart;
-    try {
-      coldStart = factory.planColdStart(this::mayStart);
-    } catch (IOException e) {
-      throw new IOException(outage.getMessage() + " " + e.getMessage(), e);
-    }
+    var factory = createFactory(kubernetes);
+    var coldStart = plan(factory, outage);
     if (!coldStart.batches().isEmpty()) {
-      coldStart = start(factory);
+      coldStart = start(factory, outage);
     }
     if (!unfinishedMaintenance.isEmpty() || (startedIds.isEmpty() && controllersRespond)) {
       // Only the roll can finish a node's maintenance, and the cluster may need that node.
@@ -130,11 +151,10 @@ public final class ClusterStarter {
     }
     var session = awaitConnection(coldStart);
     try {
-      // With the earlier request time, the roll does not restart the nodes a second time.
-      session.runner().recordRequest(options, requestedAt);
-      options =
-          new RollOptions(
-              options.reason(), options.nodeIds(), options.maxParallel(), options.until(), false);
+      var store = createFactory(session.kubernetes()).createStore();
+      try (var _ = store.lock(_ -> {})) {
+        recordRequest(store);
+      }
       awaitReady(session.runner(), coldStart);
       return session;
     } catch (IOException | InterruptedException | RuntimeException e) {
@@ -143,20 +163,85 @@ public final class ClusterStarter {
     }
   }
 
-  /** Plans again under the lock, when the journal shows which nodes must stay down. */
-  private ColdStart start(RollComponentsFactory factory) throws IOException, InterruptedException {
-    var store = factory.createStore();
-    try (var _ = store.lock(_ -> {})) {
+  private RollComponentsFactory createFactory(Optional<KubernetesRollContext> kubernetes)
+      throws IOException {
+    if (clusterId.isEmpty() && config.platform() instanceof PlatformConfig.Command) {
+      clusterId =
+          NodeInventory.find(config.stateDir(), config.kafka().bootstrapServers())
+              .map(NodeInventory::clusterId);
+    }
+    // Without a cluster ID, the lock is named after the bootstrap servers.
+    return new RollComponentsFactory(
+        config,
+        clusterId.orElse(
+            "unknown-" + Integer.toHexString(config.kafka().bootstrapServers().hashCode())),
+        kubernetes);
+  }
+
+  private ColdStart plan(RollComponentsFactory factory, ClusterUnreachableException outage)
+      throws IOException, InterruptedException {
+    try {
       if (clusterId.isPresent()) {
-        try (var journal = store.openJournal()) {
-          unfinishedMaintenance =
-              journal
-                  .unfinishedRoll()
-                  .map(roll -> roll.history().maintenance().unfinished())
-                  .orElse(List.of());
-        }
+        unfinishedMaintenance = readUnfinishedMaintenance(factory.createStore());
       }
       var coldStart = factory.planColdStart(this::mayStart);
+      if (clusterId.isEmpty() && config.platform() instanceof PlatformConfig.Command) {
+        checkAllJournals(coldStart);
+      }
+      return coldStart;
+    } catch (IOException e) {
+      throw new IOException(outage.getMessage() + " " + e.getMessage(), e);
+    }
+  }
+
+  /** Without a cluster ID, any journal may be the one that requires a node to stay down. */
+  private void checkAllJournals(ColdStart coldStart) throws IOException {
+    for (var id : FileRollStore.listClusterIds(config.stateDir())) {
+      for (var node : readUnfinishedMaintenance(new FileRollStore(config.stateDir(), id))) {
+        if (coldStart.batches().stream().anyMatch(batch -> batch.contains(node.nodeId()))) {
+          throw new IOException(
+              "The maintenance of node %d of cluster %s is unfinished, and this may be that cluster. Use the bootstrap servers of that roll, or leave the node out of --node."
+                  .formatted(node.nodeId(), id));
+        }
+      }
+    }
+  }
+
+  private static List<NodeMaintenance> readUnfinishedMaintenance(RollStore store)
+      throws IOException {
+    return store
+        .readUnfinishedRoll()
+        .map(roll -> roll.history().maintenance().unfinished())
+        .orElse(List.of());
+  }
+
+  /**
+   * Journals a request that predates the start, so that the roll does not restart the nodes again.
+   * Keeps a roll that is resumed or must not be abandoned. The caller must hold the lock.
+   */
+  private void recordRequest(RollStore store) throws IOException {
+    try (var journal = store.openJournal()) {
+      if (journal
+          .unfinishedRoll()
+          .filter(
+              roll ->
+                  options.resumes(roll.request())
+                      || roll.history().maintenance().findConflict(false, Set.of()).isPresent())
+          .isEmpty()) {
+        journal.appendRequest(new RollRequest(requestedAt, options.reason(), options.nodeIds()));
+        options =
+            new RollOptions(
+                options.reason(), options.nodeIds(), options.maxParallel(), options.until(), false);
+      }
+    }
+  }
+
+  /** Plans again under the lock, because another roll may have stopped a node meanwhile. */
+  private ColdStart start(RollComponentsFactory factory, ClusterUnreachableException outage)
+      throws IOException, InterruptedException {
+    var store = factory.createStore();
+    try (var _ = store.lock(_ -> {})) {
+      var coldStart = plan(factory, outage);
       if (!coldStart.batches().isEmpty()) {
         confirmation.accept(coldStart.batches());
         var now = Instant.now();
@@ -164,6 +249,9 @@ public final class ClusterStarter {
             || options.until().filter(now::isAfter).isPresent()) {
           throw new IOException(
               "The cluster is down, but policy.maintenanceWindows or --until forbids starting it now.");
+        }
+        if (clusterId.isPresent()) {
+          recordRequest(store);
         }
         coldStart.start(timeout(), progress);
         coldStart.batches().forEach(startedIds::addAll);

@@ -4,6 +4,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.planner.history.ManagedConfigs;
 import java.io.Closeable;
 import java.io.IOException;
+import java.time.DateTimeException;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Holds the lock and the journal that all rollers of one Kafka cluster share. */
@@ -23,6 +25,17 @@ public interface RollStore {
 
   /** Passes all journal entries to the consumer, oldest first. Does not require the lock. */
   void readJournal(Consumer<JsonNode> consumer) throws IOException;
+
+  /** Returns the latest roll unless it finished. Does not require the lock. */
+  default Optional<RollJournal.UnfinishedRoll> readUnfinishedRoll() throws IOException {
+    var codec = new JournalCodec();
+    try {
+      readJournal(codec::replay);
+    } catch (DateTimeException | IllegalArgumentException e) {
+      throw new IOException("Invalid entry in the roll journal: " + e.getMessage(), e);
+    }
+    return codec.unfinishedRoll();
+  }
 
   /** Returns the dynamic configs that earlier rolls set. Does not require the lock. */
   ManagedConfigs readManagedConfigs() throws IOException;

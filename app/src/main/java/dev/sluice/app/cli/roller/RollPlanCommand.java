@@ -5,13 +5,16 @@ import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
-import dev.sluice.app.roller.RollSession;
+import dev.sluice.app.roller.ClusterStarter;
 import dev.sluice.app.roller.api.RollPlanJson;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.cluster.RollRunner;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
@@ -54,12 +57,36 @@ public final class RollPlanCommand implements Callable<Integer> {
             requestOptions.maxParallel(),
             Optional.empty(),
             false);
-    try (var session = RollSession.open(config)) {
-      var runner = session.runner();
-      return printPlan(runner, options, output, terminal);
-    } catch (IOException e) {
+    return plan(config, options, output, terminal);
+  }
+
+  /** Prints the plan and returns the exit status. */
+  static int plan(RollConfig config, RollOptions options, OutputOption output, Terminal terminal)
+      throws InterruptedException {
+    var starter =
+        new ClusterStarter(
+            config, options, _ -> {}, batches -> printColdStart(batches, output, terminal));
+    try (var session = starter.openReadOnly().orElse(null)) {
+      return session == null
+          ? ExitStatus.HALTED_FOR_SAFETY
+          : printPlan(session.runner(), options, output, terminal);
+    } catch (IOException | UncheckedIOException e) {
       throw new CommandFailedException(String.valueOf(e.getMessage()), e);
     }
+  }
+
+  private static void printColdStart(
+      List<List<Integer>> batches, OutputOption output, Terminal terminal) {
+    var message =
+        RollTable.formatColdStart(batches)
+            + ". The rest of the roll can be planned only after they have started.";
+    terminal
+        .out()
+        .println(
+            output.format() == OutputOption.Format.table
+                ? message
+                : output.serialize(
+                    Json.toTree(RollPlanJson.ofColdStart(batches, message, Instant.now()))));
   }
 
   /** Uses standard error if standard output is machine-readable. */
@@ -69,8 +96,7 @@ public final class RollPlanCommand implements Callable<Integer> {
     runner.metadataVersionNotice().ifPresent(writer::println);
   }
 
-  /** Prints the plan and returns the exit status. */
-  static int printPlan(
+  private static int printPlan(
       RollRunner runner, RollOptions options, OutputOption output, Terminal terminal)
       throws IOException, InterruptedException {
     var plan = runner.plan(options);

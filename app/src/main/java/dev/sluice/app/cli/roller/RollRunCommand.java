@@ -10,7 +10,6 @@ import dev.sluice.app.console.Terminal;
 import dev.sluice.app.console.TokenFileOption;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.roller.ClusterStarter;
-import dev.sluice.app.roller.RollSession;
 import dev.sluice.app.roller.api.MetricsFileWriter;
 import dev.sluice.app.roller.api.RollJson;
 import dev.sluice.app.roller.api.RollMetrics;
@@ -39,7 +38,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -128,12 +126,12 @@ public final class RollRunCommand implements Callable<Integer> {
           commandSpec.commandLine(),
           "Specify how to restart nodes: pass --ssh --systemd-unit UNIT, or --config with a file that sets 'platform'.");
     }
+    if (dryRun) {
+      return RollPlanCommand.plan(config, options, output, terminal);
+    }
     var starter = new ClusterStarter(config, options, terminal.err()::println, this::confirmStart);
-    try (var session = dryRun ? RollSession.open(config) : starter.open()) {
-      var runner = session.runner();
-      return dryRun
-          ? RollPlanCommand.printPlan(runner, options, output, terminal)
-          : run(runner, starter);
+    try (var session = starter.open()) {
+      return run(session.runner(), starter);
     } catch (IOException | UncheckedIOException e) {
       throw new CommandFailedException(String.valueOf(e.getMessage()), e);
     }
@@ -176,11 +174,7 @@ public final class RollRunCommand implements Callable<Integer> {
   }
 
   private void confirmStart(List<List<Integer>> batches) {
-    terminal
-        .err()
-        .println(
-            "No broker responds. Stopped nodes to start: "
-                + batches.stream().map(List::toString).collect(Collectors.joining(", then ")));
+    terminal.err().println(RollTable.formatColdStart(batches));
     try {
       if (!yes
           && ConfirmationPrompt.isAvailable()

@@ -4,10 +4,13 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.sluice.app.http.Json;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RollPlan;
+import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.model.RollState;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollRequest;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -93,5 +96,22 @@ public record RollPlanJson(
         decision.nodes().stream().map(node -> LocatedNode.of(node, clusterNodes)).toList(),
         Schedule.of(plan),
         unfinishedRoll.orElse(null));
+  }
+
+  /** Returns the plan for a cluster that is down, which has no node states or estimates. */
+  public static RollPlanJson ofColdStart(List<List<Integer>> batches, String message, Instant at) {
+    var steps = new ArrayList<Step>();
+    for (var batch : batches) {
+      var targets = new LinkedHashMap<Integer, String>();
+      batch.forEach(nodeId -> targets.put(nodeId, "start"));
+      steps.add(new Step(Json.label(RollStage.NOT_RUNNING), 0, targets, List.of(), List.of()));
+    }
+    return new RollPlanJson(
+        new RollState.Rolling(batches.getFirst()).label(),
+        at.toString(),
+        message,
+        List.of(),
+        new Schedule(0, steps, List.of()),
+        null);
   }
 }

@@ -11,7 +11,6 @@ import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.StopCheckResult;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.roller.CompositeRollListener;
-import dev.sluice.roller.JournalCodec;
 import dev.sluice.roller.RollCancellation;
 import dev.sluice.roller.RollJournal;
 import dev.sluice.roller.RollListener;
@@ -25,9 +24,7 @@ import dev.sluice.roller.RollStore;
 import dev.sluice.roller.StepExecutor;
 import java.io.IOException;
 import java.time.Clock;
-import java.time.DateTimeException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -99,7 +96,7 @@ public final class RollRunner {
     var request = new RollRequest(clock.instant(), options.reason(), options.nodeIds());
     var skippedIds = new TreeSet<>(effectivePolicy(request, options).skippedNodes());
     // The host of a node in maintenance may be rebooting.
-    readUnfinishedRoll().stream()
+    store.readUnfinishedRoll().stream()
         .filter(roll -> options.resumes(roll.request()))
         .flatMap(roll -> roll.history().maintenance().unfinished().stream())
         .filter(NodeMaintenance::expectsDowntime)
@@ -111,7 +108,7 @@ public final class RollRunner {
   public RollPlan plan(RollOptions options) throws IOException, InterruptedException {
     checkNodeIds(options);
     context.recoveryProbe().checkCredentials(context.nodes());
-    var resumable = readUnfinishedRoll().filter(roll -> options.resumes(roll.request()));
+    var resumable = store.readUnfinishedRoll().filter(roll -> options.resumes(roll.request()));
     var request =
         resumable
             .map(RollJournal.UnfinishedRoll::request)
@@ -133,17 +130,7 @@ public final class RollRunner {
 
   /** Returns the request of the latest roll unless it finished. Does not require the lock. */
   public Optional<RollRequest> unfinishedRoll() throws IOException {
-    return readUnfinishedRoll().map(RollJournal.UnfinishedRoll::request);
-  }
-
-  private Optional<RollJournal.UnfinishedRoll> readUnfinishedRoll() throws IOException {
-    var codec = new JournalCodec();
-    try {
-      store.readJournal(codec::replay);
-    } catch (DateTimeException | IllegalArgumentException e) {
-      throw new IOException("Invalid entry in the roll journal: " + e.getMessage(), e);
-    }
-    return codec.unfinishedRoll();
+    return store.readUnfinishedRoll().map(RollJournal.UnfinishedRoll::request);
   }
 
   /**
@@ -174,24 +161,6 @@ public final class RollRunner {
   /** Returns a message if {@code metadata.version} can be upgraded, or if the check failed. */
   public Optional<String> metadataVersionNotice() throws InterruptedException {
     return MetadataVersionProbe.upgradeNotice(context);
-  }
-
-  /** Journals a request for {@link #run} to resume, unless it must deal with an unfinished roll. */
-  public void recordRequest(RollOptions options, Instant requestedAt)
-      throws IOException, InterruptedException {
-    var request = new RollRequest(requestedAt, options.reason(), options.nodeIds());
-    try (var _ = store.lock(_ -> {});
-        var journal = store.openJournal()) {
-      if (journal
-          .unfinishedRoll()
-          .filter(
-              roll ->
-                  options.resumes(roll.request())
-                      || !roll.history().maintenance().unfinished().isEmpty())
-          .isEmpty()) {
-        journal.appendRequest(request);
-      }
-    }
   }
 
   /** Gives the caller access to the roll loop, so that it can stop the roll. */

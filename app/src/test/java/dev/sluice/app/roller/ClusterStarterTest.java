@@ -1,0 +1,169 @@
+package dev.sluice.app.roller;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.app.cli.roller.RollPlanCommand;
+import dev.sluice.app.cli.roller.RollRunCommand;
+import dev.sluice.app.config.ConfigSchema;
+import dev.sluice.app.console.Terminal;
+import dev.sluice.app.roller.config.RollConfigLoader;
+import dev.sluice.planner.history.NodeMaintenance;
+import dev.sluice.planner.model.MaintenanceStep;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.roller.FileRollStore;
+import dev.sluice.roller.RollOptions;
+import dev.sluice.roller.RollRequest;
+import dev.sluice.roller.cluster.NodeInventory;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine;
+
+/** Uses an unresolvable bootstrap server, and nodes that fail as soon as they are started. */
+class ClusterStarterTest {
+  private static final String BOOTSTRAP = "kafka.invalid:9092";
+  private final StringWriter output = new StringWriter();
+  private final Terminal terminal =
+      new Terminal(new PrintWriter(output), new PrintWriter(output), false);
+  private final Path dir;
+  private final Path file;
+  private final FileRollStore store;
+  private final String clusterId = UUID.randomUUID().toString();
+
+  ClusterStarterTest(@TempDir Path dir) throws IOException {
+    this.dir = dir;
+    this.store = new FileRollStore(dir, clusterId);
+    this.file =
+        Files.writeString(
+            dir.resolve("roll.yaml"),
+            """
+        kafka: { bootstrapServers: "%1$s" }
+        stateDir: .
+        platform:
+          command:
+            status: [sh, -c, "echo state=failed; test -e %2$s/started-{id} && echo since=1"]
+            stop: ["true", "{id}"]
+            start: [touch, "%2$s/started-{id}"]
+            hooks: { whileStopped: { command: ["true"] } }
+        nodes:
+          - { id: 1, roles: [controller] }
+          - { id: 2, roles: [broker] }
+          - { id: 3, roles: [broker] }
+        """
+                .formatted(BOOTSTRAP, dir));
+    NodeInventory.of(clusterId, BOOTSTRAP, List.of()).write(dir);
+  }
+
+  @Test
+  void shouldPlanColdStartWithoutStartingNodes() {
+    assertThat(execute(new RollPlanCommand(terminal, _ -> Optional.empty()))).isEqualTo(3);
+
+    assertThat(output.toString()).contains("Stopped nodes to start: [1], then [2, 3]");
+    assertThat(dir).isDirectoryNotContaining("glob:**/started-*");
+  }
+
+  @Test
+  void shouldOmitNodeInMaintenanceFromDryRun() throws IOException {
+    journalUnfinished(MaintenanceStep.WHILE_STOPPED);
+
+    var command = new RollRunCommand(terminal, _ -> Optional.empty());
+    assertThat(execute(command, "--dry-run", "-o", "json")).isEqualTo(3);
+
+    assertThat(new ObjectMapper().readTree(output.toString()).findValues("targets"))
+        .hasToString("[{\"1\":\"start\"}, {\"3\":\"start\"}]");
+    assertThat(dir).isDirectoryNotContaining("glob:**/started-*");
+  }
+
+  @Test
+  void shouldNotStartNodeInMaintenanceWhenClusterIdIsUnknown() throws IOException {
+    journalUnfinished(MaintenanceStep.WHILE_STOPPED);
+    Files.delete(NodeInventory.file(dir, clusterId));
+
+    assertThatThrownBy(starter(Optional.empty())::open)
+        .hasMessageContaining("maintenance of node 2");
+
+    assertThat(dir).isDirectoryNotContaining("glob:**/started-*");
+  }
+
+  @Test
+  void shouldKeepRollWithUnfinishedHook() throws IOException {
+    journalUnfinished(MaintenanceStep.WHILE_STOPPED);
+
+    assertThatThrownBy(starter(Optional.of("outage"))::open).isInstanceOf(IOException.class);
+
+    assertThat(dir.resolve("started-3")).exists();
+    assertThat(dir.resolve("started-2")).doesNotExist();
+    assertThat(unfinishedReason()).contains("patch");
+  }
+
+  /** With a later request time, the roll would restart the nodes that were just started. */
+  @Test
+  void shouldJournalRequestBeforeClusterResponds() throws IOException {
+    journalUnfinished(MaintenanceStep.START);
+
+    assertThatThrownBy(starter(Optional.of("outage"))::open).isInstanceOf(IOException.class);
+
+    assertThat(unfinishedReason()).contains("outage");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void shouldReportSkippedHooksOnlyWithoutReason(boolean hasReason) {
+    var starter = starter(Optional.of("patch").filter(_ -> hasReason));
+    assertThatThrownBy(starter::open).hasMessageContaining("failed after it was started");
+
+    var omission = starter.findOmission(new RollDecision.Done(Instant.EPOCH, List.of(), List.of()));
+
+    assertThat(omission.isEmpty()).isEqualTo(hasReason);
+  }
+
+  private int execute(Object command, String... arguments) {
+    return new CommandLine(command)
+        .execute(
+            Stream.concat(Stream.of("--config=" + file), Stream.of(arguments))
+                .toArray(String[]::new));
+  }
+
+  private ClusterStarter starter(Optional<String> reason) {
+    var result = new RollConfigLoader(ConfigSchema.loadRoll(), _ -> Optional.empty()).load(file);
+    return new ClusterStarter(
+        ((RollConfigLoader.Result.Accepted) result).config(),
+        new RollOptions(reason, Set.of(), Optional.empty(), Optional.empty(), false),
+        _ -> {},
+        _ -> {});
+  }
+
+  private void journalUnfinished(MaintenanceStep step) throws IOException {
+    try (var journal = store.openJournal()) {
+      journal.appendRequest(new RollRequest(Instant.EPOCH, Optional.of("patch"), Set.of()));
+      journal.appendStep(
+          new NodeMaintenance(
+              2,
+              List.of(step),
+              NodeMaintenance.Status.FAILED,
+              Instant.EPOCH,
+              Optional.empty(),
+              ""));
+    }
+  }
+
+  private Optional<String> unfinishedReason() throws IOException {
+    try (var journal = store.openJournal()) {
+      return journal.unfinishedRoll().flatMap(roll -> roll.request().reason());
+    }
+  }
+}
