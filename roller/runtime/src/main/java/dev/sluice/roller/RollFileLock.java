@@ -43,7 +43,13 @@ public final class RollFileLock implements Closeable {
    * @throws LockHeldException if another roller holds the lock
    */
   public static RollFileLock acquire(Path dir) throws IOException {
-    Files.createDirectories(dir);
+    try {
+      Files.createDirectories(dir);
+    } catch (IOException e) {
+      throw new IOException(
+          "Cannot create the state directory " + dir + ". Set --state-dir to a writable directory.",
+          e);
+    }
     return acquire(
         FileChannel.open(
             dir.resolve("lock"),

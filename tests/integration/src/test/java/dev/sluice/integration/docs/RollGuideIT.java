@@ -48,7 +48,7 @@ class RollGuideIT {
       var shell =
           GuideShell.create(dir)
               .withTimeout(TIMEOUT)
-              .withEnv("XDG_STATE_HOME", dir.toString())
+              .withEnv("XDG_STATE_HOME", dir.resolve("xdg-state").toString())
               .withReplacement("kafka-1:9092", harness.kafka().bootstrapServers())
               .withReplacement(
                   "--systemd-unit kafka", "--systemd-unit kafka@{id} " + sshd.sluiceOptions());
