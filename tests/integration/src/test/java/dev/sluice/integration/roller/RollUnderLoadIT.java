@@ -114,6 +114,7 @@ class RollUnderLoadIT {
   }
 
   @Test
+  @Tag("acceptance")
   void shouldRestartEachNodeOnceWhenRollerIsKilledThreeTimes() throws Exception {
     try (var harness = RollTestHarness.start(LocalClusterConfig.combined(3), dir);
         var proxy = EmbeddedProxy.startFor(harness.kafka(), "orders")) {
