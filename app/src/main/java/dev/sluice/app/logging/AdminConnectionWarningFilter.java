@@ -8,16 +8,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hides the warning that an Admin client logs for every failed connection attempt, unless debug
- * logging is on. Sluice reports the failed request instead. Raising the logger's level would also
- * hide the producer and consumer events that the audit counts.
+ * Hides the warning or authentication error that an Admin client logs for every failed connection
+ * attempt, unless debug logging is on. Sluice reports the failed request instead. Raising the
+ * logger's level would also hide the producer and consumer events that the audit counts.
  */
 public final class AdminConnectionWarningFilter extends Filter<ILoggingEvent> {
   @Override
   public FilterReply decide(ILoggingEvent event) {
-    return event.getLevel().equals(Level.WARN)
-            && event.getLoggerName().equals("org.apache.kafka.clients.NetworkClient")
+    return event.getLoggerName().equals("org.apache.kafka.clients.NetworkClient")
             && event.getMessage().startsWith("[AdminClient ")
+            && (event.getLevel().equals(Level.WARN)
+                || event.getMessage().contains("failed authentication"))
             && !LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME).isDebugEnabled()
         ? FilterReply.DENY
         : FilterReply.NEUTRAL;

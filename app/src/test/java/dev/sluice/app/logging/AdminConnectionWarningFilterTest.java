@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import ch.qos.logback.core.spi.FilterReply;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -18,5 +19,16 @@ class AdminConnectionWarningFilterTest {
     event.setMessage("[" + client + " clientId=a] Connection to node 1 failed");
 
     assertThat(new AdminConnectionWarningFilter().decide(event)).isEqualTo(expected);
+  }
+
+  @Test
+  void shouldHideAdminAuthenticationError() {
+    var event = new LoggingEvent();
+    event.setLoggerName("org.apache.kafka.clients.NetworkClient");
+    event.setLevel(Level.ERROR);
+    event.setMessage(
+        "[AdminClient clientId=a] Connection to node {} ({}) failed authentication due to: {}");
+
+    assertThat(new AdminConnectionWarningFilter().decide(event)).isEqualTo(FilterReply.DENY);
   }
 }

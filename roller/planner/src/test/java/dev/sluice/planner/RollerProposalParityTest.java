@@ -40,9 +40,7 @@ class RollerProposalParityTest {
             dedicatedControllerCluster().requestRestart("a new disk", 0, 1, 2, 3, 4, 5));
     assertThat(roll.restartOrder()).containsExactly(4, 5, 3, 0, 1, 2);
     assertThat(roll.isDone()).isTrue();
-    assertThat(roll.actions.getFirst().message())
-        .contains("requested manually")
-        .contains("a new disk");
+    assertThat(roll.actions.getFirst().message()).contains("on request").contains("a new disk");
   }
 
   @Test
@@ -114,7 +112,8 @@ class RollerProposalParityTest {
     RollTestDriver roll =
         RollTestDriver.run(MockCluster.create().brokers(0, 1).readOnlyKeys(1, "log.dirs"));
     assertThat(roll.restartOrder()).containsExactly(1);
-    assertThat(roll.actions.getFirst().message()).contains("static config changed: log.dirs");
+    assertThat(roll.actions.getFirst().message())
+        .contains("needed to apply static config: log.dirs");
   }
 
   @Test

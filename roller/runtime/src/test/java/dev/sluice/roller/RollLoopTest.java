@@ -108,9 +108,8 @@ class RollLoopTest {
         };
     roll();
     assertThat(journaled).hasSize(3);
-    assertThat(journaled.get(0))
-        .contains("\"kind\":\"acts\"", "\"2\":\"restart: requested manually");
-    assertThat(journaled.get(2)).contains("\"1\":\"restart: requested manually");
+    assertThat(journaled.get(0)).contains("\"kind\":\"acts\"", "\"2\":\"restart: on request");
+    assertThat(journaled.get(2)).contains("\"1\":\"restart: on request");
   }
 
   @Test

@@ -48,7 +48,7 @@ public final class RollPlanCommand implements Callable<Integer> {
     var config = requestOptions.loadConfig(terminal);
     var reason =
         config.platform() instanceof RollConfig.PlatformConfig.None
-            ? Optional.of(requestOptions.reason().orElse("full restart"))
+            ? Optional.of(requestOptions.reason().orElse("preview of a full restart"))
             : requestOptions.reason();
     var options =
         new RollOptions(

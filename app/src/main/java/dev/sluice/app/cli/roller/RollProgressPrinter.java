@@ -2,6 +2,7 @@ package dev.sluice.app.cli.roller;
 
 import dev.sluice.app.console.Terminal;
 import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeAssessment.RestartStatus;
 import dev.sluice.planner.model.NodeState;
@@ -23,6 +24,7 @@ import java.util.Map;
 public final class RollProgressPrinter implements RollListener {
 
   private static final int BAR_WIDTH = 20;
+  private static final String SHUTTING_DOWN = "shutting down";
 
   private final Terminal terminal;
 
@@ -37,10 +39,16 @@ public final class RollProgressPrinter implements RollListener {
   @Override
   public void onDecision(Observation observation, RollDecision decision) {
     for (var node : decision.nodes()) {
-      var key = deduplicationKey(node.state());
+      boolean shuttingDown = isShuttingDown(node, decision);
+      var key = shuttingDown ? SHUTTING_DOWN : deduplicationKey(node.state());
       var previousKey = nodeStates.put(node.nodeId(), key);
       if (previousKey != null && !previousKey.equals(key)) {
-        print(decision, "node " + node.nodeId() + " is " + node.state().message());
+        print(
+            decision,
+            "node "
+                + node.nodeId()
+                + " is "
+                + (shuttingDown ? SHUTTING_DOWN : node.state().message()));
       }
     }
     if (decision instanceof RollDecision.Wait hold) {
@@ -111,6 +119,13 @@ public final class RollProgressPrinter implements RollListener {
         + (totalNodes - remaining)
         + "/"
         + totalNodes;
+  }
+
+  /** A broker leaves the ISR during a controlled shutdown, so it is classified as catching up. */
+  private static boolean isShuttingDown(NodeAssessment node, RollDecision decision) {
+    return node.state() instanceof NodeState.CatchingUp
+        && decision instanceof RollDecision.Wait(_, _, WaitReason.MaintenanceInProgress(var steps))
+        && steps.get(node.nodeId()) == MaintenanceStep.STOP;
   }
 
   /** Includes the log count during recovery, so that each recovered log is reported. */

@@ -5,8 +5,10 @@ import dev.sluice.planner.config.ConfigChange;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.PartitionIsrStatus;
 import dev.sluice.planner.model.PlannerMessageFormat;
+import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.StopCheckResult;
@@ -65,7 +67,7 @@ public final class RollTable {
         row.addAll(locations.getOrDefault(node.nodeId(), List.of("-", "-")));
       }
       row.add(truncateTimestamps(node.state().message()));
-      row.add(truncateTimestamps(node.actionMessage()));
+      row.add(truncateTimestamps(formatAction(node)));
       rows.add(row);
     }
     return TableFormatter.format(rows);
@@ -100,6 +102,9 @@ public final class RollTable {
     result.blocked().forEach(node -> lines.addAll(format(node)));
     result.exempted().forEach(node -> lines.add("  exempt: " + node.message()));
     result.outages().forEach(outage -> lines.add("  outage: " + outage.message()));
+    if (result.isSafe() && !result.outages().isEmpty() && result.exempted().isEmpty()) {
+      lines.add("To make the check fail on an outage, pass --forbid-outages.");
+    }
     result
         .permanentError()
         .ifPresent(error -> lines.add("Waiting will not help: " + error.message()));
@@ -167,6 +172,12 @@ public final class RollTable {
       lines.add(
           "maybe_changed: Kafka does not report the value, and the desired file changed after the node started.");
     }
+    if (!NodeAssessment.configKeys(nodes, ConfigChange.Action.UNVERIFIED).isEmpty()) {
+      lines.add(
+          "unverified: Kafka does not report the value, and it is unknown whether the node started before the file changed.");
+      lines.add(
+          "  A restart loads the value, so this does not block a plan that restarts the node. Otherwise, the roll exits with status 3.");
+    }
     var uncompared =
         nodes.stream()
             .filter(NodeAssessment::lacksDesiredConfig)
@@ -176,7 +187,7 @@ public final class RollTable {
       lines.add(
           "Configuration is not compared"
               + (uncompared.size() == nodes.size() ? "" : " on nodes " + uncompared)
-              + ": no desired file is in use.");
+              + ": set configuration.file to the properties file that the nodes should use.");
     }
     return lines;
   }
@@ -218,7 +229,7 @@ public final class RollTable {
       lines.add(
           "%s, about %s"
               .formatted(
-                  PlannerMessageFormat.count(plan.steps().size(), "step"),
+                  formatBatchCount(plan.steps().size()),
                   PlannerMessageFormat.duration(plan.estimatedDuration())));
     }
     plan.parallelismHint().map(RollTable::formatHint).ifPresent(lines::add);
@@ -227,10 +238,7 @@ public final class RollTable {
 
   private static String formatHint(RollPlan.ParallelismHint hint) {
     return "With --max-parallel %d, the %d brokers restart in %s. Use it if the other brokers can carry the load."
-        .formatted(
-            hint.maxParallel(),
-            hint.brokerCount(),
-            PlannerMessageFormat.count(hint.batchCount(), "step"));
+        .formatted(hint.maxParallel(), hint.brokerCount(), formatBatchCount(hint.batchCount()));
   }
 
   public static List<String> format(RollReport report) {
@@ -257,7 +265,7 @@ public final class RollTable {
     }
     for (int i = 0; i < report.batches().size(); i++) {
       for (var outage : report.batches().get(i).outages()) {
-        lines.add("Outage announced for batch %d: %s".formatted(i + 1, outage.message()));
+        lines.add("Expected outage during batch %d: %s".formatted(i + 1, outage.message()));
       }
     }
     report
@@ -267,16 +275,27 @@ public final class RollTable {
                 lines.add("Waited " + PlannerMessageFormat.duration(duration) + ": " + reason));
     lines.add(
         report.underMinIsr().isEmpty()
-            ? "No partition with spare replicas was seen below min.insync.replicas."
+            ? "No partition with replication factor > min ISR was seen below min.insync.replicas."
             : "Partitions seen below min.insync.replicas: "
                 + String.join(", ", report.underMinIsr()));
     lines.add(
-        "%d %s in %s; the slowest cluster check took %s"
+        "%s in %s; reading the cluster state took at most %s"
             .formatted(
-                report.batches().size(),
-                report.batches().size() == 1 ? "batch" : "batches",
+                formatBatchCount(report.batches().size()),
                 PlannerMessageFormat.duration(report.duration()),
                 PlannerMessageFormat.duration(report.maxObservationTime())));
     return lines;
+  }
+
+  /** Omits a reason that the state column already shows. */
+  private static String formatAction(NodeAssessment node) {
+    return node.state() instanceof NodeState.Unknown(var reason)
+            && node.requiredAction().equals(new RequiredAction.Undetermined(reason))
+        ? node.actionMessage().replace(": " + reason, "")
+        : node.actionMessage();
+  }
+
+  private static String formatBatchCount(int count) {
+    return count + (count == 1 ? " batch" : " batches");
   }
 }

@@ -64,7 +64,7 @@ class RollTableTest {
             RollTable.format(
                     new RollPlan(done, List.of(), Duration.ZERO, List.of(), hint), List.of())
                 .getLast())
-        .startsWith("With --max-parallel 2, the 6 brokers restart in 3 steps.");
+        .startsWith("With --max-parallel 2, the 6 brokers restart in 3 batches.");
   }
 
   private static NodeAssessment readyNode(int id) {

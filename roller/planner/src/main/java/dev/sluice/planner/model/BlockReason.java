@@ -79,6 +79,10 @@ public sealed interface BlockReason {
 
     @Override
     public String message() {
+      if (caughtUpVoters.size() == voterCount) {
+        return "is needed by the quorum: stopping these nodes together would leave fewer than %d of the %d voters"
+            .formatted(voterCount / 2 + 1, voterCount);
+      }
       return "is needed by the quorum: of %d voters only %s are caught up and healthy"
           .formatted(voterCount, PlannerMessageFormat.set(caughtUpVoters));
     }

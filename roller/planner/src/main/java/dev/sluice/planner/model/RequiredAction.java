@@ -22,7 +22,7 @@ public sealed interface RequiredAction {
   record Undetermined(String reason) implements RequiredAction {
     @Override
     public String message() {
-      return "action unknown: " + reason;
+      return "cannot tell whether a restart is needed: " + reason;
     }
   }
 

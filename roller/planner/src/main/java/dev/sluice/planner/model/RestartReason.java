@@ -58,7 +58,7 @@ public sealed interface RestartReason {
 
     @Override
     public String message() {
-      return "static config changed: " + String.join(", ", keys);
+      return "needed to apply static config: " + String.join(", ", keys);
     }
   }
 
@@ -85,7 +85,7 @@ public sealed interface RestartReason {
     @Override
     public String message() {
       return switch (trigger) {
-        case BY_HAND -> "requested manually at " + requestedAt + ": " + detail;
+        case BY_HAND -> "on request (" + detail + ")";
         case CERTIFICATE -> "certificate changed: " + detail;
         case VOLUME -> "volume resize pending: " + detail;
       };

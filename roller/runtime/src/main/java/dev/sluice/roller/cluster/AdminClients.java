@@ -18,6 +18,9 @@ import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.IllegalSaslStateException;
+import org.apache.kafka.common.errors.MismatchedEndpointTypeException;
+import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -171,7 +174,13 @@ public final class AdminClients implements AutoCloseable {
     try {
       var options = new DescribeClusterOptions().timeoutMs((int) PROTOCOL_CHECK_DELAY.toMillis());
       get(client.admin().describeCluster(options).clusterId(), PROTOCOL_CHECK_DELAY);
-    } catch (ExecutionException | TimeoutException _) {
+    } catch (ExecutionException | TimeoutException e) {
+      if (e.getCause() instanceof IllegalSaslStateException) {
+        throw new IOException(
+            "Cannot connect to Kafka: the listener at %s does not use SASL. Set security.protocol to PLAINTEXT or SSL in %s."
+                .formatted(client.config().get(bootstrapKey), settings),
+            e);
+      }
       // Only a failure justifies the probe, because Kafka logs it as a failed authentication.
       Optional<String> mismatch =
           SecurityProtocolProbe.findMismatch(
@@ -212,6 +221,14 @@ public final class AdminClients implements AutoCloseable {
             && request.exceptionNow() instanceof AuthenticationException cause) {
           throw new ExecutionException(ParallelProbeRunner.errorMessage(cause), cause);
         }
+      }
+      if (!isTimeout(e)) {
+        String hint =
+            e.getCause() instanceof UnsupportedVersionException
+                    || e.getCause() instanceof MismatchedEndpointTypeException
+                ? " (--bootstrap-server needs a broker listener, and --bootstrap-controller a controller listener)"
+                : "";
+        throw new ExecutionException(ParallelProbeRunner.errorMessage(e) + hint, e);
       }
       String subject = controllers().isPresent() ? "no broker or controller" : "no broker";
       throw new ExecutionException(

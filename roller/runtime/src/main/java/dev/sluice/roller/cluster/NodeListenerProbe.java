@@ -76,7 +76,7 @@ final class NodeListenerProbe {
     String address = addresses.get(node.id());
     if (address == null) {
       throw new IOException(
-          "the node's address is unknown"
+          "the cluster does not advertise a listener for it"
               + (node.isBroker()
                   ? ""
                   : "; set --bootstrap-controller or kafka.bootstrapControllers"));
@@ -149,10 +149,11 @@ final class NodeListenerProbe {
         ? Observed.known(false, observedAt)
         : Observed.missing(
             (result.handshake() instanceof ApiVersionsProbe.Result.Refused
-                    ? "connection refused for "
-                    : "no response for ")
-                + unresponsiveFor.toSeconds()
-                + "s");
+                    ? "connection refused"
+                    : "no response")
+                + (unresponsiveFor.toSeconds() == 0
+                    ? ""
+                    : " for " + unresponsiveFor.toSeconds() + "s"));
   }
 
   /** Records addresses from cluster metadata for nodes that have none yet or have moved. */

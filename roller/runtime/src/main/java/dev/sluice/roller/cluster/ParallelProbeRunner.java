@@ -15,6 +15,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.kafka.common.errors.IllegalSaslStateException;
 import org.apache.kafka.common.errors.SslAuthenticationException;
 
@@ -115,6 +116,9 @@ final class ParallelProbeRunner implements AutoCloseable {
       description += ": " + errorMessage(cause.getCause());
     } else if (cause instanceof IllegalSaslStateException) {
       description += ". Check security.protocol: the listener may not use SASL";
+    } else if (cause instanceof ClusterAuthorizationException && message.startsWith("Request ")) {
+      // Kafka's message is a dump of the request.
+      description = "the principal lacks an ACL on the Cluster resource";
     }
     // The cause of a failed command is at the end.
     return description.length() <= MAX_MESSAGE_CHARS

@@ -148,9 +148,14 @@ public final class CommandPlatform implements Platform {
 
   @Override
   public String name() {
-    return commands.stop().isPresent()
-        ? "restarted with stop and start commands"
-        : "restarted with platform.command.restart";
+    String method =
+        SshSystemdCommands.findUnit(commands.start().arguments())
+            .map(unit -> "systemd unit " + unit)
+            .orElse(commands.stop().isPresent() ? "stop and start commands" : "a restart command");
+    List<String> hooks =
+        commands.hooks().keySet().stream().sorted().map(MaintenanceStep::description).toList();
+    return "using %s (%s)"
+        .formatted(method, hooks.isEmpty() ? "no hooks" : String.join(", ", hooks));
   }
 
   @Override
@@ -269,7 +274,7 @@ public final class CommandPlatform implements Platform {
     List<String> command = expand(commands.status(), node);
     CommandResult result = CommandResult.run(command, commands.statusTimeout());
     try {
-      return StatusCommandOutput.parse(result.output());
+      return StatusCommandOutput.parse(result.output(), SshSystemdCommands.findUnit(command));
     } catch (IOException e) {
       result.outputOrThrow(command);
       throw e;

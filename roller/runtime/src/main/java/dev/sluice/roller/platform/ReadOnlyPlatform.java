@@ -17,7 +17,7 @@ public final class ReadOnlyPlatform implements Platform {
 
   @Override
   public String name() {
-    return "observed through Kafka only";
+    return "read-only (process status and restarts need --ssh or a platform)";
   }
 
   @Override

@@ -17,6 +17,9 @@ public record SshSystemdCommands(String unit, Optional<String> user, List<String
   /** Excludes wildcards, with which systemctl would stop several units. */
   private static final Pattern UNIT = Pattern.compile("[\\w{][\\w:.@\\\\{}-]*");
 
+  private static final Pattern SYSTEMCTL_CALL =
+      Pattern.compile("systemctl (?:show|start|restart) ['\\\\]*(" + UNIT.pattern() + ")");
+
   private static final List<String> DEFAULT_OPTIONS =
       List.of("ConnectTimeout=5", "ServerAliveInterval=15", "LogLevel=ERROR");
   private static final String SELECT_SUDO = "sudo=\"sudo -n\"; [ \"$(id -u)\" = 0 ] && sudo=; ";
@@ -26,6 +29,15 @@ public record SshSystemdCommands(String unit, Optional<String> user, List<String
       throw new IllegalArgumentException("'" + unit + "' is not the name of a systemd unit");
     }
     options = List.copyOf(options);
+  }
+
+  /** Returns the unit that a command passes to systemctl, if any. Use it only in messages. */
+  static Optional<String> findUnit(List<String> command) {
+    return SYSTEMCTL_CALL
+        .matcher(String.join(" ", command))
+        .results()
+        .map(match -> match.group(1))
+        .findFirst();
   }
 
   /** Sets the time zone because older versions of systemctl lack {@code --timestamp}. */

@@ -40,12 +40,17 @@ record StatusCommandOutput(
   private static final String MONOTONIC_START = "ExecMainStartTimestampMonotonic";
 
   static StatusCommandOutput parse(String output) throws IOException {
+    return parse(output, Optional.empty());
+  }
+
+  /** Uses {@code unit} in error messages if the output does not name the systemd unit. */
+  static StatusCommandOutput parse(String output, Optional<String> unit) throws IOException {
     Map<String, String> fields = parsePairs(output);
     String loadState = fields.getOrDefault("LoadState", "loaded");
     if (!loadState.equals("loaded")) {
       throw new IOException(
           "systemd cannot load the unit %s (%s)"
-              .formatted(fields.getOrDefault("Id", "of this node"), loadState));
+              .formatted(fields.getOrDefault("Id", unit.orElse("of this node")), loadState));
     }
     boolean hasMainProcess =
         !fields.getOrDefault("MainPID", "0").equals("0")
@@ -85,11 +90,23 @@ record StatusCommandOutput(
         processState,
         since.orElse(PlatformStatus.UNKNOWN_SINCE),
         running && !fields.getOrDefault("ready", "true").equals("false"),
-        fields.getOrDefault("reason", fields.getOrDefault("Result", "")),
+        fields.getOrDefault(
+            "reason", describeResult(fields.getOrDefault("Result", ""), processState)),
         since.isPresent() ? parseAge(fields, since.get(), running) : Optional.empty(),
         running && hasMainProcess && fields.containsKey(MONOTONIC_START)
             ? Optional.of(fields.get("MainPID") + "@" + fields.get(MONOTONIC_START))
             : Optional.empty());
+  }
+
+  /** systemd reports {@code success} for any unit that has not failed. */
+  private static String describeResult(String result, ProcessState state) {
+    if (!result.equals("success")) {
+      return result;
+    }
+    return switch (state) {
+      case ABSENT, CANNOT_START -> "the unit is stopped, and systemd reports no failure";
+      case PENDING, RUNNING -> "";
+    };
   }
 
   /** Prefers the monotonic clock, because NTP often steps the wall clock soon after a reboot. */

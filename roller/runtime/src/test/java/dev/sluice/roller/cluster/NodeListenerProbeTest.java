@@ -141,7 +141,7 @@ class NodeListenerProbeTest {
       assertThat(
               probe.responsiveness(
                   node, Observed.known(refused(), NOW), longRunning, STARTUP_TIMEOUT))
-          .isEqualTo(Observed.missing("connection refused for 0s"));
+          .isEqualTo(Observed.missing("connection refused"));
       var beforeThreshold = NOW.plusSeconds(29);
       assertThat(
               probe.responsiveness(

@@ -87,6 +87,22 @@ class CommandPlatformTest {
   }
 
   @Test
+  void shouldNameSystemdUnit() {
+    var ssh = new SshSystemdCommands("kafka@{id}", Optional.empty(), List.of());
+    var unit = SshSystemdCommands.findUnit(ssh.status().arguments());
+
+    assertThat(SshSystemdCommands.findUnit(ssh.start().arguments())).contains("kafka@{id}");
+    assertThatThrownBy(() -> StatusCommandOutput.parse("LoadState=not-found", unit))
+        .hasMessage("systemd cannot load the unit kafka@{id} (not-found)");
+  }
+
+  @Test
+  void shouldNotDescribeStoppedUnitAsSuccess() throws IOException {
+    assertThat(StatusCommandOutput.parse("ActiveState=inactive\nResult=success").reason())
+        .startsWith("the unit is stopped");
+  }
+
+  @Test
   void shouldParseSystemctlOutput() throws IOException {
     var active =
         StatusCommandOutput.parse(

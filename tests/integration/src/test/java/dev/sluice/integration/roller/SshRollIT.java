@@ -37,11 +37,11 @@ class SshRollIT {
 
       assertThat(roll("plan" + cluster, "", 0))
           .containsPattern("1 +\\S*broker\\S* +(localhost|127.0.0.1) +east +ready")
-          .contains("3 steps");
+          .contains("3 batches");
       assertThat(roll(run + "typo{id}", "y", 1)).contains("typo1.service (not-found)");
       assertThat(roll(run + "kafka@1", "y", 1)).containsIgnoringCase("nodes 1 and 2");
       assertThat(roll(run + "kafka@{id} >/dev/null", "", 1))
-          .contains("3 steps", "[y/N]", "not confirmed");
+          .contains("3 batches", "[y/N]", "not confirmed");
       assertThat(harness.startCounts().values()).containsOnly(1);
 
       var hook = " \"systemctl show 'kafka@{id}' | grep ActiveState >> ~/../states\"";
