@@ -34,6 +34,7 @@ public final class ClusterStarter {
   private final Instant requestedAt = Instant.now();
   private final Set<Integer> startedIds = new TreeSet<>();
   private RollOptions options;
+  private boolean recordedRequest;
   private Optional<String> clusterId = Optional.empty();
   private List<NodeMaintenance> unfinishedMaintenance = List.of();
 
@@ -100,6 +101,11 @@ public final class ClusterStarter {
   /** Returns the options for the roll that follows {@link #open}. */
   public RollOptions options() {
     return options;
+  }
+
+  /** Returns whether the journal's unfinished roll was begun by this cold start. */
+  public boolean hasRecordedRequest() {
+    return recordedRequest;
   }
 
   public boolean hasStartedNodes() {
@@ -228,6 +234,7 @@ public final class ClusterStarter {
                   options.resumes(roll.request())
                       || roll.history().maintenance().findConflict(false, Set.of()).isPresent())
           .isEmpty()) {
+        recordedRequest = true;
         journal.appendRequest(new RollRequest(requestedAt, options.reason(), options.nodeIds()));
         options =
             new RollOptions(

@@ -55,12 +55,12 @@ final class RollNodeResolver {
         NodeDiscovery.discover(
             adminClients, clusterId, config.observationTimeout(), config.nodes(), savedNodes());
     try {
-      NodeInventory.of(clusterId, config.kafka().bootstrapServers(), discovered.nodes())
-          .write(config.stateDir());
+      save(discovered.nodes());
     } catch (IOException e) {
       // Read-only commands work without it, and a roll fails when it takes the lock.
       LOG.atDebug().setCause(e).log("Cannot save the node inventory");
     }
+    adminClients.addBootstrapServers(discovered.nodes(), config.observationTimeout());
     return applyConfig(discovered);
   }
 
@@ -96,10 +96,14 @@ final class RollNodeResolver {
             "Node " + id + " is not in " + NodeInventory.file(config.stateDir(), clusterId) + ".");
       }
     }
-    NodeInventory.of(
-            clusterId,
-            config.kafka().bootstrapServers(),
-            saved.stream().filter(node -> !nodeIds.contains(node.id())).toList())
+    save(saved.stream().filter(node -> !nodeIds.contains(node.id())).toList());
+  }
+
+  private void save(List<RollNode> nodes) throws IOException {
+    var inventory = NodeInventory.of(clusterId, config.kafka().bootstrapServers(), nodes);
+    NodeInventory.read(config.stateDir(), clusterId)
+        .map(inventory::withAddressesOf)
+        .orElse(inventory)
         .write(config.stateDir());
   }
 

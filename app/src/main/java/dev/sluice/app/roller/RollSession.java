@@ -6,6 +6,7 @@ import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
 import dev.sluice.kubernetes.KubernetesRollContext;
 import dev.sluice.roller.cluster.AdminClients;
 import dev.sluice.roller.cluster.MetadataVersionProbe;
+import dev.sluice.roller.cluster.NodeInventory;
 import dev.sluice.roller.cluster.RollRunner;
 import java.io.IOException;
 import java.time.Duration;
@@ -22,6 +23,7 @@ import javax.security.auth.login.LoginException;
 public final class RollSession implements AutoCloseable {
 
   private static final Duration CLUSTER_ID_TIMEOUT = Duration.ofSeconds(15);
+  private static final Duration FALLBACK_DELAY = Duration.ofSeconds(5);
   private static final Pattern CLUSTER_ID = Pattern.compile("[A-Za-z0-9_-]{1,64}");
 
   private final AdminClients adminClients;
@@ -47,7 +49,11 @@ public final class RollSession implements AutoCloseable {
   /** Opens a session that needs no response from Kafka if the cluster ID is known. */
   static RollSession open(RollConfig config, Optional<String> knownClusterId)
       throws IOException, InterruptedException {
-    var adminConfig = config.kafka();
+    var fallback = findFallback(config);
+    var adminConfig =
+        fallback
+            .map(inventory -> withSavedAddresses(config.kafka(), inventory))
+            .orElse(config.kafka());
     var adminClients = openAdminClients(adminConfig);
     Optional<KubernetesRollContext> kubernetes = Optional.empty();
     try {
@@ -59,6 +65,14 @@ public final class RollSession implements AutoCloseable {
               ? knownClusterId.get()
               : adminClients.fetchClusterId(CLUSTER_ID_TIMEOUT);
       checkClusterId(clusterId);
+      if (fallback.isPresent() && !fallback.get().clusterId().equals(clusterId)) {
+        throw new IOException(
+            "%s did not respond, and the addresses in %s now lead to another cluster, %s. Specify other bootstrap servers, or delete that file."
+                .formatted(
+                    config.kafka().bootstrapServers(),
+                    NodeInventory.file(config.stateDir(), fallback.get().clusterId()),
+                    clusterId));
+      }
       MetadataVersionProbe.checkCompatibility(adminClients);
       var runner =
           new RollComponentsFactory(config, clusterId, kubernetes).createRunner(adminClients);
@@ -73,13 +87,48 @@ public final class RollSession implements AutoCloseable {
               + e.getMessage()
               + ". Check the address and the client settings (--command-config or kafka.properties).";
       throw AdminClients.isTimeout(e)
-          ? new ClusterUnreachableException(message)
+          ? new ClusterUnreachableException(
+              message
+                  + " List several bootstrap servers, separated by commas, in case one is stopped.")
           : new IOException(message, e);
     } catch (IOException | InterruptedException | RuntimeException e) {
       adminClients.close();
       kubernetes.ifPresent(KubernetesRollContext::close);
       throw e;
     }
+  }
+
+  /** Returns the inventory if it has further addresses and no bootstrap server responds. */
+  private static Optional<NodeInventory> findFallback(RollConfig config)
+      throws IOException, InterruptedException {
+    var servers = config.kafka().bootstrapServers();
+    Optional<NodeInventory> inventory;
+    try {
+      inventory =
+          NodeInventory.find(config.stateDir(), servers)
+              .filter(saved -> !saved.otherAddresses(servers).isEmpty());
+    } catch (IOException _) {
+      // An ambiguous or unreadable inventory must not block bootstrap servers that respond.
+      return Optional.empty();
+    }
+    if (inventory.isEmpty()) {
+      return inventory;
+    }
+    try (var clients = openAdminClients(config.kafka())) {
+      return clients.brokersRespond(FALLBACK_DELAY) ? Optional.empty() : inventory;
+    } catch (ClusterUnreachableException _) {
+      return inventory;
+    }
+  }
+
+  private static RollConfig.AdminConfig withSavedAddresses(
+      RollConfig.AdminConfig config, NodeInventory inventory) {
+    var servers = config.bootstrapServers();
+    return new RollConfig.AdminConfig(
+        servers + "," + String.join(",", inventory.otherAddresses(servers)),
+        config.bootstrapControllers(),
+        config.properties(),
+        config.controllerProperties());
   }
 
   /** Passes a cluster's journal entries to the consumer without contacting Kafka. */

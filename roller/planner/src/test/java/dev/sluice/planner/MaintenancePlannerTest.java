@@ -103,6 +103,7 @@ class MaintenancePlannerTest {
             .withMaintenanceSteps(STEPS.stream().filter(step -> !step.isHook()).toList())
             .maintenance();
 
+    assertThat(state.canBeAbandoned()).isFalse();
     assertThat(state.findConflict(true, Set.of(0, 1))).isEmpty();
     assertThat(state.findConflict(false, Set.of(0, 1)).orElseThrow()).contains("new roll");
     assertThat(state.findConflict(true, Set.of(1)).orElseThrow()).contains("skipped");

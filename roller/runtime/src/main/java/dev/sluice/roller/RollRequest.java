@@ -4,7 +4,9 @@ import java.time.Instant;
 import java.util.Collections;
 import java.util.Optional;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /**
  * A request to roll a cluster.
@@ -22,5 +24,16 @@ public record RollRequest(Instant requestedAt, Optional<String> reason, Set<Inte
 
   public boolean includes(int nodeId) {
     return nodeIds.isEmpty() || nodeIds.contains(nodeId);
+  }
+
+  /** Returns the options that repeat this request, quoted for a shell. */
+  public String toCommandLine() {
+    var options = new StringJoiner(" ");
+    reason.ifPresent(text -> options.add("--reason '" + text.replace("'", "'\\''") + "'"));
+    if (!nodeIds.isEmpty()) {
+      options.add(
+          "--node " + nodeIds.stream().map(String::valueOf).collect(Collectors.joining(",")));
+    }
+    return options.toString();
   }
 }

@@ -9,6 +9,7 @@ import dev.sluice.app.roller.ClusterStarter;
 import dev.sluice.app.roller.api.RollPlanJson;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.planner.model.RollDecision;
+import dev.sluice.roller.RollJournal;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.cluster.RollRunner;
 import java.io.IOException;
@@ -100,7 +101,13 @@ public final class RollPlanCommand implements Callable<Integer> {
       RollRunner runner, RollOptions options, OutputOption output, Terminal terminal)
       throws IOException, InterruptedException {
     var plan = runner.plan(options);
-    var unfinished = runner.unfinishedRoll();
+    var earlier = runner.unfinishedRoll();
+    var refusal = earlier.flatMap(roll -> runner.findRefusal(roll, options));
+    if (refusal.isPresent()) {
+      RollTable.format(plan.nextDecision().nodes()).forEach(terminal.err()::println);
+      throw new CommandFailedException(refusal.get());
+    }
+    var unfinished = earlier.map(RollJournal.UnfinishedRoll::request);
     if (output.format() == OutputOption.Format.table) {
       terminal.out().println("Kafka cluster " + runner.clusterId() + ", " + runner.platformName());
       unfinished

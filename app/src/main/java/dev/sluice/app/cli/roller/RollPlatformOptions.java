@@ -92,6 +92,16 @@ final class RollPlatformOptions {
     root.putObject("platform").set("command", platform);
   }
 
+  /** Without a reason, the hooks would silently skip every node that is up to date. */
+  void checkHooksHaveReason(Optional<String> reason) {
+    if (ssh
+        && reason.isEmpty()
+        && Stream.of(beforeStop, whileStopped, afterReady).anyMatch(Objects::nonNull)) {
+      throw usageError(
+          "--before-stop, --while-stopped and --after-ready require --reason, because hooks run only on nodes that are restarted.");
+    }
+  }
+
   private void overrideHook(ObjectNode platform, String name, @Nullable String script) {
     if (script != null) {
       var hook = platform.withObject("/hooks/" + name, JsonNode.OverwriteMode.ALL, false);

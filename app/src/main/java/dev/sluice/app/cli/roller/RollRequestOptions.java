@@ -52,6 +52,7 @@ final class RollRequestOptions {
   }
 
   RollConfig loadConfig(Terminal terminal) {
+    platformOptions.checkHooksHaveReason(reason());
     return forbidOutages.applyTo(configOptions.loadConfig(terminal, platformOptions::override));
   }
 

@@ -16,11 +16,11 @@ import dev.sluice.app.roller.api.RollMetrics;
 import dev.sluice.app.roller.api.RollStatusServer;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.roller.CompositeRollListener;
+import dev.sluice.roller.RollJournal;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollLoop;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollOutcome;
-import dev.sluice.roller.RollRequest;
 import dev.sluice.roller.RollStatusTracker;
 import dev.sluice.roller.cluster.RollRunner;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -142,6 +142,12 @@ public final class RollRunCommand implements Callable<Integer> {
     var options = starter.options();
     terminal.err().println("Kafka cluster " + runner.clusterId() + ", " + runner.platformName());
     runner.verifyPlatform(options);
+    var earlier = runner.unfinishedRoll().filter(_ -> !starter.hasRecordedRequest());
+    var resumed = earlier.filter(roll -> options.resumes(roll.request()));
+    earlier
+        .filter(_ -> options.noResume())
+        .flatMap(RollNotices::abandoning)
+        .ifPresent(terminal.err()::println);
     if (!yes && ConfirmationPrompt.isAvailable()) {
       confirm(runner, options, starter.hasStartedNodes());
     }
@@ -157,8 +163,21 @@ public final class RollRunCommand implements Callable<Integer> {
     server.ifPresent(listeners::add);
     try {
 
-      var outcome = runner.run(options, new CompositeRollListener(listeners), this::onRollStarted);
-      int status = printOutcome(outcome, tracker);
+      var outcome =
+          runner.run(
+              options,
+              new CompositeRollListener(listeners),
+              (_, _, loop) -> onRollStarted(resumed, loop));
+      boolean unchanged =
+          outcome instanceof RollOutcome.Finished
+              && !starter.hasStartedNodes()
+              && tracker.status().stream()
+                  .allMatch(current -> current.report().batches().isEmpty());
+      var notice =
+          resumed
+              .map(RollNotices::reportScope)
+              .or(() -> unchanged ? Optional.of(RollNotices.unchanged(options)) : Optional.empty());
+      int status = printOutcome(outcome, tracker, notice);
       if (status == ExitStatus.SUCCESS) {
         RollPlanCommand.printMetadataVersionNotice(runner, output, terminal);
       }
@@ -188,6 +207,10 @@ public final class RollRunCommand implements Callable<Integer> {
 
   private void confirm(RollRunner runner, RollOptions options, boolean nodesStarted)
       throws IOException, InterruptedException {
+    var refusal = runner.unfinishedRoll().flatMap(roll -> runner.findRefusal(roll, options));
+    if (refusal.isPresent()) {
+      throw new CommandFailedException(refusal.get());
+    }
     RollTable.format(runner.plan(options), runner.nodes()).forEach(terminal.err()::println);
     if (!ConfirmationPrompt.ask("Start the roll?", System.in, terminal.err())) {
       throw new CommandFailedException(
@@ -211,19 +234,13 @@ public final class RollRunCommand implements Callable<Integer> {
     return Optional.of(server);
   }
 
-  private void onRollStarted(RollRequest request, boolean resumed, RollLoop loop) {
+  private void onRollStarted(Optional<RollJournal.UnfinishedRoll> resumed, RollLoop loop) {
     Signals.onTermination(name -> loop.stopAfterBatch("received " + name));
-    if (resumed) {
-      terminal
-          .err()
-          .println(
-              "Resuming the roll requested at "
-                  + request.requestedAt()
-                  + ". Use --no-resume to start a new one.");
-    }
+    resumed.map(RollNotices::resuming).ifPresent(terminal.err()::println);
   }
 
-  private int printOutcome(RollOutcome outcome, RollStatusTracker tracker) {
+  private int printOutcome(
+      RollOutcome outcome, RollStatusTracker tracker, Optional<String> notice) {
     var current = tracker.status();
     if (output.format() == OutputOption.Format.table) {
       current.ifPresent(
@@ -233,6 +250,7 @@ public final class RollRunCommand implements Callable<Integer> {
                 .forEach(terminal.out()::println);
             RollTable.format(status.report()).forEach(terminal.out()::println);
           });
+      notice.ifPresent(terminal.out()::println);
       terminal.out().println(outcome.message());
       if (outcome instanceof RollOutcome.Halted(_, var logTail)) {
         logTail.forEach(
@@ -242,6 +260,7 @@ public final class RollRunCommand implements Callable<Integer> {
             });
       }
     } else {
+      notice.ifPresent(terminal.err()::println);
       terminal
           .out()
           .println(

@@ -78,4 +78,20 @@ class RollRequestOptionsTest {
     assertThat(commands.restartTimeout()).hasHours(1);
     assertThat(commands.start().arguments()).startsWith("ssh").containsSequence("-l", "ops");
   }
+
+  @Test
+  void shouldRejectHookWithoutReason() {
+    var command =
+        CommandLine.populateCommand(
+            new TestCommand(),
+            "--bootstrap-server=kafka:1",
+            "--ssh",
+            "--systemd-unit=kafka",
+            "--while-stopped=true");
+    var silent = new PrintWriter(new StringWriter());
+
+    assertThatThrownBy(() -> command.options.loadConfig(new Terminal(silent, silent, false)))
+        .isInstanceOf(CommandLine.ParameterException.class)
+        .hasMessageContaining("require --reason");
+  }
 }

@@ -38,6 +38,18 @@ public record MaintenanceState(
     return forNode(nodeId).filter(NodeMaintenance::awaitsBatch).isPresent();
   }
 
+  /** Returns the state that still matters after the operator has asked to discard the roll. */
+  public MaintenanceState withoutAbandonableNodes() {
+    var kept = new TreeMap<>(nodes);
+    kept.values().removeIf(NodeMaintenance::canBeAbandoned);
+    return new MaintenanceState(steps, kept);
+  }
+
+  /** Returns whether the operator may discard the roll. */
+  public boolean canBeAbandoned() {
+    return withoutAbandonableNodes().findConflict(false, Set.of()).isEmpty();
+  }
+
   public MaintenanceState with(NodeMaintenance node) {
     var updated = new TreeMap<>(nodes);
     updated.put(node.nodeId(), node);

@@ -57,6 +57,11 @@ public record NodeMaintenance(
     return !isRunning() && remaining.stream().anyMatch(MaintenanceStep::stopsNode);
   }
 
+  /** Returns whether no stop was attempted and no hook is running. */
+  public boolean canBeAbandoned() {
+    return awaitsBatch() && restart.isEmpty();
+  }
+
   /** Returns whether the node is meant to be down, so that restart timeouts do not apply. */
   public boolean expectsDowntime() {
     return !isComplete()

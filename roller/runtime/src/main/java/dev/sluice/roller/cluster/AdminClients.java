@@ -5,9 +5,11 @@ import dev.sluice.roller.RollNode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -16,6 +18,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.IllegalSaslStateException;
@@ -43,7 +46,8 @@ public final class AdminClients implements AutoCloseable {
    */
   private static final String REBOOTSTRAP_TRIGGER_MS = "10000";
 
-  private final ConfiguredClient brokers;
+  private final Set<String> bootstrapServers;
+  private volatile ConfiguredClient brokers;
   private volatile Optional<ConfiguredClient> controllers;
   private final Map<String, Object> controllerConfig;
 
@@ -51,6 +55,9 @@ public final class AdminClients implements AutoCloseable {
       ConfiguredClient brokers,
       Optional<ConfiguredClient> controllers,
       Map<String, Object> controllerConfig) {
+    this.bootstrapServers =
+        NodeInventory.split(
+            String.valueOf(brokers.config().get(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG)));
     this.brokers = brokers;
     this.controllers = controllers;
     this.controllerConfig = controllerConfig;
@@ -108,6 +115,36 @@ public final class AdminClients implements AutoCloseable {
         AdminClientConfig.METADATA_RECOVERY_REBOOTSTRAP_TRIGGER_MS_CONFIG, REBOOTSTRAP_TRIGGER_MS);
     config.putIfAbsent(AdminClientConfig.ENABLE_METRICS_PUSH_CONFIG, "false");
     return new ConfiguredClient(Admin.create(config), config);
+  }
+
+  /**
+   * Adds the brokers to the bootstrap servers, so that a rebootstrap does not depend on a broker
+   * that the roll has stopped. May replace the client, so no request may be in flight.
+   *
+   * @param timeout how long to wait for a new client to connect
+   */
+  public synchronized void addBootstrapServers(List<RollNode> nodes, Duration timeout)
+      throws InterruptedException {
+    List<String> addresses =
+        nodes.stream().filter(RollNode::isBroker).flatMap(node -> node.address().stream()).toList();
+    if (bootstrapServers.containsAll(addresses)) {
+      return;
+    }
+    ConfiguredClient previous = brokers;
+    Map<String, Object> config = new HashMap<>(previous.config());
+    config.put(
+        AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG,
+        Stream.concat(bootstrapServers.stream(), addresses.stream()).distinct().toList());
+    try {
+      brokers = new ConfiguredClient(Admin.create(config), previous.config());
+    } catch (KafkaException _) {
+      // The exception can quote a password.
+      LOG.warn("Cannot add {} to the bootstrap servers", addresses);
+      return;
+    }
+    bootstrapServers.addAll(addresses);
+    previous.admin().close(Duration.ZERO);
+    var _ = brokersRespond(timeout);
   }
 
   Admin brokers() {

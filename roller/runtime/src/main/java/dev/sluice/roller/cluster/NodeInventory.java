@@ -25,7 +25,8 @@ import java.util.stream.Collectors;
  * The nodes that a cluster had when it last responded, saved so that they can be found while they
  * are down.
  *
- * @param bootstrapAddresses the addresses that identify the cluster when it cannot report its ID
+ * @param bootstrapAddresses the addresses that identify the cluster when it cannot report its ID,
+ *     and that are tried if the bootstrap servers do not respond
  */
 public record NodeInventory(
     String clusterId, Set<String> bootstrapAddresses, List<RollNode> nodes) {
@@ -38,6 +39,23 @@ public record NodeInventory(
         .filter(RollNode::isBroker)
         .forEach(node -> node.address().ifPresent(addresses::add));
     return new NodeInventory(clusterId, addresses, nodes);
+  }
+
+  /** Keeps the earlier addresses of the same listener while Kafka omits a broker that is down. */
+  public NodeInventory withAddressesOf(NodeInventory earlier) {
+    if (nodes.stream().noneMatch(node -> node.isBroker() && node.address().isEmpty())
+        || Collections.disjoint(bootstrapAddresses, earlier.bootstrapAddresses())) {
+      return this;
+    }
+    Set<String> addresses = new TreeSet<>(bootstrapAddresses);
+    addresses.addAll(earlier.bootstrapAddresses());
+    return new NodeInventory(clusterId, addresses, nodes);
+  }
+
+  /** Returns the saved addresses that are not among the given ones. */
+  public List<String> otherAddresses(String bootstrapServers) {
+    Set<String> given = split(bootstrapServers);
+    return bootstrapAddresses.stream().filter(address -> !given.contains(address)).toList();
   }
 
   public static Path file(Path stateDir, String clusterId) {
@@ -135,7 +153,7 @@ public record NodeInventory(
         Optional.ofNullable(json.path("rack").textValue()));
   }
 
-  private static Set<String> split(String addresses) {
+  static Set<String> split(String addresses) {
     return Arrays.stream(addresses.split(",", -1))
         .map(String::strip)
         .filter(address -> !address.isEmpty())

@@ -128,9 +128,9 @@ public final class RollRunner {
     }
   }
 
-  /** Returns the request of the latest roll unless it finished. Does not require the lock. */
-  public Optional<RollRequest> unfinishedRoll() throws IOException {
-    return store.readUnfinishedRoll().map(RollJournal.UnfinishedRoll::request);
+  /** Returns the latest roll unless it finished. Does not require the lock. */
+  public Optional<RollJournal.UnfinishedRoll> unfinishedRoll() throws IOException {
+    return store.readUnfinishedRoll();
   }
 
   /**
@@ -204,8 +204,9 @@ public final class RollRunner {
     var resumable = unfinished.filter(roll -> options.resumes(roll.request()));
     var request = resumable.map(RollJournal.UnfinishedRoll::request).orElse(newRequest);
     var history = resumable.map(RollJournal.UnfinishedRoll::history).orElse(RollHistory.EMPTY);
-    if (unfinished.isPresent()) {
-      checkMaintenance(unfinished.get(), resumable.isPresent());
+    var refusal = unfinished.flatMap(roll -> findRefusal(roll, options));
+    if (refusal.isPresent()) {
+      throw new IOException(refusal.get());
     }
     var listeners = new ArrayList<>(platformListeners);
     listeners.add(listener);
@@ -259,29 +260,25 @@ public final class RollRunner {
         .orElse(List.of());
   }
 
-  /** Refuses a roll that would abandon a node in the middle of its maintenance. */
-  private void checkMaintenance(RollJournal.UnfinishedRoll roll, boolean resuming)
-      throws IOException {
+  /** Explains why {@link #run} refuses options that would abandon a node's maintenance. */
+  public Optional<String> findRefusal(RollJournal.UnfinishedRoll roll, RollOptions options) {
 
     var includedIds =
         context.nodes().stream()
             .map(RollNode::id)
             .filter(id -> !basePolicy.skippedNodes().contains(id))
             .collect(Collectors.toSet());
-    var conflict =
-        roll.history()
-            .withMaintenanceSteps(maintenanceSteps())
-            .maintenance()
-            .findConflict(resuming, includedIds);
-    if (conflict.isPresent()) {
-      var request = roll.request();
-      throw new IOException(
-          "%s. Resume the earlier roll with its configuration, %s and %s, without --no-resume."
-              .formatted(
-                  conflict.get(),
-                  request.reason().map(reason -> "--reason '" + reason + "'").orElse("no --reason"),
-                  request.nodeIds().isEmpty() ? "no --node" : "--node for " + request.nodeIds()));
-    }
+    var maintenance = roll.history().withMaintenanceSteps(maintenanceSteps()).maintenance();
+    var arguments = roll.request().toCommandLine();
+    var advice =
+        (maintenance.canBeAbandoned() ? "To abandon the earlier roll, pass --no-resume. " : "")
+            + "To resume the earlier roll, use its configuration and hooks, and "
+            + (arguments.isEmpty()
+                ? "omit --reason, --node and --no-resume."
+                : "replace any --reason, --node and --no-resume with: " + arguments);
+    return (options.noResume() ? maintenance.withoutAbandonableNodes() : maintenance)
+        .findConflict(options.resumes(roll.request()), includedIds)
+        .map(conflict -> conflict + ". " + advice);
   }
 
   private void checkNodeIds(RollOptions options) throws IOException {

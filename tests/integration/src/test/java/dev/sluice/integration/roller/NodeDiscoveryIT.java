@@ -79,10 +79,12 @@ class NodeDiscoveryIT {
         kafka.nodes().stream().filter(LocalNode::isAlive).forEach(LocalNode::kill);
         assertThat(roll(kafka, platform, "state", 0, "run", "--reason", "outage"))
             .containsSubsequence("Starting controllers [1, 2, 3]", "Starting brokers [4]")
-            .doesNotContain("could not be established");
+            .doesNotContain("could not be established", "Resuming");
         assertThat(harness.startCounts().values()).containsOnly(++starts);
         assertThat(harness.downNodeIds()).isEmpty();
       }
+
+      verifyStoppedBootstrapServer(kafka, withoutNodes);
 
       assertThat(roll(kafka, "", "state", 1, "forget", "--node", "4"))
           .contains("Kafka still reports node 4");
@@ -98,6 +100,44 @@ class NodeDiscoveryIT {
     }
   }
 
+  /** A failed hook leaves the only bootstrap server stopped. */
+  private void verifyStoppedBootstrapServer(LocalCluster kafka, String restartPlatform)
+      throws Exception {
+    String server;
+    try (var admin = admin(kafka)) {
+      var broker =
+          admin.describeCluster().nodes().get().stream()
+              .filter(node -> node.id() == 4)
+              .findFirst()
+              .orElseThrow();
+      server = "--bootstrap-server=" + broker.host() + ":" + broker.port();
+    }
+    var repaired = dir.resolve("repaired");
+    var platform =
+        restartPlatform.replaceFirst(
+            "restart:(.*) restart,(.*)",
+            "stop:$1 stop,$2\n    start:$1 start,$2\n    hooks: { whileStopped: { command: [test, -e, '"
+                + repaired
+                + "'] } }");
+    String[] run = {"run", server, "--reason=patch", "--node=4"};
+
+    assertThat(roll(kafka, platform, "single", 3, run)).contains("node 4 was left stopped");
+    assertThat(roll(kafka, platform, "single", 1, "plan", server))
+        .contains("a new roll cannot start", "--reason 'patch' --node 4");
+
+    var clusterId = kafka.clusterId();
+    Files.copy(
+        dir.resolve("single/" + clusterId + "/inventory.json"),
+        Files.createDirectories(dir.resolve("reused/other")).resolve("inventory.json"));
+    assertThat(roll(kafka, "", "reused", 1, "check", server, "--node=1"))
+        .contains("another cluster, " + clusterId);
+
+    Files.createFile(repaired);
+    assertThat(roll(kafka, platform, "single", 0, run))
+        .contains("resumed the restart of node 4")
+        .doesNotContain("--no-resume");
+  }
+
   private static Admin admin(LocalCluster kafka) {
     return Admin.create(Map.of("bootstrap.servers", kafka.bootstrapServers()));
   }
@@ -109,8 +149,10 @@ class NodeDiscoveryIT {
         Files.writeString(dir.resolve("roll.yaml"), platform + POLICY + "stateDir: " + stateDir);
     var arguments = new ArrayList<>(List.of("roll"));
     arguments.addAll(List.of(command));
-    arguments.addAll(
-        List.of("-c", file.toString(), "--bootstrap-server", kafka.bootstrapServers()));
+    arguments.addAll(List.of("-c", file.toString()));
+    if (arguments.stream().noneMatch(argument -> argument.startsWith("--bootstrap-server"))) {
+      arguments.add("--bootstrap-server=" + kafka.bootstrapServers());
+    }
     try (var process = SluiceProcess.start(arguments.toArray(String[]::new))) {
       assertThat(process.awaitExit(Duration.ofMinutes(5)))
           .as(process.output())

@@ -1,0 +1,58 @@
+package dev.sluice.app.cli.roller;
+
+import dev.sluice.planner.history.NodeMaintenance;
+import dev.sluice.roller.RollJournal.UnfinishedRoll;
+import dev.sluice.roller.RollOptions;
+import java.util.Collection;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/** Messages about a run that continues an earlier roll, discards one or has nothing to do. */
+final class RollNotices {
+  private RollNotices() {}
+
+  static String resuming(UnfinishedRoll roll) {
+    return RollTable.truncateTimestamps(
+            "Resuming the roll requested at " + roll.request().requestedAt() + ".")
+        + (roll.history().maintenance().canBeAbandoned()
+            ? " Use --no-resume to start a new one."
+            : "");
+  }
+
+  static Optional<String> abandoning(UnfinishedRoll roll) {
+    var maintenance = roll.history().maintenance();
+    var nodeIds =
+        maintenance.unfinished().stream()
+            .filter(NodeMaintenance::canBeAbandoned)
+            .map(NodeMaintenance::nodeId)
+            .toList();
+    if (nodeIds.isEmpty() || !maintenance.canBeAbandoned()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "Warning: the earlier roll's afterReady hook will not run on %s. Undo any effects of its beforeStop hook yourself."
+            .formatted(describe(nodeIds)));
+  }
+
+  static String reportScope(UnfinishedRoll roll) {
+    var nodeIds = new TreeSet<>(roll.history().nodes().keySet());
+    nodeIds.removeIf(id -> roll.history().forNode(id).pendingRestart().isEmpty());
+    roll.history().maintenance().unfinished().forEach(node -> nodeIds.add(node.nodeId()));
+    return "This report covers only the batches that began in this run."
+        + (nodeIds.isEmpty()
+            ? ""
+            : " The run also resumed the restart of " + describe(nodeIds) + ".");
+  }
+
+  static String unchanged(RollOptions options) {
+    return "No node was restarted or reconfigured. "
+        + (options.reason().isEmpty()
+            ? "To restart nodes that have no detected changes, pass --reason."
+            : "--reason does not apply to nodes that are skipped or have restarted since the request.");
+  }
+
+  private static String describe(Collection<Integer> nodeIds) {
+    return nodeIds.stream().map(id -> "node " + id).collect(Collectors.joining(", "));
+  }
+}

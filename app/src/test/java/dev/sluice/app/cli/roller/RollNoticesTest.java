@@ -1,0 +1,64 @@
+package dev.sluice.app.cli.roller;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.planner.history.NodeMaintenance;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.MaintenanceStep;
+import dev.sluice.roller.RollJournal.UnfinishedRoll;
+import dev.sluice.roller.RollRequest;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class RollNoticesTest {
+  private static final Instant NOW = Instant.ofEpochSecond(0, 123);
+  private static final RollRequest REQUEST =
+      new RollRequest(NOW, Optional.of("Bo's patch"), Set.of(3, 1));
+
+  @Test
+  void shouldAllowAbandoningAfterFailedBeforeStopHook() {
+    var roll =
+        roll(NodeMaintenance.Status.FAILED, MaintenanceStep.BEFORE_STOP, MaintenanceStep.STOP);
+
+    assertThat(RollNotices.resuming(roll)).contains("00:00:00Z.", "--no-resume");
+    assertThat(RollNotices.abandoning(roll).orElseThrow())
+        .contains("afterReady hook will not run on node 3");
+  }
+
+  @Test
+  void shouldNotOfferAbandoningRunningHookOrStoppedNode() {
+    assertThat(
+            List.of(
+                roll(
+                    NodeMaintenance.Status.RUNNING,
+                    MaintenanceStep.BEFORE_STOP,
+                    MaintenanceStep.STOP),
+                roll(NodeMaintenance.Status.FAILED, MaintenanceStep.WHILE_STOPPED)))
+        .allSatisfy(
+            roll -> {
+              assertThat(RollNotices.resuming(roll)).doesNotContain("--no-resume");
+              assertThat(RollNotices.abandoning(roll)).isEmpty();
+            });
+  }
+
+  @Test
+  void shouldNameResumedNodes() {
+    assertThat(RollNotices.reportScope(roll(NodeMaintenance.Status.FAILED, MaintenanceStep.START)))
+        .contains("resumed the restart of node 3");
+  }
+
+  @Test
+  void shouldQuoteOptionsForShell() {
+    assertThat(REQUEST.toCommandLine()).isEqualTo("--reason 'Bo'\\''s patch' --node 1,3");
+  }
+
+  private static UnfinishedRoll roll(NodeMaintenance.Status status, MaintenanceStep... steps) {
+    return new UnfinishedRoll(
+        REQUEST,
+        RollHistory.EMPTY.afterStep(
+            new NodeMaintenance(3, List.of(steps), status, NOW, Optional.empty(), "")));
+  }
+}
