@@ -26,6 +26,7 @@ import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.DescribeMetadataQuorumOptions;
 import org.apache.kafka.clients.admin.QuorumInfo;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 
 /** Asks Kafka for its nodes. An instance is used for one discovery. */
@@ -49,6 +50,8 @@ public final class NodeDiscovery {
   private final Set<Integer> laggingVoterIds = new TreeSet<>();
   private final Set<Integer> observerIds = new TreeSet<>();
   private final Map<Integer, String> controllerHosts = new TreeMap<>();
+
+  private volatile boolean authenticationFailed;
 
   private record Brokers(Map<Integer, Node> byId, boolean includesFenced) {}
 
@@ -119,13 +122,17 @@ public final class NodeDiscovery {
     return result;
   }
 
-  private static void requireRole(DiscoveredNodes result, NodeRole role, Observed<?> response)
+  private void requireRole(DiscoveredNodes result, NodeRole role, Observed<?> response)
       throws IOException {
     if (response instanceof Missing<?>(String reason)
         && result.nodes().stream().noneMatch(node -> node.roles().contains(role))) {
+      String remedy =
+          authenticationFailed
+              ? "Check the credentials in --command-config and --controller-command-config, or in the 'kafka' section of the configuration file."
+              : "If they are down, list them with their roles under 'nodes' in a configuration file.";
       throw new IOException(
-          "Cannot discover the %ss: %s. If they are down, list them with their roles under 'nodes'."
-              .formatted(role.name().toLowerCase(Locale.ROOT), reason));
+          "Cannot discover the %ss: %s. %s"
+              .formatted(role.name().toLowerCase(Locale.ROOT), reason, remedy));
     }
   }
 
@@ -165,11 +172,18 @@ public final class NodeDiscovery {
   }
 
   private Map<Integer, Node> describe(Admin admin, boolean includeFenced) throws Exception {
-    return ClusterMembershipProbe.describe(
-        admin,
-        new DescribeClusterOptions().includeFencedBrokers(includeFenced),
-        clusterId,
-        timeout);
+    try {
+      return ClusterMembershipProbe.describe(
+          admin,
+          new DescribeClusterOptions().includeFencedBrokers(includeFenced),
+          clusterId,
+          timeout);
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof AuthenticationException) {
+        authenticationFailed = true;
+      }
+      throw e;
+    }
   }
 
   private void addQuorum(QuorumInfo quorum) {

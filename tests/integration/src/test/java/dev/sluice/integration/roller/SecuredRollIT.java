@@ -195,8 +195,9 @@ class SecuredRollIT {
             "--wait",
             controllers,
             "--controller-command-config=" + cluster.writeProperties(wrongPassword)),
-        3,
-        "Waiting will not help: cannot authenticate");
+        1,
+        "Cannot discover the controllers: Authentication failed",
+        "Check the credentials");
     config.put("security.protocol", "SSL");
     assertExit(check(cluster, config, "--node=1", "--wait"), 1, "requires SASL. Use SASL_SSL");
     assertExit(
