@@ -4,6 +4,7 @@ import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.Executors;
 import org.apache.kafka.common.errors.AuthenticationException;
 
@@ -28,27 +29,40 @@ public interface LogRecoveryProbe {
   LogRecoveryStatus probe(RollNode node) throws IOException, InterruptedException;
 
   /**
-   * Fails if a node rejects the probe's credentials. Other failures are normal for a node that is
-   * down.
+   * Fails if a node rejects the probe's credentials before another accepts them. Returns on the
+   * first success, so that a hung node causes no delay. Other failures are normal for a node that
+   * is down.
    */
   default void checkCredentials(List<RollNode> nodes) throws IOException, InterruptedException {
-    try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
-      var results = nodes.stream().map(node -> executor.submit(() -> probe(node))).toList();
+    var executor = Executors.newVirtualThreadPerTaskExecutor();
+    try {
+      var completed = new ExecutorCompletionService<Boolean>(executor);
+      for (RollNode node : nodes) {
+        var _ = completed.submit(() -> acceptsCredentials(node));
+      }
       for (int i = 0; i < nodes.size(); i++) {
-        try {
-          results.get(i).get();
-        } catch (ExecutionException e) {
-          if (e.getCause() instanceof IOException failure
-              && failure.getCause() instanceof AuthenticationException) {
-            throw new IOException(
-                "Cannot check log recovery on node "
-                    + nodes.get(i).id()
-                    + ": "
-                    + failure.getMessage(),
-                e);
-          }
+        if (completed.take().get()) {
+          return;
         }
       }
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof IOException rejection ? rejection : new IOException(e);
+    } finally {
+      executor.shutdownNow();
+    }
+  }
+
+  /** Returns false if the node cannot be probed, and throws if it rejects the credentials. */
+  private boolean acceptsCredentials(RollNode node) throws IOException, InterruptedException {
+    try {
+      var _ = probe(node);
+      return true;
+    } catch (IOException | RuntimeException e) {
+      if (e.getCause() instanceof AuthenticationException) {
+        throw new IOException(
+            "Cannot check log recovery on node " + node.id() + ": " + e.getMessage(), e);
+      }
+      return false;
     }
   }
 }

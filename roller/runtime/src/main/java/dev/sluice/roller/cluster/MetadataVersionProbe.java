@@ -13,7 +13,9 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
@@ -29,6 +31,9 @@ import org.apache.kafka.common.Node;
 public final class MetadataVersionProbe {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
+  /** Limits the delay that a hung broker causes once another one has responded. */
+  private static final Duration SLOW_BROKER_TIMEOUT = Duration.ofMillis(500);
+
   private MetadataVersionProbe() {}
 
   /**
@@ -43,12 +48,18 @@ public final class MetadataVersionProbe {
     try {
       liveBrokers(clients)
           .forEach(broker -> responses.put(broker.id(), describe(clients.brokers(), broker.id())));
+      CompletableFuture.anyOf(
+              responses.values().stream()
+                  .map(response -> response.toCompletionStage().toCompletableFuture())
+                  .toArray(CompletableFuture<?>[]::new))
+          .handle((_, _) -> true)
+          .get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException _) {
       return; // The first observation reports the cause.
     }
     for (var response : responses.entrySet()) {
       try {
-        int level = awaitLevels(response.getValue()).finalized();
+        int level = awaitLevels(response.getValue(), SLOW_BROKER_TIMEOUT).finalized();
         if (level == 0) {
           throw new IOException(
               "Broker %d runs in ZooKeeper mode or is older than Kafka 3.3: it reports no metadata.version. Sluice rolls only KRaft clusters of Kafka 3.6 or later."
@@ -110,7 +121,7 @@ public final class MetadataVersionProbe {
       throws ExecutionException, InterruptedException, TimeoutException {
     List<NodeLevels> levels = new ArrayList<>();
     for (var response : nodeIds.stream().map(id -> describe(admin, id)).toList()) {
-      levels.add(awaitLevels(response));
+      levels.add(awaitLevels(response, TIMEOUT));
     }
     return levels;
   }
@@ -121,9 +132,9 @@ public final class MetadataVersionProbe {
   }
 
   /** Uses level 0 for an absent feature, as Kafka does. */
-  private static NodeLevels awaitLevels(KafkaFuture<FeatureMetadata> response)
+  private static NodeLevels awaitLevels(KafkaFuture<FeatureMetadata> response, Duration timeout)
       throws ExecutionException, InterruptedException, TimeoutException {
-    FeatureMetadata features = AdminClients.get(response, TIMEOUT);
+    FeatureMetadata features = AdminClients.get(response, timeout);
     var finalized = features.finalizedFeatures().get(MetadataVersion.FEATURE);
     var supported = features.supportedFeatures().get(MetadataVersion.FEATURE);
     return new NodeLevels(
