@@ -6,8 +6,8 @@ import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.protocol.MetadataProbeCodec.ClusterMetadata;
 import dev.sluice.proxy.connection.ReadController.PauseReason;
 import dev.sluice.proxy.metrics.DisconnectCause;
-import dev.sluice.proxy.net.ChannelUtils;
 import dev.sluice.proxy.net.GracefulChannelCloser;
+import dev.sluice.proxy.net.SocketChannels;
 import dev.sluice.proxy.upstream.BrokerClient;
 import dev.sluice.proxy.upstream.BrokerRouteVerifier;
 import io.netty.buffer.ByteBuf;
@@ -423,7 +423,7 @@ final class BrokerConnection {
 
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-      if (ChannelUtils.isEndOfInput(event)) {
+      if (SocketChannels.isEndOfInput(event)) {
         closer.onInputClosed();
       }
     }

@@ -6,8 +6,8 @@ import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.connection.ConnectionCloseState.Action;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.metrics.LogRateLimiter;
-import dev.sluice.proxy.net.ChannelUtils;
 import dev.sluice.proxy.net.GracefulChannelCloser;
+import dev.sluice.proxy.net.SocketChannels;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import java.io.IOException;
@@ -115,10 +115,10 @@ final class ConnectionCloser {
     }
     if (failure instanceof OutOfMemoryError error) {
       onOutOfMemory(error);
-    } else if (ChannelUtils.isDisconnect(failure)) {
+    } else if (SocketChannels.isDisconnect(failure)) {
       recordCause(DisconnectCause.CLIENT_CLOSED);
     } else {
-      close(DisconnectCause.TLS_FAILED, ChannelUtils.describe(failure));
+      close(DisconnectCause.TLS_FAILED, SocketChannels.describe(failure));
     }
   }
 
@@ -132,7 +132,7 @@ final class ConnectionCloser {
     } finally { // Close even if logging throws.
       recordCause(DisconnectCause.FAILED);
       if (failure instanceof IOException) {
-        ChannelUtils.forceClose(clientChannel);
+        SocketChannels.forceClose(clientChannel);
       } else {
         close(DisconnectCause.FAILED, null);
       }
@@ -266,7 +266,7 @@ final class ConnectionCloser {
       close(DisconnectCause.FORCED, null);
       broker.closeWithShortTimeout();
     } finally {
-      ChannelUtils.forceClose(clientChannel);
+      SocketChannels.forceClose(clientChannel);
     }
   }
 

@@ -4,7 +4,7 @@ import dev.sluice.filter.FilterKafkaClient;
 import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.protocol.FrameValidator;
 import dev.sluice.proxy.metrics.DisconnectCause;
-import dev.sluice.proxy.net.ChannelUtils;
+import dev.sluice.proxy.net.SocketChannels;
 import dev.sluice.proxy.upstream.BrokerClient;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -226,7 +226,7 @@ final class FilterOriginatedRequestHandler extends ChannelInboundHandlerAdapter 
 
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-    if (ChannelUtils.isEndOfInput(event)) {
+    if (SocketChannels.isEndOfInput(event)) {
       // ResponseHandler defers closing while a filter has a response, so that filter must not wait.
       inputClosed = true;
       failAll(CLOSED);

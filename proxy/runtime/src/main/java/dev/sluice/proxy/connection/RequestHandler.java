@@ -6,7 +6,7 @@ import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.connection.ReadController.PauseReason;
 import dev.sluice.proxy.metrics.DisconnectCause;
-import dev.sluice.proxy.net.ChannelUtils;
+import dev.sluice.proxy.net.SocketChannels;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -120,7 +120,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-    if (ChannelUtils.isEndOfInput(event)) {
+    if (SocketChannels.isEndOfInput(event)) {
       listener.onClientInputClosed();
     } else if (event instanceof SslHandshakeCompletionEvent handshake && !handshake.isSuccess()) {
       listener.onHandshakeFailure(handshake.cause());
@@ -134,7 +134,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable failure) {
-    listener.onClientError(ChannelUtils.unwrap(failure));
+    listener.onClientError(SocketChannels.unwrap(failure));
   }
 
   boolean hasBufferedChunks() {

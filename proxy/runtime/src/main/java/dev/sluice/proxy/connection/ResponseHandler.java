@@ -3,7 +3,7 @@ package dev.sluice.proxy.connection;
 import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.proxy.connection.ReadController.PauseReason;
 import dev.sluice.proxy.metrics.DisconnectCause;
-import dev.sluice.proxy.net.ChannelUtils;
+import dev.sluice.proxy.net.SocketChannels;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -136,7 +136,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-    if (ChannelUtils.isEndOfInput(event) && !broker.consumeExpectedEof()) {
+    if (SocketChannels.isEndOfInput(event) && !broker.consumeExpectedEof()) {
       eofPending = isBlockedByFilter();
       if (!eofPending) {
         listener.onUpstreamInputClosed();
@@ -169,7 +169,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable failure) {
-    listener.onUpstreamError(ChannelUtils.unwrap(failure));
+    listener.onUpstreamError(SocketChannels.unwrap(failure));
   }
 
   private void consume(ByteBuf chunk) throws MalformedFrameException {

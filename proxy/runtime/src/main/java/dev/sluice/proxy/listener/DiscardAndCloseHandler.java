@@ -1,8 +1,8 @@
 package dev.sluice.proxy.listener;
 
 import dev.sluice.proxy.net.AcceptedConnection;
-import dev.sluice.proxy.net.ChannelUtils;
 import dev.sluice.proxy.net.GracefulChannelCloser;
+import dev.sluice.proxy.net.SocketChannels;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.SocketChannel;
@@ -46,7 +46,7 @@ final class DiscardAndCloseHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-    if (ChannelUtils.isEndOfInput(event)) {
+    if (SocketChannels.isEndOfInput(event)) {
       closer.onInputClosed();
     }
   }

@@ -1,6 +1,6 @@
 package dev.sluice.proxy.listener;
 
-import dev.sluice.proxy.net.ChannelUtils;
+import dev.sluice.proxy.net.SocketChannels;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.SocketChannel;
@@ -48,7 +48,7 @@ final class PendingConnectionHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-    if (ChannelUtils.isEndOfInput(event)) {
+    if (SocketChannels.isEndOfInput(event)) {
       eofEvent = event;
     } else {
       ctx.fireUserEventTriggered(event);

@@ -6,8 +6,8 @@ import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.metrics.LogRateLimiter;
 import dev.sluice.proxy.metrics.SniRejectReason;
 import dev.sluice.proxy.net.AcceptedConnection;
-import dev.sluice.proxy.net.ChannelUtils;
 import dev.sluice.proxy.net.ProxyProtocolHeaderReader;
+import dev.sluice.proxy.net.SocketChannels;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -90,7 +90,7 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
       return super.lookup(ctx, clientHello);
     }
     client.pipeline().remove(FailureHandler.class);
-    reject(SniRejectReason.BAD_HANDSHAKE, ChannelUtils.describe(new NotSslRecordException()));
+    reject(SniRejectReason.BAD_HANDSHAKE, SocketChannels.describe(new NotSslRecordException()));
     handoffPromise.trySuccess(null);
     return handoffPromise;
   }
@@ -178,14 +178,15 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
   private final class FailureHandler extends ChannelInboundHandlerAdapter {
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-      if (ChannelUtils.isEndOfInput(event)) {
+      if (SocketChannels.isEndOfInput(event)) {
         ctx.close();
       }
     }
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable failure) {
-      reject(SniRejectReason.BAD_HANDSHAKE, ChannelUtils.describe(ChannelUtils.unwrap(failure)));
+      reject(
+          SniRejectReason.BAD_HANDSHAKE, SocketChannels.describe(SocketChannels.unwrap(failure)));
       ctx.close();
     }
   }

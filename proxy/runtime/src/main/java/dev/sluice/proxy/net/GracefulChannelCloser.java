@@ -61,8 +61,8 @@ public final class GracefulChannelCloser {
     }
     closing = true;
     shutdownOutput();
-    if (inputClosed && ChannelUtils.isHandshaking(channel)) {
-      ChannelUtils.forceClose(
+    if (inputClosed && SocketChannels.isHandshaking(channel)) {
+      SocketChannels.forceClose(
           channel); // The handshake can never complete, so the flush would hang.
     }
     maybeClose();
@@ -80,8 +80,8 @@ public final class GracefulChannelCloser {
     inputClosed = true;
     if (closing && flushed) {
       channel.close();
-    } else if (closing && ChannelUtils.isHandshaking(channel)) {
-      ChannelUtils.forceClose(channel);
+    } else if (closing && SocketChannels.isHandshaking(channel)) {
+      SocketChannels.forceClose(channel);
     }
   }
 
@@ -104,7 +104,7 @@ public final class GracefulChannelCloser {
 
   /** Sends close_notify if TLS is in use, followed by a TCP FIN. */
   private void sendEof() {
-    var sslHandler = ChannelUtils.sslHandler(channel);
+    var sslHandler = SocketChannels.sslHandler(channel);
     if (sslHandler == null) {
       channel.shutdownOutput();
     } else {
@@ -141,7 +141,7 @@ public final class GracefulChannelCloser {
           if (pendingBytes() < pending) {
             scheduleStallCheck(delayMs);
           } else {
-            ChannelUtils.forceClose(channel);
+            SocketChannels.forceClose(channel);
           }
         });
   }

@@ -2,7 +2,7 @@ package dev.sluice.proxy.upstream;
 
 import dev.sluice.protocol.FrameValidator;
 import dev.sluice.protocol.MalformedFrameException;
-import dev.sluice.proxy.net.ChannelUtils;
+import dev.sluice.proxy.net.SocketChannels;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
@@ -187,7 +187,7 @@ public final class BrokerClient {
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) throws Exception {
       super.userEventTriggered(ctx, event);
-      if (ChannelUtils.isEndOfInput(event)) {
+      if (SocketChannels.isEndOfInput(event)) {
         onEndOfInput();
       }
     }
@@ -200,7 +200,7 @@ public final class BrokerClient {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-      fail(ChannelUtils.unwrap(cause));
+      fail(SocketChannels.unwrap(cause));
     }
   }
 }

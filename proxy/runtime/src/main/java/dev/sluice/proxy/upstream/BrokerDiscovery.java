@@ -2,8 +2,8 @@ package dev.sluice.proxy.upstream;
 
 import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.protocol.MetadataProbeCodec.ClusterMetadata;
-import dev.sluice.proxy.net.ChannelUtils;
 import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.proxy.net.SocketChannels;
 import dev.sluice.proxy.net.TlsContexts;
 import io.netty.channel.Channel;
 import io.netty.util.concurrent.Future;
@@ -123,7 +123,7 @@ final class BrokerDiscovery {
       brokers.update(response.getNow().brokers());
       return;
     }
-    if (ChannelUtils.isNegotiationFailure(response.cause())) {
+    if (SocketChannels.isNegotiationFailure(response.cause())) {
       // With TLS 1.3, a broker rejects the client certificate only after the handshake.
       tlsFailure = "the broker rejected the connection: " + response.cause().getMessage();
     }

@@ -2,9 +2,9 @@ package dev.sluice.proxy.upstream;
 
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.LimitType;
-import dev.sluice.proxy.net.ChannelUtils;
 import dev.sluice.proxy.net.HostResolver;
 import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.proxy.net.SocketChannels;
 import dev.sluice.proxy.net.SocketDefaults;
 import dev.sluice.proxy.net.TlsContexts;
 import io.netty.bootstrap.Bootstrap;
@@ -146,7 +146,7 @@ final class ConnectAttempt {
   private void maybeHandshake(ResolvedEndpoint candidate, SocketChannel channel) {
     BrokerRouteVerifier.attach(channel, candidate.endpoint());
     tlsContexts.addSslHandler(channel, candidate.endpoint(), network);
-    var sslHandler = ChannelUtils.sslHandler(channel);
+    var sslHandler = SocketChannels.sslHandler(channel);
     if (sslHandler == null) {
       promise.setSuccess(channel);
       return;
@@ -163,12 +163,12 @@ final class ConnectAttempt {
                 channel.pipeline().remove(failureHandler);
                 promise.setSuccess(channel);
               } else {
-                tlsNegotiationFailed |= ChannelUtils.isNegotiationFailure(handshake.cause());
+                tlsNegotiationFailed |= SocketChannels.isNegotiationFailure(handshake.cause());
                 if (handshake.cause() instanceof SslHandshakeTimeoutException) {
                   connector.recordLimitReached(LimitType.TLS_HANDSHAKE_TIMEOUT);
                 }
                 failures.add(
-                    candidate.endpoint() + ": " + ChannelUtils.describe(handshake.cause()));
+                    candidate.endpoint() + ": " + SocketChannels.describe(handshake.cause()));
                 channel.close();
                 tryNext();
               }
@@ -179,13 +179,13 @@ final class ConnectAttempt {
   private static final class HandshakeFailureHandler extends ChannelInboundHandlerAdapter {
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable failure) {
-      ChannelUtils.forceClose((SocketChannel) ctx.channel());
+      SocketChannels.forceClose((SocketChannel) ctx.channel());
     }
 
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-      if (ChannelUtils.isEndOfInput(event)) {
-        ChannelUtils.forceClose((SocketChannel) ctx.channel());
+      if (SocketChannels.isEndOfInput(event)) {
+        SocketChannels.forceClose((SocketChannel) ctx.channel());
       }
     }
   }

@@ -8,7 +8,7 @@ import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.net.AcceptedConnection;
-import dev.sluice.proxy.net.ChannelUtils;
+import dev.sluice.proxy.net.SocketChannels;
 import dev.sluice.proxy.net.Transport;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
@@ -131,7 +131,7 @@ class PortListenerTest {
 
               @Override
               public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-                if (ChannelUtils.isEndOfInput(event)) {
+                if (SocketChannels.isEndOfInput(event)) {
                   append(".");
                   ctx.close();
                 }

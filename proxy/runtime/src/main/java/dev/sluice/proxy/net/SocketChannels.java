@@ -16,9 +16,9 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /** Static helpers that close plaintext or TLS channels and classify their events and errors. */
-public final class ChannelUtils {
+public final class SocketChannels {
 
-  private ChannelUtils() {}
+  private SocketChannels() {}
 
   /** Returns whether the event is a TCP half-close or a TLS close_notify. */
   public static boolean isEndOfInput(Object event) {
