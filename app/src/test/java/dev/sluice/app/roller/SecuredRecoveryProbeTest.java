@@ -32,7 +32,6 @@ import java.util.Optional;
 import java.util.Set;
 import javax.management.remote.JMXServiceURL;
 import javax.net.ssl.SSLContext;
-import org.apache.kafka.common.errors.AuthenticationException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -163,7 +162,9 @@ class SecuredRecoveryProbeTest {
     assertThatThrownBy(() -> probe.checkCredentials(List.of(NODE)))
         .hasMessageContaining(message)
         .hasMessageNotContaining("hunter2")
-        .hasRootCauseInstanceOf(AuthenticationException.class);
+        .rootCause()
+        .extracting(cause -> cause.getClass().getName())
+        .isEqualTo("org.apache.kafka.common.errors.AuthenticationException");
   }
 
   private void writeClientKey(TestCertificateAuthority authority) {

@@ -45,13 +45,16 @@ class AppBoundariesTest {
   static final ArchRule ROLLER_SIDE_DOES_NOT_USE_PROXY_SIDE =
       noClasses().that(ROLLER_SIDE.or(SHARED)).should().dependOnClassesThat(PROXY_SIDE);
 
+  /** The recovery probes load keys and certificates the same way as the proxy. */
   @ArchTest
-  static final ArchRule ROLLER_SIDE_USES_ONLY_PROXY_VALUE_TYPES =
+  static final ArchRule ROLLER_SIDE_USES_ONLY_PROXY_VALUE_TYPES_AND_TLS =
       noClasses()
           .that(ROLLER_SIDE.or(SHARED))
           .should()
           .dependOnClassesThat(
-              PROXY_MODULES.and(not(belongToAnyOf(MetricDefinition.class, Endpoint.class))));
+              PROXY_MODULES
+                  .and(not(belongToAnyOf(MetricDefinition.class, Endpoint.class)))
+                  .and(not(resideInAnyPackage("dev.sluice.proxy.tls"))));
 
   /** Both sides use the management client, which loads PEM files the same way as the proxy. */
   @ArchTest

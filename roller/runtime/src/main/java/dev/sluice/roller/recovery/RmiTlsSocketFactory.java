@@ -15,7 +15,6 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 import javax.rmi.ssl.SslRMIClientSocketFactory;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Opens the TLS connections of all RMI clients in this process.
@@ -27,7 +26,12 @@ import org.jspecify.annotations.Nullable;
 final class RmiTlsSocketFactory extends SSLSocketFactory {
 
   private static final int INVALID_PORT = -1;
-  private static @Nullable RmiTlsSocketFactory installed;
+
+  /** RMI has one TLS socket factory per JVM. */
+  private static final RmiTlsSocketFactory INSTANCE =
+      new RmiTlsSocketFactory((SSLSocketFactory) SSLSocketFactory.getDefault());
+
+  private boolean installed;
 
   private volatile SSLSocketFactory delegate;
 
@@ -37,12 +41,11 @@ final class RmiTlsSocketFactory extends SSLSocketFactory {
 
   /** Makes new RMI connections use the context. */
   static synchronized void use(SSLContext context) throws IOException {
-    if (installed == null) {
-      var factory = new RmiTlsSocketFactory(context.getSocketFactory());
-      install(factory);
-      installed = factory;
+    INSTANCE.delegate = context.getSocketFactory();
+    if (!INSTANCE.installed) {
+      install(INSTANCE);
+      INSTANCE.installed = true;
     }
-    installed.delegate = context.getSocketFactory();
   }
 
   private static void install(SSLSocketFactory factory) throws IOException {
