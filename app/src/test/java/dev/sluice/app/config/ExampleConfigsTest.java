@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -56,7 +57,10 @@ class ExampleConfigsTest {
   @ParameterizedTest
   @MethodSource("rollExamples")
   void shouldAcceptRollExample(Example example) throws IOException {
-    Files.writeString(directory.resolve("client.properties"), "");
+    for (String name :
+        List.of("client.properties", "jmx.password", "ca.crt", "client.crt", "client.key")) {
+      Files.writeString(directory.resolve(name), "");
+    }
     var loader = new RollConfigLoader(ConfigSchema.loadRoll(), _ -> Optional.of("1"));
 
     assertThat(loader.load(example.text(), directory).issues())
