@@ -9,6 +9,10 @@ import org.apache.kafka.common.protocol.ApiKeys;
  * <p>The proxy buffers each selected message completely, up to {@code limits.maxFrameSize}, then
  * decodes and re-encodes it. Other messages are streamed. Selecting Produce or Fetch is the most
  * expensive, because they carry most of the traffic.
+ *
+ * <p>The versions that Kafka 4.0 removed (KIP-896) cannot be decoded. If a filter selects an API's
+ * {@linkplain ApiKeys#oldestVersion() oldest version} or an earlier one, the proxy leaves that
+ * API's removed versions out of ApiVersions responses and disconnects clients that use them.
  */
 public final class ApiSelector {
 

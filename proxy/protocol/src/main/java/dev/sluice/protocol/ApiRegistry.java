@@ -9,8 +9,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Lists the supported APIs and versions with their header versions and decode modes.
  *
- * <p>The proxy supports the stable versions that a broker exposes on a client listener by default,
- * excluding inter-broker APIs. Lookups are thread-safe and do not allocate.
+ * <p>The proxy supports the stable versions that brokers expose on a client listener by default,
+ * excluding inter-broker APIs. This includes the versions that Kafka 4.0 removed (KIP-896). They
+ * contain no broker addresses and can be forwarded, but Kafka's message classes cannot decode them.
+ *
+ * <p>Lookups are thread-safe and do not allocate.
  */
 public final class ApiRegistry {
 
@@ -26,6 +29,14 @@ public final class ApiRegistry {
           ApiKeys.DELETE_SHARE_GROUP_STATE,
           ApiKeys.READ_SHARE_GROUP_STATE_SUMMARY);
 
+  /** Version 0 of these APIs was never stable, and has addresses that cannot be rewritten. */
+  private static final Set<ApiKeys> SHARE_GROUP_APIS =
+      EnumSet.of(
+          ApiKeys.SHARE_GROUP_HEARTBEAT,
+          ApiKeys.SHARE_GROUP_DESCRIBE,
+          ApiKeys.SHARE_FETCH,
+          ApiKeys.SHARE_ACKNOWLEDGE);
+
   private static final @Nullable ApiInfo[] APIS_BY_KEY = buildTable();
 
   private ApiRegistry() {}
@@ -33,6 +44,12 @@ public final class ApiRegistry {
   /** Returns whether clients may use this version of the API. */
   public static boolean isVersionSupported(short key, short version) {
     return find(key, version) != null;
+  }
+
+  /** Returns whether this version is supported and Kafka's message classes can decode it. */
+  public static boolean isDecodable(short key, short version) {
+    var api = find(key, version);
+    return api != null && version >= api.minDecodableVersion;
   }
 
   /** Returns whether clients may use any version of the API. */
@@ -52,21 +69,16 @@ public final class ApiRegistry {
     return api == null ? NONE : api.minVersion;
   }
 
+  /** Returns the lowest decodable version, or {@link #NONE} if the API is unsupported. */
+  public static short minDecodableVersion(short key) {
+    var api = find(key);
+    return api == null ? NONE : api.minDecodableVersion;
+  }
+
   /** Returns the highest supported version, or {@link #NONE} if the API is unsupported. */
   public static short maxVersion(short key) {
     var api = find(key);
     return api == null ? NONE : api.maxVersion;
-  }
-
-  /**
-   * Returns the lowest version to list in an ApiVersions response. For Produce, brokers advertise
-   * versions that they reject, because librdkafka would otherwise disable compression
-   * (KAFKA-18659).
-   */
-  public static short minAdvertisedVersion(short key) {
-    return key == ApiKeys.PRODUCE.id
-        ? ApiKeys.PRODUCE_API_VERSIONS_RESPONSE_MIN_VERSION
-        : minVersion(key);
   }
 
   /** Returns the decode mode of a request, or {@code OPAQUE} for an unsupported version. */
@@ -122,6 +134,7 @@ public final class ApiRegistry {
   private static final class ApiInfo {
     final String name;
     final short minVersion;
+    final short minDecodableVersion;
     final short maxVersion;
     final short[] requestHeaderVersions;
     final short[] responseHeaderVersions;
@@ -129,14 +142,17 @@ public final class ApiRegistry {
 
     ApiInfo(ApiKeys key) {
       name = key.name;
-      minVersion = key.oldestVersion();
+      minDecodableVersion = key.oldestVersion();
+      minVersion = SHARE_GROUP_APIS.contains(key) ? minDecodableVersion : 0;
       maxVersion = key.latestVersion(false);
       requestHeaderVersions = new short[maxVersion + 1];
       responseHeaderVersions = new short[maxVersion + 1];
       responseModes = new DecodeMode[maxVersion + 1];
       for (var version = minVersion; version <= maxVersion; version++) {
-        requestHeaderVersions[version] = key.requestHeaderVersion(version);
-        responseHeaderVersions[version] = key.responseHeaderVersion(version);
+        // All removed versions predate flexible headers (KIP-482).
+        boolean removed = version < minDecodableVersion;
+        requestHeaderVersions[version] = removed ? 1 : key.requestHeaderVersion(version);
+        responseHeaderVersions[version] = removed ? 0 : key.responseHeaderVersion(version);
         responseModes[version] = responseMode(key, version);
       }
     }

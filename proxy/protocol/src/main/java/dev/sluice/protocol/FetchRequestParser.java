@@ -70,7 +70,9 @@ public final class FetchRequestParser {
       cursor.skip(Integer.BYTES); // replica_id
     }
     maxWaitMs = cursor.readInt();
-    cursor.skip(2 * Integer.BYTES + Byte.BYTES); // min_bytes, max_bytes, isolation_level
+    cursor.skip(Integer.BYTES); // min_bytes
+    cursor.skip(version >= 3 ? Integer.BYTES : 0); // max_bytes
+    cursor.skip(version >= 4 ? Byte.BYTES : 0); // isolation_level
     sessionId = version >= 7 ? cursor.readInt() : 0;
     sessionEpoch = version >= 7 ? cursor.readInt() : NO_SESSION_EPOCH;
     hasTopics = version >= 12 ? cursor.readUnsignedVarint() > 1 : cursor.readInt() > 0;

@@ -2,11 +2,13 @@ package dev.sluice.protocol;
 
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Validates frame lengths and builds error messages for input that is not a valid Kafka frame.
- * Messages reveal at most the first four bytes, in hexadecimal.
+ * Validates frame lengths and builds error messages for input that is not a valid Kafka frame. The
+ * input may be a SASL token, so messages reveal only the length prefix and a plausible API key and
+ * version.
  *
  * <p>Thread-safe. Checking a valid frame does not allocate.
  */
@@ -39,6 +41,9 @@ public final class FrameValidator {
 
   /** The shortest prefix that identifies another protocol. */
   private static final int MIN_MATCH_BYTES = 4;
+
+  /** Higher versions would be printable characters. */
+  private static final int MAX_PLAUSIBLE_VERSION = 31;
 
   private static final byte[] PROXY_V2_PREFIX = {0x0d, 0x0a, 0x0d, 0x0a};
 
@@ -166,6 +171,9 @@ public final class FrameValidator {
   }
 
   private static String describeInvalidHeader(short key, short version) {
+    if (!ApiKeys.hasId(key) || version < 0 || version > MAX_PLAUSIBLE_VERSION) {
+      return "an unknown API key or version. Check which client is connecting to this port, and that it sends SaslHandshake before its SASL credentials.";
+    }
     if (!ApiRegistry.isApiSupported(key)) {
       return "unsupported API key " + key + ". Check which client is connecting to this port.";
     }

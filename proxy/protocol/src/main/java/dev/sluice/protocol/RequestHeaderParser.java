@@ -5,7 +5,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
  * Parses a request header, and the acks of a Produce request, without allocating or moving buffer
- * indexes. Supports flexible headers (KIP-482).
+ * indexes. Supports flexible headers (KIP-482). A SASL token without a header is reported as the
+ * SaslAuthenticate request that {@link LegacySaslCodec} turns it into.
  *
  * <p>Results are valid until the next call to {@link #parse}. Not thread-safe; use one instance per
  * connection.
@@ -34,8 +35,17 @@ public final class RequestHeaderParser {
   private static final int FIXED_HEADER_BYTES =
       FrameValidator.LENGTH_BYTES + FrameValidator.MIN_REQUEST_BYTES;
 
-  private final int maxFrameBytes;
+  private static final short MIN_TRANSACTIONAL_PRODUCE_VERSION = 3;
+
   private final FieldCursor cursor = new FieldCursor();
+
+  private int maxFrameBytes;
+
+  /** Whether SaslHandshake version 0 was the last request, so that tokens may follow. */
+  private boolean expectsSaslTokens;
+
+  private boolean kerberos;
+  private boolean saslToken;
 
   private int bytesNeeded;
   private int frameBytes;
@@ -53,6 +63,11 @@ public final class RequestHeaderParser {
     this.maxFrameBytes = maxFrameBytes;
   }
 
+  /** Changes the maximum frame size, excluding the length prefix. */
+  public void setMaxFrameBytes(int maxFrameBytes) {
+    this.maxFrameBytes = maxFrameBytes;
+  }
+
   /**
    * Parses the start of a request.
    *
@@ -62,9 +77,19 @@ public final class RequestHeaderParser {
   public Result parse(ByteBuf in, int index, int end) {
     var available = end - index;
     if (available < FrameValidator.LENGTH_BYTES) {
-      return incomplete(FIXED_HEADER_BYTES);
+      return incomplete(FrameValidator.LENGTH_BYTES);
     }
     frameBytes = in.getInt(index);
+    saslToken = false;
+    if (expectsSaslTokens && frameBytes >= 0 && frameBytes <= maxFrameBytes) {
+      boolean mayHaveHeader = frameBytes >= FrameValidator.MIN_REQUEST_BYTES;
+      if (mayHaveHeader && available < FIXED_HEADER_BYTES) {
+        return incomplete(FIXED_HEADER_BYTES);
+      }
+      if (!mayHaveHeader || !startsWithHeader(in, index)) {
+        return parseSaslToken(in, index);
+      }
+    }
     if (!FrameValidator.isValidRequestLength(frameBytes, maxFrameBytes)) {
       return Result.MALFORMED;
     }
@@ -84,6 +109,49 @@ public final class RequestHeaderParser {
     return apiKey == ApiKeys.PRODUCE.id ? parseAcks(in, index, end) : Result.PARSED;
   }
 
+  /**
+   * Returns whether a frame is a request rather than a SASL token. Tokens are text or GSS-API
+   * structures, which never start with a valid API key and version.
+   */
+  private static boolean startsWithHeader(ByteBuf in, int index) {
+    short key = in.getShort(index + 4);
+    return key == ApiKeys.API_VERSIONS.id
+        || ApiRegistry.isVersionSupported(key, in.getShort(index + 6));
+  }
+
+  private Result parseSaslToken(ByteBuf in, int index) {
+    if (frameBytes > LegacySaslCodec.MAX_TOKEN_BYTES) {
+      return Result.MALFORMED;
+    }
+    kerberos |=
+        frameBytes >= FrameValidator.MIN_REQUEST_BYTES
+            && LegacySaslCodec.isInitialKerberosToken(in, index);
+    saslToken = true;
+    apiKey = ApiKeys.SASL_AUTHENTICATE.id;
+    apiVersion = 0;
+    correlationId =
+        kerberos ? LegacySaslCodec.KERBEROS_CORRELATION_ID : LegacySaslCodec.TOKEN_CORRELATION_ID;
+    return Result.PARSED;
+  }
+
+  /**
+   * Records that the parsed frame will not be parsed again. It determines whether the next frame
+   * can be a SASL token.
+   */
+  public void onFrameStarted() {
+    expectsSaslTokens = saslToken || isLegacySaslHandshake();
+  }
+
+  /** Returns whether the request is SaslHandshake version 0. */
+  public boolean isLegacySaslHandshake() {
+    return apiKey == ApiKeys.SASL_HANDSHAKE.id && apiVersion == 0;
+  }
+
+  /** Returns whether the frame is a SASL token without a request header. */
+  public boolean isSaslToken() {
+    return saslToken;
+  }
+
   private Result parseAcks(ByteBuf in, int index, int end) {
     var frameEnd = index + FrameValidator.LENGTH_BYTES + frameBytes;
     cursor.attach(in, index + FIXED_HEADER_BYTES, Math.min(end, frameEnd));
@@ -91,7 +159,7 @@ public final class RequestHeaderParser {
     if (ApiRegistry.requestHeaderVersion(apiKey, apiVersion) >= 2) {
       cursor.skipTaggedFields();
       cursor.skipCompactString();
-    } else {
+    } else if (apiVersion >= MIN_TRANSACTIONAL_PRODUCE_VERSION) {
       cursor.skipString();
     }
     acks = cursor.readShort();

@@ -40,7 +40,13 @@ class ApiReferencePageTest {
     page.append(
         "and fully parses and re-encodes *decoded* messages. Versions are opaque unless noted otherwise.\n\n");
     page.append(
-        "| Key | API | Versions | Request | Response |\n| ---: | --- | --- | --- | --- |\n");
+        """
+        Kafka 4.0 removed the versions in the *Removed* column (KIP-896). The proxy forwards them to older brokers, but filters
+        cannot decode them; see [Old clients](../proxy/filters.md#old-clients).
+
+        | Key | API | Versions | Removed | Request | Response |
+        | ---: | --- | --- | --- | --- | --- |
+        """);
     supportedApis().forEach(key -> page.append(renderRow(key)));
     page.append("\n## Addresses that are not rewritten\n\n");
     page.append("These responses contain a host and port but are forwarded unchanged.\n\n");
@@ -64,7 +70,10 @@ class ApiReferencePageTest {
                         && !ApiRegistry.isApiSupported(key.id))
             .map(key -> key.name)
             .collect(Collectors.joining(", ")));
-    return page.append(".\n").toString();
+    page.append(
+        ".\nNeither does it advertise the APIs that only controllers and ZooKeeper-based brokers use among themselves,\n");
+    return page.append("or version 0 of the share group APIs, which was an early access release.\n")
+        .toString();
   }
 
   private static Stream<ApiKeys> supportedApis() {
@@ -72,11 +81,14 @@ class ApiReferencePageTest {
   }
 
   private static String renderRow(ApiKeys key) {
-    return "| %s | %s | %s | %s | %s |%n"
+    return "| %s | %s | %s | %s | %s | %s |%n"
         .formatted(
             key.id,
             ApiRegistry.name(key.id),
             formatRange(ApiRegistry.minVersion(key.id), ApiRegistry.maxVersion(key.id)),
+            ApiRegistry.minVersion(key.id) < key.oldestVersion()
+                ? formatRange((short) 0, (short) (key.oldestVersion() - 1))
+                : "",
             formatDecodeModes(key, ApiRegistry::requestDecodeMode),
             formatDecodeModes(key, ApiRegistry::responseDecodeMode))
         .replace(System.lineSeparator(), "\n");

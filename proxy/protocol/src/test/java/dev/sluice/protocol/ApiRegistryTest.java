@@ -29,7 +29,7 @@ class ApiRegistryTest {
     var exempted = new TreeSet<ApiKeys>();
     for (var key : supportedApis()) {
       for (var version : key.allVersions()) {
-        if (!ApiRegistry.isVersionSupported(key.id, version)
+        if (!ApiRegistry.isDecodable(key.id, version)
             || !containsEndpoint(ReferenceCodec.responseSchema(key, version))) {
           continue;
         }
@@ -80,9 +80,9 @@ class ApiRegistryTest {
   void shouldMatchKafkaVersionRangesAndHeaderVersions() {
     for (var key : supportedApis()) {
       assertThat(ApiRegistry.name(key.id)).isEqualTo(key.name);
-      assertThat(ApiRegistry.minVersion(key.id)).isEqualTo(key.oldestVersion());
+      assertThat(ApiRegistry.minDecodableVersion(key.id)).isEqualTo(key.oldestVersion());
       assertThat(ApiRegistry.maxVersion(key.id)).isEqualTo(key.latestVersion(false));
-      for (var version = ApiRegistry.minVersion(key.id);
+      for (var version = ApiRegistry.minDecodableVersion(key.id);
           version <= ApiRegistry.maxVersion(key.id);
           version++) {
         assertThat(ApiRegistry.requestHeaderVersion(key.id, version))
@@ -106,14 +106,14 @@ class ApiRegistryTest {
       }
     }
     assertThat(ApiRegistry.name((short) 4)).isEqualTo("unknown");
-    assertThat(ApiRegistry.minVersion((short) -1)).isEqualTo(ApiRegistry.NONE);
+    assertThat(ApiRegistry.minDecodableVersion((short) -1)).isEqualTo(ApiRegistry.NONE);
     assertThat(ApiRegistry.maxVersion(Short.MAX_VALUE)).isEqualTo(ApiRegistry.NONE);
   }
 
   @Test
   void shouldNotSupportUnstableVersions() {
     assertThat(
-            ApiRegistry.isVersionSupported(
+            ApiRegistry.isDecodable(
                 ApiKeys.INIT_PRODUCER_ID.id, ApiKeys.INIT_PRODUCER_ID.latestVersion(true)))
         .isFalse();
   }

@@ -113,7 +113,9 @@ class FrameFuzzTest {
   private static FuzzCase generateCase(SplittableRandom random) {
     var api = randomApi(random);
     short version =
-        (short) random.nextInt(ApiRegistry.minVersion(api.id), ApiRegistry.maxVersion(api.id) + 1);
+        (short)
+            random.nextInt(
+                ApiRegistry.minDecodableVersion(api.id), ApiRegistry.maxVersion(api.id) + 1);
     boolean isRequest = random.nextBoolean();
     var frame = frame(api, version, isRequest, random);
     var donorApi = randomApi(random);

@@ -90,6 +90,10 @@ final class FrameProcessingHarness {
     if (response != null) {
       response.release();
     }
+    if (!ApiRegistry.isDecodable(parser.apiKey(), parser.apiVersion())) {
+      acceptedCount++;
+      return;
+    }
     try {
       DecodedRequest.decode(frame).encode(buffers.allocator).release();
       acceptedCount++;
@@ -150,7 +154,7 @@ final class FrameProcessingHarness {
   private ByteBuf rewriteDecoded(short key, short version, ByteBuf body)
       throws MalformedFrameException {
     return key == ApiVersionsRewriter.API_KEY
-        ? ApiVersionsRewriter.rewrite(version, body, buffers.allocator)
+        ? ApiVersionsRewriter.rewrite(version, body, _ -> false, false, buffers.allocator)
         : addressRewriter.rewrite(key, version, body, buffers.allocator);
   }
 }

@@ -54,8 +54,8 @@ class FrameValidatorTest {
   @Test
   void shouldReportUnsupportedApiOrVersion() {
     assertThat(describeRequest(requestHeader(52, 0))).contains("unsupported API key 52");
-    assertThat(describeRequest(requestHeader(0, 2)))
-        .contains("Produce version 2, but only versions 3 to 13 are supported");
+    assertThat(describeRequest(requestHeader(0, 20)))
+        .contains("Produce version 20, but only versions 0 to 13 are supported");
     assertThat(describeRequest(requestHeader(0, 9)))
         .contains("Produce version 9 with a malformed header");
   }

@@ -28,7 +28,7 @@ class RequestHeaderParserTest {
   void shouldParseEveryApiVersionAtAnySplit() {
     var caseCount = 0;
     for (var key : ApiKeys.values()) {
-      for (var version = ApiRegistry.minVersion(key.id);
+      for (var version = ApiRegistry.minDecodableVersion(key.id);
           version <= ApiRegistry.maxVersion(key.id) && version >= 0;
           version++) {
         for (var clientId : IDS.subList(0, 4)) {
@@ -43,7 +43,7 @@ class RequestHeaderParserTest {
 
   @Test
   void shouldParseAcksAfterIdsAndTaggedFields() {
-    for (var version = ApiRegistry.minVersion(ApiKeys.PRODUCE.id);
+    for (var version = ApiRegistry.minDecodableVersion(ApiKeys.PRODUCE.id);
         version <= ApiRegistry.maxVersion(ApiKeys.PRODUCE.id);
         version++) {
       for (var clientId : IDS) {
@@ -87,7 +87,7 @@ class RequestHeaderParserTest {
     assertThat(parse(frame)).isEqualTo(PARSED);
     assertThat(parser.apiVersion()).isEqualTo((short) 77);
     assertThat(parser.correlationId()).isEqualTo(5);
-    assertThat(ApiRegistry.isVersionSupported(parser.apiKey(), parser.apiVersion())).isFalse();
+    assertThat(ApiRegistry.isDecodable(parser.apiKey(), parser.apiVersion())).isFalse();
   }
 
   @Test

@@ -89,7 +89,7 @@ class SingleByteMutationTest {
     System.out.println("SingleByteMutationTest: seed " + SEED);
     for (var key : ApiKeys.clientApis()) {
       for (var version : key.allVersions()) {
-        if (ApiRegistry.isVersionSupported(key.id, version)) {
+        if (ApiRegistry.isDecodable(key.id, version)) {
           for (int i = 0; i < messages; i++) {
             testCase.run(key, version);
           }

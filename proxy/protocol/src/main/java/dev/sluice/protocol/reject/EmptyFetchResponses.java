@@ -37,11 +37,24 @@ public final class EmptyFetchResponses {
       int throttleTimeMs,
       int sessionId,
       ByteBufAllocator allocator) {
+    if (!ApiRegistry.isDecodable(ApiKeys.FETCH.id, version)) {
+      return forLegacyFetch(version, correlationId, throttleTimeMs, allocator);
+    }
     var body = new FetchResponseData().setThrottleTimeMs(throttleTimeMs);
     if (version >= MIN_SESSION_VERSION) {
       body.setSessionId(sessionId);
     }
     return encode(ApiKeys.FETCH, version, correlationId, body, allocator);
+  }
+
+  private static ByteBuf forLegacyFetch(
+      short version, int correlationId, int throttleTimeMs, ByteBufAllocator allocator) {
+    var frame = allocator.buffer().writeInt(0).writeInt(correlationId);
+    if (version >= 1) {
+      frame.writeInt(throttleTimeMs);
+    }
+    frame.writeInt(0); // responses
+    return frame.setInt(0, frame.readableBytes() - Integer.BYTES);
   }
 
   /**

@@ -34,6 +34,9 @@ public final class RejectionResponses {
   private static final RejectionPolicy UNSUPPORTED_API_POLICY =
       new ForwardOrClose("the proxy does not support this API version");
 
+  private static final RejectionPolicy UNDECODABLE_POLICY =
+      new ForwardOrClose("the proxy cannot encode a response in this version");
+
   /** Lower than the limit for filters, because these requests are decoded on an event loop. */
   private static final int MAX_ELEMENTS = 20_000;
 
@@ -43,6 +46,12 @@ public final class RejectionResponses {
   public static RejectionPolicy policyFor(short key, short version, RequestTrait trait) {
     if (!ApiRegistry.isVersionSupported(key, version)) {
       return UNSUPPORTED_API_POLICY;
+    }
+    // Producers and consumers send continuously, so a drain must be able to respond to them.
+    if (!ApiRegistry.isDecodable(key, version)
+        && key != ApiKeys.PRODUCE.id
+        && key != ApiKeys.FETCH.id) {
+      return UNDECODABLE_POLICY;
     }
     for (var rule : POLICIES.rules(ApiKeys.forId(key))) {
       if (rule.matches(version, trait)) {
@@ -70,6 +79,16 @@ public final class RejectionResponses {
     var key = request.getShort(request.readerIndex() + FrameValidator.LENGTH_BYTES);
     var version =
         request.getShort(request.readerIndex() + FrameValidator.LENGTH_BYTES + Short.BYTES);
+    if (!ApiRegistry.isDecodable(key, version)) {
+      int correlationId = buffer.getInt(buffer.position() + 2 * Short.BYTES);
+      return switch (policyFor(key, version, RequestTrait.NONE)) {
+        case RespondEmpty _ ->
+            EmptyFetchResponses.forFetch(version, correlationId, throttleTimeMs, 0, allocator);
+        case RespondWithError(var code, _) ->
+            LegacyProduceResponses.create(request, code, throttleTimeMs, MAX_ELEMENTS, allocator);
+        case ForwardOrError _, ForwardOrClose _ -> null;
+      };
+    }
     if (!mayRespondLocally(key, version)) {
       return null;
     }
@@ -90,11 +109,9 @@ public final class RejectionResponses {
 
   /** Avoids decoding requests that never get a local response. */
   private static boolean mayRespondLocally(short key, short version) {
-    if (ApiRegistry.isVersionSupported(key, version)) {
-      for (var rule : POLICIES.rules(ApiKeys.forId(key))) {
-        if (version <= rule.maxVersion() && !(rule.policy() instanceof ForwardOrClose)) {
-          return true;
-        }
+    for (var rule : POLICIES.rules(ApiKeys.forId(key))) {
+      if (version <= rule.maxVersion() && !(rule.policy() instanceof ForwardOrClose)) {
+        return true;
       }
     }
     return false;

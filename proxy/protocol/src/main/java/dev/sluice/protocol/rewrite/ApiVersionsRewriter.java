@@ -28,6 +28,13 @@ public final class ApiVersionsRewriter {
   private static final short FALLBACK_VERSION = 0;
   private static final int ERROR_CODE_INDEX = FrameValidator.MIN_RESPONSE_BYTES;
 
+  /** Tells which APIs the filters of a virtual cluster need to decode. */
+  @FunctionalInterface
+  public interface DecodedApis {
+    /** Returns whether the API's undecodable versions must be withheld from clients. */
+    boolean contains(short apiKey);
+  }
+
   private ApiVersionsRewriter() {}
 
   /**
@@ -37,15 +44,34 @@ public final class ApiVersionsRewriter {
    *
    * @param version the request version, which must be supported
    * @param body the response without its length prefix; neither modified nor released
+   * @param librdkafka whether the client is librdkafka. Many of its releases disable compression
+   *     unless Produce version 0 is listed, although they do not use that version. Kafka 4 lists it
+   *     for that reason (KAFKA-18659).
    * @return a new length-prefixed frame, which the caller releases
    * @throws MalformedFrameException if the response cannot be parsed
    */
-  public static ByteBuf rewrite(short version, ByteBuf body, ByteBufAllocator allocator)
+  public static ByteBuf rewrite(
+      short version,
+      ByteBuf body,
+      DecodedApis decodedApis,
+      boolean librdkafka,
+      ByteBufAllocator allocator)
       throws MalformedFrameException {
     var responseVersion = isUnsupportedVersionError(body) ? FALLBACK_VERSION : version;
     var response = new ApiVersionsResponseData();
     var header = MessageCodec.decodeResponse(body, HEADER_VERSION, response, responseVersion);
-    response.apiKeys().removeIf(range -> !intersect(range));
+    boolean listsProduceV0 = librdkafka || isKafka4(response);
+    response
+        .apiKeys()
+        .removeIf(
+            range -> {
+              short key = range.apiKey();
+              boolean withheld =
+                  decodedApis.contains(key) && !(key == ApiKeys.PRODUCE.id && listsProduceV0);
+              return !intersect(
+                  range,
+                  withheld ? ApiRegistry.minDecodableVersion(key) : ApiRegistry.minVersion(key));
+            });
     return MessageCodec.encodeResponse(
         header, HEADER_VERSION, response, responseVersion, allocator);
   }
@@ -83,9 +109,15 @@ public final class ApiVersionsRewriter {
             == Errors.UNSUPPORTED_VERSION.code();
   }
 
+  /** Returns whether the broker has removed old versions, and rejects Produce version 0 itself. */
+  private static boolean isKafka4(ApiVersionsResponseData response) {
+    var fetch = response.apiKeys().find(ApiKeys.FETCH.id);
+    return fetch != null && fetch.minVersion() > 0;
+  }
+
   /** Narrows the range to the supported versions and returns whether any remain. */
-  private static boolean intersect(ApiVersion range) {
-    var minVersion = max(range.minVersion(), ApiRegistry.minAdvertisedVersion(range.apiKey()));
+  private static boolean intersect(ApiVersion range, short lowestAllowed) {
+    var minVersion = max(range.minVersion(), lowestAllowed);
     var maxVersion = min(range.maxVersion(), ApiRegistry.maxVersion(range.apiKey()));
     range.setMinVersion(minVersion).setMaxVersion(maxVersion);
     return ApiRegistry.isApiSupported(range.apiKey()) && minVersion <= maxVersion;

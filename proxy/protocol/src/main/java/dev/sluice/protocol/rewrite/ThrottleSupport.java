@@ -45,7 +45,7 @@ public final class ThrottleSupport {
   }
 
   private static @Nullable ApiInfo find(short key, short version) {
-    return ApiRegistry.isVersionSupported(key, version) ? APIS_BY_KEY[key] : null;
+    return ApiRegistry.isDecodable(key, version) ? APIS_BY_KEY[key] : null;
   }
 
   private static Map<ApiKeys, Integer> minHonoredVersions() {
@@ -111,7 +111,9 @@ public final class ThrottleSupport {
     ApiInfo(ApiKeys key) {
       minHonoredVersion = MIN_HONORED_VERSIONS.getOrDefault(key, Integer.MAX_VALUE);
       plans = new @Nullable ScanPlan[ApiRegistry.maxVersion(key.id) + 1];
-      for (var version = ApiRegistry.minVersion(key.id); version < plans.length; version++) {
+      for (var version = ApiRegistry.minDecodableVersion(key.id);
+          version < plans.length;
+          version++) {
         if (key.messageType.responseSchemas()[version].get(THROTTLE_TIME_FIELD) != null) {
           plans[version] = ScanPlanCompiler.compile(key, version, THROTTLE_TIME_FIELD);
         }

@@ -98,7 +98,7 @@ public final class ScanPlan {
   private static Map<ApiKeys, @Nullable ScanPlan[]> compileNodeEndpointPlans() {
     var plans = new EnumMap<ApiKeys, @Nullable ScanPlan[]>(ApiKeys.class);
     for (var key : ApiKeys.values()) {
-      for (var version = ApiRegistry.minVersion(key.id);
+      for (var version = ApiRegistry.minDecodableVersion(key.id);
           version <= ApiRegistry.maxVersion(key.id);
           version++) {
         if (ApiRegistry.responseDecodeMode(key.id, version) == DecodeMode.SCANNED) {

@@ -42,7 +42,7 @@ class RejectionPoliciesTest {
             expected.add(line.trait());
           }
         }
-        if (ApiRegistry.isVersionSupported(key.id, version)) {
+        if (ApiRegistry.isDecodable(key.id, version)) {
           assertThat(expected).as(key + " v" + version).doesNotHaveDuplicates();
           assertThat(expected).as(key + " v" + version).contains(RequestTrait.NONE);
         } else {

@@ -52,6 +52,13 @@ class RejectionReferencePageTest {
     for (var key : ApiKeys.values()) {
       if (ApiRegistry.isApiSupported(key.id)) {
         var minVersion = ApiRegistry.minVersion(key.id);
+        var oldestPolicy = RejectionResponses.policyFor(key.id, minVersion, RequestTrait.NONE);
+        if (policies.rules(key).stream().noneMatch(rule -> rule.policy().equals(oldestPolicy))) {
+          var rule =
+              new RejectionPolicies.Rule((short) (key.oldestVersion() - 1), null, oldestPolicy);
+          page.append(renderRow(key, minVersion, rule.maxVersion(), rule));
+          minVersion = key.oldestVersion();
+        }
         for (var rule : policies.rules(key)) {
           var maxVersion = (short) Math.min(rule.maxVersion(), ApiRegistry.maxVersion(key.id));
           page.append(renderRow(key, minVersion, maxVersion, rule));

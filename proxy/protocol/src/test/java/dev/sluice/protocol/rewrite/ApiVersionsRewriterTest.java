@@ -40,7 +40,8 @@ class ApiVersionsRewriterTest {
       brokerResponse.apiKeys().add(range(22, 0, 6));
       brokerResponse.apiKeys().add(range(999, 0, 3));
       assertThat(rewrite(version, version, brokerResponse).apiKeys())
-          .containsExactly(range(0, 0, 13), range(1, 4, 11), range(3, 5, 8), range(22, 0, 5));
+          .containsExactly(
+              range(0, 0, 13), range(1, 0, 11), range(3, 5, 8), range(8, 0, 1), range(22, 0, 5));
     }
   }
 
@@ -109,13 +110,17 @@ class ApiVersionsRewriterTest {
         for (var value = 0; value < 256; value++) {
           var body = original.copy().setByte(i, value);
           try {
-            ApiVersionsRewriter.rewrite(version, body, buffers.allocator).release();
+            ApiVersionsRewriter.rewrite(version, body, _ -> false, false, buffers.allocator)
+                .release();
           } catch (MalformedFrameException e) {
             assertThat(e).hasMessageContaining("ApiVersions");
           }
         }
         var truncated = original.slice(original.readerIndex(), i);
-        assertThatThrownBy(() -> ApiVersionsRewriter.rewrite(version, truncated, buffers.allocator))
+        assertThatThrownBy(
+                () ->
+                    ApiVersionsRewriter.rewrite(
+                        version, truncated, _ -> false, false, buffers.allocator))
             .isInstanceOf(MalformedFrameException.class);
       }
     }
@@ -125,7 +130,8 @@ class ApiVersionsRewriterTest {
       short requestVersion, short responseVersion, ApiVersionsResponseData brokerResponse)
       throws MalformedFrameException {
     var body = ReferenceCodec.responseBody(ApiKeys.API_VERSIONS, responseVersion, brokerResponse);
-    var frame = ApiVersionsRewriter.rewrite(requestVersion, body, buffers.allocator);
+    var frame =
+        ApiVersionsRewriter.rewrite(requestVersion, body, _ -> false, false, buffers.allocator);
     try {
       return (ApiVersionsResponseData)
           ReferenceCodec.parse(ApiKeys.API_VERSIONS, responseVersion, frame);

@@ -252,7 +252,7 @@ class BrokerAddressRewriterTest {
 
   private static List<Short> versions(ApiKeys key) {
     return key.allVersions().stream()
-        .filter(version -> ApiRegistry.isVersionSupported(key.id, version))
+        .filter(version -> ApiRegistry.isDecodable(key.id, version))
         .toList();
   }
 

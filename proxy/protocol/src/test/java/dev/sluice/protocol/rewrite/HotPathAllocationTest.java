@@ -66,7 +66,7 @@ class HotPathAllocationTest {
     assertThat(
             allocatedBytes(
                 () -> {
-                  ApiRegistry.isVersionSupported((short) 1, (short) 16);
+                  ApiRegistry.isDecodable((short) 1, (short) 16);
                   ApiRegistry.responseDecodeMode((short) 1, (short) 16);
                   ApiRegistry.requestHeaderVersion((short) 1, (short) 16);
                   ApiRegistry.name((short) 1);

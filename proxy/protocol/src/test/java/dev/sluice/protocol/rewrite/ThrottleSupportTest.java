@@ -318,7 +318,7 @@ class ThrottleSupportTest {
   }
 
   private static int minHonoredVersion(ApiKeys key) {
-    var version = ApiRegistry.minVersion(key.id);
+    var version = ApiRegistry.minDecodableVersion(key.id);
     while (!ThrottleSupport.shouldClientThrottle(key.id, version)) {
       version++;
     }
@@ -327,7 +327,7 @@ class ThrottleSupportTest {
 
   private static void forEachVersion(TestCase testCase) throws MalformedFrameException {
     for (var key : ApiKeys.values()) {
-      for (var version = ApiRegistry.minVersion(key.id);
+      for (var version = ApiRegistry.minDecodableVersion(key.id);
           version >= 0 && version <= ApiRegistry.maxVersion(key.id);
           version++) {
         testCase.check(key, version);

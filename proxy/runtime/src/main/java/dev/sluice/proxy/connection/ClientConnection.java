@@ -126,7 +126,13 @@ public final class ClientConnection {
       SocketChannel channel, FilterOriginatedRequestHandler filterRequests) {
     var frameReader =
         new ResponseFrameReader(
-            state, inFlight, timeouts, filters, responseWriter, events::onResponseFiltered);
+            state,
+            inFlight,
+            clientInfo,
+            timeouts,
+            filters,
+            responseWriter,
+            events::onResponseFiltered);
     responseHandler =
         new ResponseHandler(state, timeouts, reads, broker, responseWriter, frameReader, events);
     channel.pipeline().addLast(filterRequests, responseHandler);

@@ -20,9 +20,8 @@ final class ClientInfo {
 
   private static final List<String> HONORS_THROTTLE = List.of("apache-kafka-java", "kgo", "sarama");
 
-  /** Name prefixes of librdkafka and its bindings. */
-  private static final List<String> IGNORES_THROTTLE =
-      List.of("librdkafka", "confluent-kafka", "rdkafka");
+  /** Parts of the software names of librdkafka and its bindings. */
+  private static final List<String> LIBRDKAFKA = List.of("rdkafka", "confluent-kafka");
 
   private final OptionalInt nodeId;
 
@@ -30,6 +29,7 @@ final class ClientInfo {
   private ThrottleBehavior throttleSupport = ThrottleBehavior.UNKNOWN;
   private volatile boolean shareConsumer;
   private boolean authenticated;
+  private boolean librdkafka;
 
   /**
    * Creates the state of a client that has not sent a request yet.
@@ -43,7 +43,12 @@ final class ClientInfo {
   /** Records the identity from the client's first request. */
   void setIdentity(String clientId, @Nullable String softwareName) {
     this.clientId = clientId;
+    this.librdkafka = softwareName != null && LIBRDKAFKA.stream().anyMatch(softwareName::contains);
     this.throttleSupport = throttleSupport(softwareName);
+  }
+
+  boolean isLibrdkafka() {
+    return librdkafka;
   }
 
   /** Returns the client ID, or an empty string if there is none. */
@@ -95,15 +100,13 @@ final class ClientInfo {
    *
    * @param softwareName the name from the ApiVersions request, or null if there is none
    */
-  private static ThrottleBehavior throttleSupport(@Nullable String softwareName) {
+  private ThrottleBehavior throttleSupport(@Nullable String softwareName) {
     if (softwareName == null) {
       return ThrottleBehavior.UNKNOWN;
     }
     if (HONORS_THROTTLE.stream().anyMatch(softwareName::startsWith)) {
       return ThrottleBehavior.HONORS;
     }
-    return IGNORES_THROTTLE.stream().anyMatch(softwareName::startsWith)
-        ? ThrottleBehavior.IGNORES
-        : ThrottleBehavior.UNKNOWN;
+    return librdkafka ? ThrottleBehavior.IGNORES : ThrottleBehavior.UNKNOWN;
   }
 }

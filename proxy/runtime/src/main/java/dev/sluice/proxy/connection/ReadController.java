@@ -54,7 +54,14 @@ final class ReadController {
   }
 
   void resume(PauseReason reason) {
-    if (pauses.remove(reason) && !resumeScheduled && !state.isClosing()) {
+    if (pauses.remove(reason)) {
+      scheduleResume();
+    }
+  }
+
+  /** Parses the buffered requests in a new task. */
+  void scheduleResume() {
+    if (!resumeScheduled && !state.isClosing()) {
       resumeScheduled = true;
       state
           .eventLoop()

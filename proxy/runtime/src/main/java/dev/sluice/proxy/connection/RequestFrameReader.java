@@ -4,6 +4,7 @@ import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.protocol.ClientIdentityParser;
 import dev.sluice.protocol.FetchRequestParser;
 import dev.sluice.protocol.FrameValidator;
+import dev.sluice.protocol.LegacySaslCodec;
 import dev.sluice.protocol.RequestHeaderParser;
 import dev.sluice.protocol.rewrite.ApiVersionsRewriter;
 import dev.sluice.proxy.connection.TrafficInterceptor.RequestAction;
@@ -40,7 +41,7 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
   private final ConnectionFilters filters;
   private final BrokerConnection broker;
   private final ResponseWriter responseWriter;
-  private RequestHeaderParser headerParser;
+  private final RequestHeaderParser headerParser;
 
   /** Created lazily, because producers never fetch. */
   private @Nullable FetchRequestParser fetchParser;
@@ -63,7 +64,7 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
 
   private boolean clientIdentified;
 
-  /** The frame so far, if it is needed for filters or a local response. */
+  /** The frame so far, if it is needed for filters, a local response or translation. */
   private @Nullable ByteBuf buffer;
 
   private boolean filtering;
@@ -92,7 +93,7 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
   }
 
   void setMaxFrameSize(int maxFrameSize) {
-    headerParser = new RequestHeaderParser(maxFrameSize);
+    headerParser.setMaxFrameBytes(maxFrameSize);
   }
 
   /** Returns the unread bytes of the current frame, or zero between frames. */
@@ -130,6 +131,33 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
     return !ApiRegistry.isVersionSupported(headerParser.apiKey(), headerParser.apiVersion());
   }
 
+  /** Returns why the parsed request must not be forwarded, or null if it may be. */
+  @Nullable String withheldVersionError() {
+    short apiKey = headerParser.apiKey();
+    if (ApiRegistry.isDecodable(apiKey, headerParser.apiVersion()) || needsLocalResponse()) {
+      return null;
+    }
+    return state
+        .context()
+        .filters()
+        .filterRequiringDecoding(apiKey)
+        .map(
+            filter ->
+                "%s version %d is not allowed, because filter '%s' can only decode version %d and later. Upgrade the client, or configure it for a newer Kafka version."
+                    .formatted(
+                        ApiRegistry.name(apiKey),
+                        headerParser.apiVersion(),
+                        filter,
+                        ApiRegistry.minDecodableVersion(apiKey)))
+        .orElse(null);
+  }
+
+  /** Returns whether the input is a Kerberos token from a client that sent no SaslHandshake. */
+  boolean lacksSaslHandshake(ByteBuf in) {
+    return !clientInfo.hasAuthenticated()
+        && LegacySaslCodec.isInitialKerberosToken(in, in.readerIndex());
+  }
+
   /** Determines the action for the parsed request and returns false if it is deferred. */
   boolean tryAdmit(ByteBuf in, int index) {
     short apiKey = headerParser.apiKey();
@@ -158,8 +186,12 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
     return action != RequestAction.DEFER;
   }
 
-  /** Starts consuming the admitted request. */
-  void startFrame() {
+  /** Starts consuming the admitted request, whose length prefix is at the given index. */
+  void startFrame(ByteBuf in, int index) {
+    headerParser.onFrameStarted();
+    if (headerParser.isLegacySaslHandshake()) {
+      LegacySaslCodec.upgradeHandshake(in, index);
+    }
     remainingBytes = (long) headerParser.frameBytes() + FrameValidator.LENGTH_BYTES;
     reads.setWithinRequest(true);
     short apiKey = headerParser.apiKey();
@@ -201,6 +233,13 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
           ApiVersionsRewriter.unsupportedVersionResponse(
               headerParser.correlationId(), state.clientChannel().alloc()));
     }
+    if (headerParser.isSaslToken() && (streaming || filtering)) {
+      streaming = false;
+      if (buffer == null) {
+        buffer = Unpooled.buffer();
+      }
+      LegacySaslCodec.writeRequestHeader(buffer, headerParser);
+    }
   }
 
   /** Consumes the next bytes, and completes the frame if they are its last. */
@@ -221,6 +260,8 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
       buffer = null;
       if (filtering) {
         filter(frame);
+      } else if (headerParser.isSaslToken()) {
+        broker.forward(frame, 0);
       } else {
         responseWriter.holdRequest(frame);
       }

@@ -1,6 +1,7 @@
 package dev.sluice.proxy.connection;
 
 import dev.sluice.protocol.FrameValidator;
+import dev.sluice.protocol.LegacySaslCodec;
 import dev.sluice.protocol.RequestHeaderParser;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
@@ -13,7 +14,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.ReferenceCountUtil;
 import java.util.ArrayDeque;
-import java.util.Queue;
+import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,7 +46,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
   private final RequestFrameReader frameReader;
   private final Listener listener;
   private LimitsConfig limits;
-  private final Queue<ByteBuf> bufferedChunks = new ArrayDeque<>(2);
+  private final Deque<ByteBuf> bufferedChunks = new ArrayDeque<>(2);
 
   private @Nullable ByteBuf partialHeader;
 
@@ -214,10 +215,16 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
         forward(chunk, sliceStart, index);
         return onUnparsedHeader(outcome, chunk);
       }
+      var versionError = frameReader.withheldVersionError();
+      if (versionError != null) {
+        forward(chunk, sliceStart, index);
+        listener.onCloseRequired(DisconnectCause.BAD_REQUEST, versionError);
+        return false;
+      }
       if (!canForward() || !frameReader.tryAdmit(chunk, index)) {
         break;
       }
-      frameReader.startFrame();
+      frameReader.startFrame(chunk, index);
       if (!frameReader.isStreaming()) {
         forward(chunk, sliceStart, index);
         sliceStart = index;
@@ -255,13 +262,18 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
       onMalformedRequest(header);
       return false;
     }
+    var versionError = frameReader.withheldVersionError();
+    if (versionError != null) {
+      listener.onCloseRequired(DisconnectCause.BAD_REQUEST, versionError);
+      return false;
+    }
     if (!canStartFrame(header, header.readerIndex())
         || !canForward()
         || !frameReader.tryAdmit(header, header.readerIndex())) {
       return false;
     }
     partialHeader = null;
-    frameReader.startFrame();
+    frameReader.startFrame(header, header.readerIndex());
     frameReader.consume(header, header.readerIndex(), header.readableBytes());
     if (frameReader.isStreaming()) {
       frameReader.forward(header);
@@ -303,6 +315,10 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
   }
 
   private void onMalformedRequest(ByteBuf in) {
+    if (frameReader.lacksSaslHandshake(in)) {
+      insertSaslHandshake();
+      return;
+    }
     int index = in.readerIndex();
     if (FrameValidator.isRequestTooLarge(in, index, in.writerIndex(), limits.maxFrameSize())) {
       state.metrics().recordLimitReached(LimitType.MAX_FRAME_SIZE);
@@ -310,6 +326,16 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     listener.onCloseRequired(
         DisconnectCause.BAD_REQUEST,
         FrameValidator.describeInvalidRequest(in, index, in.writerIndex(), limits.maxFrameSize()));
+  }
+
+  /** Puts the handshake that a Kerberos client omitted in front of its token, and parses again. */
+  private void insertSaslHandshake() {
+    if (partialHeader != null) {
+      bufferedChunks.addFirst(partialHeader);
+      partialHeader = null;
+    }
+    bufferedChunks.addFirst(LegacySaslCodec.kerberosHandshake());
+    reads.scheduleResume();
   }
 
   private void releasePartialHeader() {

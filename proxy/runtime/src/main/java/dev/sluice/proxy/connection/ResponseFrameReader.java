@@ -3,6 +3,7 @@ package dev.sluice.proxy.connection;
 import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.protocol.DecodeMode;
 import dev.sluice.protocol.FrameValidator;
+import dev.sluice.protocol.LegacySaslCodec;
 import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.protocol.rewrite.ApiVersionsRewriter;
 import dev.sluice.protocol.rewrite.NodeEndpointsRewriter;
@@ -32,6 +33,7 @@ final class ResponseFrameReader {
 
   private final ConnectionState state;
   private final InFlightRequests inFlight;
+  private final ClientInfo clientInfo;
   private final ConnectionTimeouts timeouts;
   private final ConnectionFilters filters;
   private final ResponseWriter responseWriter;
@@ -66,18 +68,23 @@ final class ResponseFrameReader {
 
   private boolean filtered;
 
+  /** Whether the client expects a SASL token without a header instead of this response. */
+  private boolean saslToken;
+
   /** The number of responses completed since the last write. */
   private int completedResponses;
 
   ResponseFrameReader(
       ConnectionState state,
       InFlightRequests inFlight,
+      ClientInfo clientInfo,
       ConnectionTimeouts timeouts,
       ConnectionFilters filters,
       ResponseWriter responseWriter,
       Runnable onFiltered) {
     this.state = state;
     this.inFlight = inFlight;
+    this.clientInfo = clientInfo;
     this.timeouts = timeouts;
     this.filters = filters;
     this.responseWriter = responseWriter;
@@ -120,7 +127,8 @@ final class ResponseFrameReader {
       throttleWriter.start(apiKey, version, bodyBytes, throttleTimeMs);
     }
     filtered = !dropping && filters.interceptsResponse(apiKey, version);
-    if (filtered) {
+    saslToken = !dropping && LegacySaslCodec.isTranslated(apiKey, inFlight.correlationId(position));
+    if (filtered || saslToken) {
       buffer = Unpooled.buffer((int) Math.min(remainingBytes, INITIAL_BUFFER_BYTES));
       return true;
     }
@@ -210,7 +218,7 @@ final class ResponseFrameReader {
       return 0;
     }
     maybeWriteThrottleTime(in, index + prefixBytes, index + count);
-    if (filtered && buffer != null) {
+    if ((filtered || saslToken) && buffer != null) {
       buffer.writeBytes(in, index, count);
       return 0;
     }
@@ -243,7 +251,8 @@ final class ResponseFrameReader {
       return;
     }
     recordResponse();
-    var rewritten = takeRewritten();
+    var rewritten =
+        saslToken ? responseWriter.maybeTranslateSasl(position, takeBuffered()) : takeRewritten();
     if (rewritten != null) {
       forward(rewritten);
     }
@@ -260,7 +269,7 @@ final class ResponseFrameReader {
   /** Passes the response to the filters, after its addresses have been rewritten. */
   private void filter() throws MalformedFrameException {
     filtered = false;
-    var frame = takeFrameForFilters();
+    var frame = takeBuffered();
     if (apiKey == ApiVersionsRewriter.API_KEY && ApiVersionsRewriter.isFallback(frame)) {
       recordResponse();
       forward(frame); // Not in the requested version, so it cannot be decoded for filters.
@@ -269,7 +278,8 @@ final class ResponseFrameReader {
     filters.submitResponse(position, frame, this::onResponseFiltered);
   }
 
-  private ByteBuf takeFrameForFilters() throws MalformedFrameException {
+  /** Returns the buffered frame with its addresses rewritten. */
+  private ByteBuf takeBuffered() throws MalformedFrameException {
     var frame = Objects.requireNonNull(buffer);
     if (decodeMode == DecodeMode.DECODED) {
       return Objects.requireNonNull(takeRewritten());
@@ -290,7 +300,7 @@ final class ResponseFrameReader {
 
   private void onResponseFiltered(ByteBuf bytes) {
     recordResponse();
-    forward(bytes);
+    forward(responseWriter.maybeTranslateSasl(position, bytes));
     if (responseWriter.mayHaveLocalResponse()) {
       onFrameForwarded();
     }
@@ -310,7 +320,7 @@ final class ResponseFrameReader {
     }
     buffer = null;
     try {
-      return state.context().rewriteResponse(state.gateway(), apiKey, version, frame);
+      return state.context().rewriteResponse(state.gateway(), clientInfo, apiKey, version, frame);
     } finally {
       frame.release();
     }

@@ -2,6 +2,7 @@ package dev.sluice.proxy.connection;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.sluice.protocol.LegacySaslCodec;
 import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.protocol.reject.EmptyFetchResponses;
 import dev.sluice.protocol.reject.NotCoordinatorResponses;
@@ -11,9 +12,11 @@ import dev.sluice.protocol.rewrite.ThrottleTimeWriter;
 import dev.sluice.proxy.connection.ReadController.PauseReason;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.util.ReferenceCountUtil;
+import java.io.IOException;
 import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
@@ -183,11 +186,31 @@ final class ResponseWriter {
   /** Enqueues a filter's response to a request that would otherwise have been forwarded. */
   void enqueueFilterResponse(long position, ByteBuf response) {
     inFlight.markLocalResponse(position);
+    response = maybeTranslateSasl(position, response);
     if (hasStatus(position, LocalResponse.Status.SCHEDULED)) {
       state.interceptor().onResponseHeader(position, inFlight.apiKey(position), (short) 0);
       localResponse(position).response = response;
     } else {
       enqueueLocalResponse(position, response);
+    }
+  }
+
+  /**
+   * Returns the response, or the SASL token to write instead if the client sent its token without a
+   * header. Such a client learns of a failed authentication only by being disconnected.
+   */
+  ByteBuf maybeTranslateSasl(long position, ByteBuf response) {
+    short apiKey = inFlight.apiKey(position);
+    if (!LegacySaslCodec.isTranslated(apiKey, inFlight.correlationId(position))) {
+      return response;
+    }
+    try {
+      return LegacySaslCodec.translateResponse(apiKey, response);
+    } catch (IOException e) {
+      listener.onCloseRequired(DisconnectCause.UPSTREAM_CLOSED, e.getMessage());
+      return Unpooled.EMPTY_BUFFER;
+    } finally {
+      response.release();
     }
   }
 

@@ -75,18 +75,24 @@ public record SharedConnectionContext(
 
   /**
    * Returns a copy of a response with the gateway's addresses in place of the brokers', or, for
-   * ApiVersions, limited to the versions that the proxy supports.
+   * ApiVersions, limited to the versions that the proxy and the filters support.
    *
    * @param frame the frame with its length prefix; the caller keeps ownership
    */
-  ByteBuf rewriteResponse(NodeAddressMapping gateway, short apiKey, short version, ByteBuf frame)
+  ByteBuf rewriteResponse(
+      NodeAddressMapping gateway, ClientInfo client, short apiKey, short version, ByteBuf frame)
       throws MalformedFrameException {
     var body =
         frame.slice(
             frame.readerIndex() + FrameValidator.LENGTH_BYTES,
             frame.readableBytes() - FrameValidator.LENGTH_BYTES);
     return apiKey == ApiVersionsRewriter.API_KEY
-        ? ApiVersionsRewriter.rewrite(version, body, frame.alloc())
+        ? ApiVersionsRewriter.rewrite(
+            version,
+            body,
+            key -> filters.filterRequiringDecoding(key).isPresent(),
+            client.isLibrdkafka(),
+            frame.alloc())
         : new BrokerAddressRewriter(gateway::advertisedAddress, upstream.addressListener())
             .rewrite(apiKey, version, body, frame.alloc());
   }

@@ -108,7 +108,7 @@ public final class DefaultFilterKafkaClient implements FilterKafkaClient {
     if (request instanceof ProduceRequestData produce && produce.acks() == 0) {
       throw new IllegalArgumentException("Filters cannot send Produce requests with acks=0");
     }
-    if (!ApiRegistry.isVersionSupported(request.apiKey(), version)) {
+    if (!ApiRegistry.isDecodable(request.apiKey(), version)) {
       throw new IllegalArgumentException(
           "%s version %d is not supported".formatted(ApiRegistry.name(request.apiKey()), version));
     }

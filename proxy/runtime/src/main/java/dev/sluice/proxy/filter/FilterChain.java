@@ -2,8 +2,10 @@ package dev.sluice.proxy.filter;
 
 import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.Filter;
+import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.proxy.config.FilterConfig;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -74,6 +76,23 @@ public final class FilterChain {
 
   public boolean interceptsResponse(short apiKey, short version) {
     return selector.matchesResponse(apiKey, version);
+  }
+
+  /**
+   * Returns the name of a filter that an API's undecodable versions would bypass, if there is one.
+   * A filter that selects the oldest decodable version is assumed to need the older ones too.
+   */
+  public Optional<String> filterRequiringDecoding(short apiKey) {
+    short oldest = ApiRegistry.minDecodableVersion(apiKey);
+    for (var entry : entries) {
+      for (short version = 0; version <= oldest; version++) {
+        if (entry.selector().matchesRequest(apiKey, version)
+            || entry.selector().matchesResponse(apiKey, version)) {
+          return Optional.of(entry.config().name());
+        }
+      }
+    }
+    return Optional.empty();
   }
 
   /** Closes the filters on a separate thread, because they may block. Idempotent. */

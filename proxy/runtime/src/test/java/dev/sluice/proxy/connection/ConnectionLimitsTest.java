@@ -185,8 +185,8 @@ class ConnectionLimitsTest {
             "a TLS handshake", new byte[] {0x16, 3, 1, 2, 0, 1, 0, 1, (byte) 0xfc, 3, 3, 9, 9},
             "a negative frame length", new byte[] {-1, -2, -3, -4, 0, 0, 0, 0, 0, 0, 0, 0},
             "exceeds maxFrameSize of 65536", ByteBuffer.allocate(16).putInt(65537).array(),
-            "API key 9999", header(9999, 0),
-            "Fetch version 999", header(1, 999));
+            "an unknown API key", header(9999, 0),
+            "Fetch version 30", header(1, 30));
     try (var broker = StubBroker.echo();
         var proxy = ProxyFixture.serving(broker, TestLimits.limits(65536, 100, 10));
         var other = proxy.connect()) {

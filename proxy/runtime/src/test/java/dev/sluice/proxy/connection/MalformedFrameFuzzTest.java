@@ -173,7 +173,7 @@ class MalformedFrameFuzzTest {
   private static List<VersionedApi> versionedApis() {
     var versionedApis = new ArrayList<VersionedApi>();
     for (var api : RandomFrames.APIS) {
-      for (int version = ApiRegistry.minVersion(api.id);
+      for (int version = ApiRegistry.minDecodableVersion(api.id);
           version <= ApiRegistry.maxVersion(api.id);
           version++) {
         versionedApis.add(new VersionedApi(api, (short) version));

@@ -120,7 +120,7 @@ class ApiCompatibilityIT {
     return DynamicTest.dynamicTest(
         api.name + " v" + version + " (" + decodeMode + ")",
         () -> {
-          assertThat(ApiRegistry.isVersionSupported(api.id, version)).isTrue();
+          assertThat(ApiRegistry.isDecodable(api.id, version)).isTrue();
           var request = minimalRequest(api, version);
           try (var proxyClient = new RawKafkaClient(nodeEndpoint(1));
               var directClient = new RawKafkaClient(broker)) {
@@ -375,7 +375,8 @@ class ApiCompatibilityIT {
   }
 
   private static List<Short> versionsOf(ApiKeys api) {
-    return IntStream.rangeClosed(ApiRegistry.minVersion(api.id), ApiRegistry.maxVersion(api.id))
+    return IntStream.rangeClosed(
+            ApiRegistry.minDecodableVersion(api.id), ApiRegistry.maxVersion(api.id))
         .mapToObj(version -> (short) version)
         .toList();
   }

@@ -51,7 +51,7 @@ class ShareAcknowledgeIT {
   @TestFactory
   Stream<DynamicTest> shouldRewriteLeaderEndpointWhenAcknowledgementIsFenced(LocalCluster kafka) {
     return IntStream.rangeClosed(
-            ApiRegistry.minVersion(ApiKeys.SHARE_ACKNOWLEDGE.id),
+            ApiRegistry.minDecodableVersion(ApiKeys.SHARE_ACKNOWLEDGE.id),
             ApiRegistry.maxVersion(ApiKeys.SHARE_ACKNOWLEDGE.id))
         .mapToObj(
             version ->

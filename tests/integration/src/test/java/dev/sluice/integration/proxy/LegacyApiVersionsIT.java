@@ -1,0 +1,213 @@
+package dev.sluice.integration.proxy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.filter.Settings;
+import dev.sluice.filters.prefix.TopicPrefixFilterFactory;
+import dev.sluice.integration.fixture.EmbeddedProxy;
+import dev.sluice.integration.fixture.KafkaVersion;
+import dev.sluice.localcluster.LocalCluster;
+import dev.sluice.localcluster.LocalClusterConfig;
+import dev.sluice.localcluster.LocalNodeConfig;
+import dev.sluice.localcluster.ProcessRole;
+import dev.sluice.protocol.ApiRegistry;
+import dev.sluice.protocol.reject.RejectionResponses;
+import dev.sluice.proxy.ConfigOverrides;
+import dev.sluice.proxy.KafkaFrames;
+import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.config.FilterConfig;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.buffer.UnpooledByteBufAllocator;
+import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.utils.Utils;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Checks the API versions that Kafka 4.0 removed against Kafka 3.9's broker and message classes.
+ */
+class LegacyApiVersionsIT {
+
+  /** A Produce body with acks=1, partitions 0 and 5 of topic "a", and three bytes of records. */
+  private static final String PRODUCE_BODY =
+      "0001 00007530 00000001 000161 00000002 00000000 00000003abcdef 00000005 ffffffff";
+
+  /** The APIs with removed versions that contain nothing of a tenant. */
+  private static final Set<ApiKeys> NOT_PREFIXED =
+      Set.of(
+          ApiKeys.CREATE_DELEGATION_TOKEN,
+          ApiKeys.RENEW_DELEGATION_TOKEN,
+          ApiKeys.EXPIRE_DELEGATION_TOKEN,
+          ApiKeys.DESCRIBE_DELEGATION_TOKEN);
+
+  @AutoClose private final URLClassLoader kafka39;
+
+  LegacyApiVersionsIT() throws IOException {
+    var urls = new ArrayList<URL>();
+    for (var jar : KafkaVersion.V3_9.classpath().entries()) {
+      urls.add(jar.toUri().toURL());
+    }
+    kafka39 = new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
+  }
+
+  @ParameterizedTest
+  @ValueSource(shorts = {0, 1, 2})
+  void shouldRejectProduceDuringDrainInFormatOfVersion(short version) throws Exception {
+    var body = HexFormat.of().parseHex(PRODUCE_BODY.replace(" ", ""));
+
+    var response = reject(frame(ApiKeys.PRODUCE, version, body)).orElseThrow();
+
+    assertThat(decode(ApiKeys.PRODUCE, version, response))
+        .contains("name='a'", "index=0, errorCode=6, baseOffset=-1", "index=5, errorCode=6")
+        .contains("throttleTimeMs=" + (version == 0 ? 0 : 250));
+    for (int length = 0; length < body.length; length++) {
+      var truncated = ByteBuffer.allocate(length).put(body, 0, length).array();
+      assertThat(reject(frame(ApiKeys.PRODUCE, version, truncated))).isEmpty();
+    }
+    body[1] = 0;
+    assertThat(reject(frame(ApiKeys.PRODUCE, version, body))).as("acks=0").isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(shorts = {0, 1, 2, 3})
+  void shouldCompleteFetchDuringDrainInFormatOfVersion(short version) throws Exception {
+    var response = reject(minimalRequest(ApiKeys.FETCH, version)).orElseThrow();
+
+    assertThat(decode(ApiKeys.FETCH, version, response))
+        .contains("responses=[]", "throttleTimeMs=" + (version == 0 ? 0 : 250));
+  }
+
+  @Test
+  @Tag("acceptance")
+  void shouldForwardEveryRemovedVersionUnlessFilterMustDecodeIt() throws Exception {
+    var node =
+        new LocalNodeConfig(
+            1, Set.of(ProcessRole.BROKER, ProcessRole.CONTROLLER), KafkaVersion.V3_9.classpath());
+    var factory = new TopicPrefixFilterFactory();
+    var prefix =
+        new FilterConfig(
+            "tenant",
+            factory,
+            Settings.of(factory.settings(), Map.of("prefix", "a.")),
+            FilterConfig.DEFAULT_TIMEOUT);
+    try (var kafka =
+            LocalCluster.start(LocalClusterConfig.of(List.of(node)).withMetadataVersion("3.9"));
+        var proxy =
+            EmbeddedProxy.start(
+                List.of(
+                    EmbeddedProxy.virtualClusterConfig("plain", kafka),
+                    ConfigOverrides.withFilters(
+                        EmbeddedProxy.virtualClusterConfig("tenant", kafka), List.of(prefix))),
+                EmbeddedProxy.SERVE_REMAINING)) {
+      proxy.awaitServing();
+      var brokerVersions = apiVersions(kafka.bootstrapServers());
+      var tenantVersions = apiVersions(proxy.bootstrapServers("tenant"));
+      assertThat(apiVersions(proxy.bootstrapServers("plain"))).isEqualTo(brokerVersions);
+      int checked = 0;
+      for (var range : brokerVersions) {
+        var api = ApiKeys.forId(range.apiKey());
+        short oldestDecodable = ApiRegistry.minDecodableVersion(api.id);
+        for (short version = range.minVersion(); version < oldestDecodable; version++, checked++) {
+          var name = api.name + " v" + version;
+          var request = minimalRequest(api, version);
+          var direct = exchange(kafka.bootstrapServers(), request);
+          assertThat(direct).as(name).isPresent();
+          assertThat(exchange(proxy.bootstrapServers("plain"), request)).as(name).isEqualTo(direct);
+          boolean withheld = !NOT_PREFIXED.contains(api);
+          assertThat(exchange(proxy.bootstrapServers("tenant"), request))
+              .as(name)
+              .isEqualTo(withheld ? Optional.empty() : direct);
+          assertThat(tenantVersions.find(api.id).minVersion())
+              .as(name)
+              .isEqualTo(withheld ? oldestDecodable : range.minVersion());
+        }
+      }
+      assertThat(checked).isGreaterThan(25);
+    }
+  }
+
+  private static ApiVersionsResponseData.ApiVersionCollection apiVersions(String address)
+      throws IOException {
+    var request = KafkaFrames.request(ApiKeys.API_VERSIONS, 0, 1, new ApiVersionsRequestData());
+    var frame = HexFormat.of().parseHex(exchange(address, request).orElseThrow());
+    return new ApiVersionsResponseData(
+            KafkaFrames.responseBody(ApiKeys.API_VERSIONS, 0, frame), (short) 0)
+        .apiKeys();
+  }
+
+  /** Returns the response in hexadecimal, or empty if the connection is closed instead. */
+  private static Optional<String> exchange(String address, byte[] request) throws IOException {
+    try (var client = TestSocket.connect(EmbeddedProxy.parseEndpoints(address).getFirst())) {
+      return client.write(request).tryReadFrame().map(HexFormat.of()::formatHex);
+    }
+  }
+
+  private static Optional<byte[]> reject(byte[] request) {
+    return Optional.ofNullable(
+            RejectionResponses.create(
+                Unpooled.wrappedBuffer(request), 250, new UnpooledByteBufAllocator(false)))
+        .map(ByteBufUtil::getBytes);
+  }
+
+  private byte[] minimalRequest(ApiKeys api, short version) throws Exception {
+    var request = load("message." + api.name + "RequestData").getConstructor().newInstance();
+    if (api == ApiKeys.PRODUCE) {
+      request.getClass().getMethod("setAcks", short.class).invoke(request, (short) 1);
+    } else if (api == ApiKeys.DESCRIBE_ACLS) {
+      for (var setter : List.of("setResourceTypeFilter", "setOperation", "setPermissionType")) {
+        request.getClass().getMethod(setter, byte.class).invoke(request, (byte) 1); // ANY
+      }
+    }
+    var body =
+        (ByteBuffer)
+            load("protocol.MessageUtil")
+                .getMethod("toByteBuffer", load("protocol.Message"), short.class)
+                .invoke(null, request, version);
+    return frame(api, version, Utils.toArray(body));
+  }
+
+  private String decode(ApiKeys api, short version, byte[] frame) throws Exception {
+    var buffer = ByteBuffer.wrap(frame);
+    assertThat(buffer.getInt()).as("length").isEqualTo(buffer.remaining());
+    assertThat(buffer.getInt()).as("correlation ID").isEqualTo(7);
+    var in =
+        load("protocol.ByteBufferAccessor").getConstructor(ByteBuffer.class).newInstance(buffer);
+    var response =
+        load("message." + api.name + "ResponseData")
+            .getConstructor(load("protocol.Readable"), short.class)
+            .newInstance(in, version);
+    assertThat(buffer.remaining()).as("trailing bytes").isZero();
+    return response.toString();
+  }
+
+  private Class<?> load(String name) throws ClassNotFoundException {
+    return kafka39.loadClass("org.apache.kafka.common." + name);
+  }
+
+  private static byte[] frame(ApiKeys api, short version, byte[] body) {
+    return ByteBuffer.allocate(14 + body.length)
+        .putInt(10 + body.length)
+        .putShort(api.id)
+        .putShort(version)
+        .putInt(7)
+        .putShort((short) -1)
+        .put(body)
+        .array();
+  }
+}
