@@ -9,7 +9,10 @@ public sealed interface ClientDrainOrderEvent {
   /** Another connection of the client must be quiesced. */
   record ConnectionAdded(long at, ConnectionDrainKey key) implements ClientDrainOrderEvent {}
 
-  /** A connection of the client closed. */
+  /**
+   * A connection of the client closed, or the proxy sent EOF on it. The client may not notice that
+   * until it uses the connection again.
+   */
   record ConnectionClosed(long at, long connectionId) implements ClientDrainOrderEvent {}
 
   /** The client reconnected to a node and received a response. */

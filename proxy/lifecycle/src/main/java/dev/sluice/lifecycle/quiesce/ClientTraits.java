@@ -8,9 +8,13 @@ import java.time.Duration;
  * @param throttleBehavior whether the client stops sending when throttled
  * @param roundTripNanos the round-trip time to the client, or 0 if unknown
  * @param shareConsumer whether the connection has been used for share groups
+ * @param acksZeroProducer whether the connection has been used for {@code acks=0} requests
  */
 public record ClientTraits(
-    ThrottleBehavior throttleBehavior, long roundTripNanos, boolean shareConsumer) {
+    ThrottleBehavior throttleBehavior,
+    long roundTripNanos,
+    boolean shareConsumer,
+    boolean acksZeroProducer) {
 
   /** A client's reaction to {@code throttle_time_ms} (KIP-219). */
   public enum ThrottleBehavior {
@@ -23,15 +27,25 @@ public record ClientTraits(
   }
 
   /** The traits of an unidentified client. */
-  public static final ClientTraits UNKNOWN = new ClientTraits(ThrottleBehavior.UNKNOWN, 0, false);
+  public static final ClientTraits UNKNOWN =
+      new ClientTraits(ThrottleBehavior.UNKNOWN, 0, false, false);
 
   /** Returns a copy for a client that should not be throttled. */
   public ClientTraits ignoringThrottle() {
-    return new ClientTraits(ThrottleBehavior.IGNORES, roundTripNanos, shareConsumer);
+    return new ClientTraits(
+        ThrottleBehavior.IGNORES, roundTripNanos, shareConsumer, acksZeroProducer);
   }
 
   ClientTraits asShareConsumer() {
-    return shareConsumer ? this : new ClientTraits(throttleBehavior, roundTripNanos, true);
+    return shareConsumer
+        ? this
+        : new ClientTraits(throttleBehavior, roundTripNanos, true, acksZeroProducer);
+  }
+
+  ClientTraits asAcksZeroProducer() {
+    return acksZeroProducer
+        ? this
+        : new ClientTraits(throttleBehavior, roundTripNanos, shareConsumer, true);
   }
 
   /** Returns how long requests sent before the client saw the throttle may keep arriving. */

@@ -13,8 +13,10 @@ final class QuiesceDeadlines {
     long next = builder.options.deadline();
     next = earliestPending(builder, next, builder.options.graceDeadline());
     if (builder.phase == QuiescePhase.HALF_CLOSED) {
-      return earliestPending(
-          builder, next, builder.phaseSince() + QuiesceLimits.HALF_CLOSE_TIMEOUT.toNanos());
+      long closeAt = QuiescePhaseRules.halfCloseDeadline(builder);
+      // After that time, the timer lets the runtime poll whether the output was acknowledged.
+      long pollAt = builder.now + QuiesceLimits.HALF_CLOSE_TIMEOUT.toNanos();
+      return earliestPending(builder, next, builder.isPast(closeAt) ? pollAt : closeAt);
     }
     var head = builder.head();
     if (head.filter(pending -> QuiescePhaseRules.needsImmediateTimer(builder, pending))
@@ -27,6 +29,7 @@ final class QuiesceDeadlines {
         next = earliestPending(builder, next, head.get().respondAt());
       } else if (stage == Stage.FORWARDED && head.get().request().kind() == Kind.FETCH) {
         next = earliestPending(builder, next, QuiescePhaseRules.fetchDeadline(builder));
+        next = earliestPending(builder, next, QuiescePhaseRules.longFetchDeadline(head.get()));
       }
     }
     if (builder.throttle instanceof ThrottleState.Active(_, long until)) {

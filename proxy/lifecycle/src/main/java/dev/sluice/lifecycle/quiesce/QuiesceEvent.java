@@ -69,6 +69,13 @@ public sealed interface QuiesceEvent {
   /** The timer fired. Early or spurious timers are harmless. */
   record TimerExpired(long at) implements QuiesceEvent {}
 
+  /**
+   * The client's host has received everything that was written, including the EOF that followed
+   * {@link QuiesceAction.ShutdownOutput}. A runtime that has to poll for this can do so whenever
+   * the timer fires.
+   */
+  record OutputAcknowledged(long at) implements QuiesceEvent {}
+
   /** The client shut down its output. */
   record ClientInputClosed(long at) implements QuiesceEvent {}
 

@@ -24,6 +24,10 @@ final class QuiesceEventApplier {
       }
       case QuiesceEvent.AcksZeroWritten written -> {
         builder.acksZeroCount = Math.max(0, builder.acksZeroCount - written.count());
+        if (builder.phase == QuiescePhase.HALF_CLOSED) {
+          // Reads may have been paused until now, so the client was not necessarily silent.
+          builder.lastActivityAt = builder.now;
+        }
         markEstablished(builder);
       }
       case ResponseReceived response -> onResponse(builder, response);
@@ -35,6 +39,8 @@ final class QuiesceEventApplier {
       case QuiesceEvent.ResponsesWritten written ->
           onResponsesWritten(builder, written.endSequence());
       case QuiesceEvent.TimerExpired _ -> {}
+      case QuiesceEvent.OutputAcknowledged _ ->
+          builder.outputAcknowledged = builder.phase == QuiescePhase.HALF_CLOSED;
       case QuiesceEvent.ClientInputClosed _ -> builder.clientInputClosed = true;
       case QuiesceEvent.ClientDisconnected _ ->
           builder.close(QuiesceOutcome.CLIENT_CLOSED, QuiesceReason.CLIENT_CLOSED);
@@ -158,6 +164,7 @@ final class QuiesceEventApplier {
       return;
     }
     recordRead(builder);
+    builder.client = builder.client.asAcksZeroProducer();
     if (builder.upstreamClosed || builder.phase == QuiescePhase.CLOSED) {
       builder.counters.recordAcksZeroLost(1);
       builder.addAction(QuiesceReason.CLOSING, new QuiesceAction.Discard());

@@ -44,11 +44,23 @@ public final class QuiesceLimits {
   /** The maximum time to wait for a fetch response while reads are suspended. */
   public static final Duration SUSPENDED_FETCH_TIMEOUT = Duration.ofMillis(50);
 
+  /**
+   * The time after which the proxy answers a fetch that has a longer maximum wait. It equals the
+   * default {@code fetch.max.wait.ms} of the Java client.
+   */
+  public static final Duration LONG_FETCH_TIMEOUT = Duration.ofMillis(500);
+
   /** The idle timeout for a quiescing connection that is still in its handshake. */
   public static final Duration HANDSHAKE_IDLE_TIMEOUT = Duration.ofSeconds(1);
 
-  /** The time a half-closed connection waits for the client's EOF. */
-  public static final Duration HALF_CLOSE_TIMEOUT = Duration.ofSeconds(5);
+  /**
+   * How long a half-closed connection must be silent before it is closed without the client's EOF.
+   * Some clients, such as franz-go, do not read from a connection until they use it again.
+   */
+  public static final Duration HALF_CLOSE_TIMEOUT = Duration.ofMillis(500);
+
+  /** Replaces {@link #HALF_CLOSE_TIMEOUT} once a connection has carried {@code acks=0} requests. */
+  public static final Duration ACKS_ZERO_HALF_CLOSE_TIMEOUT = Duration.ofSeconds(1);
 
   private QuiesceLimits() {}
 }

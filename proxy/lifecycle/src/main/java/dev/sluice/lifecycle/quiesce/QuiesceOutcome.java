@@ -14,7 +14,7 @@ public enum QuiesceOutcome {
    * Closed with no requests in flight, but the client may have sent requests that were not read.
    */
   CLOSED_UNREAD,
-  /** Force-closed at the deadline with requests in flight. */
+  /** Force-closed at the deadline while requests or responses were still in transit. */
   FORCED,
   /** The broker closed the connection. */
   UPSTREAM_LOST,

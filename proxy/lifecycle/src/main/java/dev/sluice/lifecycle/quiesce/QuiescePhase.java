@@ -29,7 +29,7 @@ public enum QuiescePhase {
   SWITCHING,
   /** The connection uses the new generation. */
   SWITCHED,
-  /** Output is shut down; waiting for the client's EOF. */
+  /** Output is shut down; waiting for the client to send EOF or to fall silent. */
   HALF_CLOSED,
   /** The connection is closed. */
   CLOSED;

@@ -160,7 +160,9 @@ final class QuiescePhaseRules {
       case FETCH ->
           !builder.isIn(QuiescePhase.SWITCH_DEFERRED)
               && (builder.isPast(fetchDeadline(builder))
-                  || head.mayWaitBeyond(fetchDeadline(builder)));
+                  || head.mayWaitBeyond(fetchDeadline(builder))
+                  || (head.mayWaitBeyond(longFetchDeadline(head))
+                      && builder.isPast(longFetchDeadline(head))));
       case GROUP_WAIT -> builder.isPast(builder.options.graceDeadline());
       case ORDINARY, SHARE_FETCH, SHARE_GROUP, HANDSHAKE -> false;
     };
@@ -174,6 +176,11 @@ final class QuiescePhaseRules {
     return builder.isIn(QuiescePhase.AWAITING_IN_FLIGHT, QuiescePhase.READ_SUSPENDED)
         ? builder.phaseSince() + QuiesceLimits.SUSPENDED_FETCH_TIMEOUT.toNanos()
         : builder.options.fetchDeadline();
+  }
+
+  /** Returns when the proxy answers a long poll, so that an idle consumer cannot delay a drain. */
+  static long longFetchDeadline(PendingRequest fetch) {
+    return fetch.readAt() + QuiesceLimits.LONG_FETCH_TIMEOUT.toNanos();
   }
 
   private static void respondLocally(QuiesceResultBuilder builder, PendingRequest head) {
@@ -347,15 +354,42 @@ final class QuiescePhaseRules {
         QuiesceReason.DEADLINE_PASSED);
   }
 
+  /**
+   * Closes a half-closed connection after the client's EOF, or without it once the client is silent
+   * and has received all output. Closing earlier would lose {@code acks=0} requests, and another
+   * request would cause a reset that discards the responses in the proxy's socket buffer.
+   */
   private static void maybeCloseHalfClosed(QuiesceResultBuilder builder) {
-    if (builder.clientInputClosed && builder.acksZeroCount == 0) {
+    boolean allForwarded = builder.acksZeroCount == 0;
+    if (allForwarded && builder.clientInputClosed) {
       builder.close(QuiesceOutcome.QUIESCED, QuiesceReason.BOTH_SIDES_CLOSED);
+    } else if (allForwarded
+        && builder.outputAcknowledged
+        && builder.atFrameBoundary
+        && builder.isPast(halfCloseDeadline(builder))) {
+      builder.close(QuiesceOutcome.QUIESCED, QuiesceReason.HALF_CLOSE_TIMED_OUT);
     } else if (builder.isPast(builder.options.deadline())) {
+      // A client that was half-closed only just before the deadline has not held up the drain.
+      boolean overdue = builder.isPast(builder.phaseSince() + halfCloseTimeoutNanos(builder));
       builder.counters.recordAcksZeroLost(builder.acksZeroCount);
-      builder.close(QuiesceOutcome.FORCED, QuiesceReason.DEADLINE_PASSED);
-    } else if (builder.isPast(builder.phaseSince() + QuiesceLimits.HALF_CLOSE_TIMEOUT.toNanos())) {
-      builder.counters.recordAcksZeroLost(builder.acksZeroCount);
-      builder.close(QuiesceOutcome.FORCED, QuiesceReason.HALF_CLOSE_TIMED_OUT);
+      builder.close(
+          overdue || !allForwarded ? QuiesceOutcome.FORCED : QuiesceOutcome.QUIESCED,
+          QuiesceReason.DEADLINE_PASSED);
     }
+  }
+
+  /** Returns when a half-closed connection will have been silent for long enough to close it. */
+  static long halfCloseDeadline(QuiesceResultBuilder builder) {
+    long silentNanos =
+        Math.min(builder.now - builder.phaseSince(), builder.now - builder.lastActivityAt);
+    return builder.now - silentNanos + halfCloseTimeoutNanos(builder);
+  }
+
+  private static long halfCloseTimeoutNanos(QuiesceResultBuilder builder) {
+    var timeout =
+        builder.client.acksZeroProducer()
+            ? QuiesceLimits.ACKS_ZERO_HALF_CLOSE_TIMEOUT
+            : QuiesceLimits.HALF_CLOSE_TIMEOUT;
+    return timeout.toNanos() + builder.client.roundTripNanos();
   }
 }

@@ -34,7 +34,8 @@ public enum QuiesceReason {
   UPSTREAM_LOST("The broker connection closed, so forwarded requests will get no response."),
   CLIENT_CLOSED("The client closed the connection."),
   BOTH_SIDES_CLOSED("Both sides shut down their output."),
-  HALF_CLOSE_TIMED_OUT("Timed out waiting for the client to close its side."),
+  HALF_CLOSE_TIMED_OUT(
+      "The client has not closed its side, but it has received all responses and is silent."),
   DEADLINE_PASSED("The drain timed out.");
 
   private final String message;

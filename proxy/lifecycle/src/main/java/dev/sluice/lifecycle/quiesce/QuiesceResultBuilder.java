@@ -33,6 +33,7 @@ final class QuiesceResultBuilder {
   boolean established;
   boolean clientInputClosed;
   boolean upstreamClosed;
+  boolean outputAcknowledged;
   long lastReadAt;
   long lastActivityAt;
 
@@ -57,6 +58,7 @@ final class QuiesceResultBuilder {
     established = state.established();
     clientInputClosed = state.clientInputClosed();
     upstreamClosed = state.upstreamClosed();
+    outputAcknowledged = state.outputAcknowledged();
     lastReadAt = state.lastReadAt();
     lastActivityAt = state.lastActivityAt();
     phaseSince = state.phaseSince();
@@ -206,9 +208,11 @@ final class QuiesceResultBuilder {
     }
   }
 
-  /** Closes both channels. An outcome recorded earlier takes precedence. */
+  /**
+   * Closes both channels. An outcome recorded earlier takes precedence, unless this one is forced.
+   */
   void close(QuiesceOutcome outcome, QuiesceReason reason) {
-    if (this.outcome.isEmpty()) {
+    if (this.outcome.isEmpty() || outcome == QuiesceOutcome.FORCED) {
       this.outcome = Optional.of(outcome);
     }
     enter(QuiescePhase.CLOSED, reason);
@@ -298,6 +302,7 @@ final class QuiesceResultBuilder {
         established,
         clientInputClosed,
         upstreamClosed,
+        outputAcknowledged,
         throttle,
         deferred,
         lastReadAt,

@@ -26,6 +26,7 @@ public sealed interface QuiesceState {
    * @param acksZeroCount the number of {@code acks=0} requests read but not yet written upstream
    * @param atFrameBoundary see {@link QuiesceEvent.BytesRead}
    * @param established whether a request beyond the handshake has completed
+   * @param outputAcknowledged see {@link QuiesceEvent.OutputAcknowledged}
    * @param deferred the request waiting for {@link QuiesceAction.ResumeReading}
    * @param lastReadAt the time of the last client read
    * @param lastActivityAt the time of the last client read or write
@@ -46,6 +47,7 @@ public sealed interface QuiesceState {
       boolean established,
       boolean clientInputClosed,
       boolean upstreamClosed,
+      boolean outputAcknowledged,
       ThrottleState throttle,
       DeferredRequest deferred,
       long lastReadAt,

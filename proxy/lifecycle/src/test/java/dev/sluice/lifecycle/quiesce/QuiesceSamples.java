@@ -75,17 +75,22 @@ final class QuiesceSamples {
             .state());
     var halfClosed = newDriver().idleFor(500).quiesce(THROTTLE_AND_CLOSE);
     states.put("half closed", halfClosed.state());
+    states.put(
+        "half closed, output acknowledged",
+        newDriver().idleFor(500).quiesce(THROTTLE_AND_CLOSE).acknowledgeOutput().state());
     states.put("closed", halfClosed.handle(new QuiesceEvent.ClientDisconnected(NOW)).state());
     return states;
   }
 
   static List<QuiesceEvent> events() {
-    var client = new ClientTraits(ThrottleBehavior.UNKNOWN, 0, false);
+    var client = new ClientTraits(ThrottleBehavior.UNKNOWN, 0, false, false);
     return List.of(
         quiesceRequested(THROTTLE_AND_CLOSE, client),
         quiesceRequested(SWITCH_AND_RECONNECT, client),
-        quiesceRequested(SWITCH_AND_RECONNECT, new ClientTraits(ThrottleBehavior.UNKNOWN, 0, true)),
-        quiesceRequested(THROTTLE_AND_CLOSE, new ClientTraits(ThrottleBehavior.IGNORES, 0, false)),
+        quiesceRequested(
+            SWITCH_AND_RECONNECT, new ClientTraits(ThrottleBehavior.UNKNOWN, 0, true, false)),
+        quiesceRequested(
+            THROTTLE_AND_CLOSE, new ClientTraits(ThrottleBehavior.IGNORES, 0, false, false)),
         new QuiesceEvent.OptionsTightened(NOW, QuiesceTestDriver.options(THROTTLE_AND_CLOSE)),
         new QuiesceEvent.OptionsTightened(NOW, optionsFromNow(THROTTLE_AND_CLOSE)),
         new QuiesceEvent.RequestRead(NOW, produce(3)),
@@ -104,6 +109,7 @@ final class QuiesceSamples {
         new QuiesceEvent.TimerExpired(NOW + 150 * NANOS_PER_MS),
         new QuiesceEvent.TimerExpired(NOW + 9_000 * NANOS_PER_MS),
         new QuiesceEvent.TimerExpired(NOW + 30_000 * NANOS_PER_MS),
+        new QuiesceEvent.OutputAcknowledged(NOW),
         new QuiesceEvent.ClientInputClosed(NOW),
         new QuiesceEvent.ClientDisconnected(NOW),
         new QuiesceEvent.UpstreamClosed(NOW),

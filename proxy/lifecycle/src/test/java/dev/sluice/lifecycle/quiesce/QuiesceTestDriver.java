@@ -25,7 +25,7 @@ final class QuiesceTestDriver {
   static final long THROTTLE_NANOS = 100 * NANOS_PER_MS;
 
   private final List<PendingRequest> inFlight = new ArrayList<>();
-  private ClientTraits client = new ClientTraits(ThrottleBehavior.UNKNOWN, 0, false);
+  private ClientTraits client = new ClientTraits(ThrottleBehavior.UNKNOWN, 0, false, false);
   private QuiesceState state = QuiesceStateMachine.OPEN;
   private QuiesceResult lastResult =
       QuiesceResult.of(QuiesceStateMachine.OPEN, QuiesceReason.EVENT_RECORDED);
@@ -78,19 +78,20 @@ final class QuiesceTestDriver {
   }
 
   QuiesceTestDriver withThrottleBehavior(ThrottleBehavior throttleBehavior) {
-    client = new ClientTraits(throttleBehavior, client.roundTripNanos(), client.shareConsumer());
+    client =
+        new ClientTraits(throttleBehavior, client.roundTripNanos(), client.shareConsumer(), false);
     return this;
   }
 
   QuiesceTestDriver withRoundTripMs(int roundTripMs) {
     client =
         new ClientTraits(
-            client.throttleBehavior(), roundTripMs * NANOS_PER_MS, client.shareConsumer());
+            client.throttleBehavior(), roundTripMs * NANOS_PER_MS, client.shareConsumer(), false);
     return this;
   }
 
   QuiesceTestDriver asShareConsumer() {
-    client = new ClientTraits(client.throttleBehavior(), client.roundTripNanos(), true);
+    client = new ClientTraits(client.throttleBehavior(), client.roundTripNanos(), true, false);
     return this;
   }
 
@@ -142,6 +143,10 @@ final class QuiesceTestDriver {
 
   QuiesceTestDriver fireTimerAt(int timeMs) {
     return at(timeMs).handle(new QuiesceEvent.TimerExpired(now));
+  }
+
+  QuiesceTestDriver acknowledgeOutput() {
+    return handle(new QuiesceEvent.OutputAcknowledged(now));
   }
 
   QuiesceTestDriver readRequest(RequestSummary request) {

@@ -471,10 +471,44 @@ class ThrottleAndCloseTest {
 
   @Test
   void shouldCloseAfterHalfCloseTimeout() {
-    driver.idleFor(500).quiesce(THROTTLE_AND_CLOSE);
-    driver.fireTimerAt(4_999).assertNoActions();
-    driver.fireTimerAt(5_000).assertActions(CLOSE).assertReason(QuiesceReason.HALF_CLOSE_TIMED_OUT);
+    driver.idleFor(500).quiesce(THROTTLE_AND_CLOSE).assertTimerAt(500).acknowledgeOutput();
+    driver.fireTimerAt(499).assertNoActions();
+    driver.fireTimerAt(500).assertActions(CLOSE).assertReason(QuiesceReason.HALF_CLOSE_TIMED_OUT);
     assertThat(driver.report().count(QuiesceOutcome.QUIESCED)).isEqualTo(1);
+  }
+
+  @Test
+  void shouldStayHalfClosedUntilOutputIsAcknowledged() {
+    driver.idleFor(500).quiesce(THROTTLE_AND_CLOSE);
+    driver.fireTimerAt(7_000).assertNoActions().assertTimerAt(7_500);
+    driver.at(7_500).acknowledgeOutput().assertActions(CLOSE);
+    assertThat(driver.report().count(QuiesceOutcome.QUIESCED)).isEqualTo(1);
+  }
+
+  @Test
+  void shouldRestartHalfCloseTimeoutWhenAcksZeroRequestIsWritten() {
+    driver.idleFor(500).quiesce(THROTTLE_AND_CLOSE).acknowledgeOutput();
+    driver.at(400).handle(new QuiesceEvent.AcksZeroRead(driver.now()));
+    driver.fireTimerAt(6_000).assertNoActions();
+    driver.handle(new QuiesceEvent.AcksZeroWritten(driver.now(), 1)).assertNoActions();
+    driver.fireTimerAt(6_999).assertNoActions();
+    driver.fireTimerAt(7_000).assertActions(CLOSE);
+    assertThat(driver.report().lostRequests()).isZero();
+  }
+
+  @Test
+  void shouldReportHalfClosedConnectionThatHeldUpDrainAsForced() {
+    driver.idleFor(500).quiesce(THROTTLE_AND_CLOSE);
+    driver.fireTimerAt(QuiesceTestDriver.DEADLINE_MS).assertActions(CLOSE);
+    assertThat(driver.report().outcomes()).isEqualTo(Map.of(QuiesceOutcome.FORCED, 1));
+  }
+
+  @Test
+  void shouldNotWaitOutLongPoll() {
+    driver.withInFlight(fetch(1, 5_000)).quiesce(THROTTLE_AND_CLOSE).assertTimerAt(500);
+    driver
+        .fireTimerAt(500)
+        .assertActions(new QuiesceAction.RespondLocally(1, QuiesceTestDriver.THROTTLE_NANOS));
   }
 
   @Test

@@ -309,6 +309,7 @@ final class BrokerConnection {
   void onAcksZeroRead() {
     pendingAcksZero++;
     sentAcksZero = true;
+    clientInfo.onAcksZeroRequest();
   }
 
   /**

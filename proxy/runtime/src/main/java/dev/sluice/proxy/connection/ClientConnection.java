@@ -371,6 +371,11 @@ public final class ClientConnection {
     }
 
     @Override
+    public void onHalfClosed() {
+      registry.onHalfClosed(ClientConnection.this);
+    }
+
+    @Override
     public void onDrained(QuiesceReport report) {
       generationSwitch.cancelSwitch();
       registry.onQuiesced(report);

@@ -30,6 +30,7 @@ final class ClientInfo {
   private volatile boolean shareConsumer;
   private boolean authenticated;
   private boolean librdkafka;
+  private boolean acksZeroProducer;
 
   /**
    * Creates the state of a client that has not sent a request yet.
@@ -64,6 +65,14 @@ final class ClientInfo {
     }
   }
 
+  void onAcksZeroRequest() {
+    acksZeroProducer = true;
+  }
+
+  boolean isAcksZeroProducer() {
+    return acksZeroProducer;
+  }
+
   /** Returns whether the upstream connection may hold acquired share group records. Thread-safe. */
   boolean isShareConsumer() {
     return shareConsumer;
@@ -85,7 +94,8 @@ final class ClientInfo {
   }
 
   ClientTraits traits(SocketChannel channel) {
-    return new ClientTraits(throttleSupport, roundTripNanos(channel), shareConsumer);
+    return new ClientTraits(
+        throttleSupport, roundTripNanos(channel), shareConsumer, acksZeroProducer);
   }
 
   /** Returns the kernel's round-trip estimate, or 0 if it is unavailable. */

@@ -1,6 +1,7 @@
 package dev.sluice.proxy.connection;
 
 import dev.sluice.lifecycle.DurationFormat;
+import dev.sluice.lifecycle.quiesce.QuiesceLimits;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.connection.ConnectionCloseState.Action;
@@ -74,6 +75,10 @@ final class ConnectionCloser {
 
   boolean isClientOutputComplete() {
     return clientCloser.isOutputComplete();
+  }
+
+  boolean isClientOutputAcknowledged() {
+    return clientCloser.isOutputAcknowledged();
   }
 
   /** Handles EOF from the client, which may still be reading responses. */
@@ -268,6 +273,28 @@ final class ConnectionCloser {
     } finally {
       SocketChannels.forceClose(clientChannel);
     }
+  }
+
+  /** Force-closes at the drain deadline, which takes precedence over an earlier half-close. */
+  void forceCloseAtDeadline() {
+    if (firstCause == DisconnectCause.DRAINED) {
+      firstCause = DisconnectCause.FORCED;
+    }
+    forceClose();
+  }
+
+  /** Closes a drained connection without waiting for the client's EOF. */
+  void closeWithoutClientEof() {
+    try {
+      close(DisconnectCause.DRAINED, null);
+    } finally {
+      SocketChannels.forceClose(clientChannel);
+    }
+  }
+
+  /** Shortens the wait for the client's EOF on a connection that is already closing. */
+  void closeWhenAcknowledged() {
+    clientCloser.closeWhenAcknowledged(QuiesceLimits.HALF_CLOSE_TIMEOUT);
   }
 
   /** Sends EOF to the client after pending writes, and keeps reading. */

@@ -8,6 +8,7 @@ import dev.sluice.lifecycle.quiesce.QuiesceLimits;
 import dev.sluice.lifecycle.quiesce.QuiesceOptions;
 import dev.sluice.lifecycle.quiesce.QuiesceOptions.QuiesceMode;
 import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
+import dev.sluice.lifecycle.quiesce.QuiesceReason;
 import dev.sluice.lifecycle.quiesce.QuiesceReport;
 import dev.sluice.lifecycle.quiesce.QuiesceState;
 import dev.sluice.lifecycle.quiesce.QuiesceStateMachine;
@@ -38,6 +39,9 @@ final class ConnectionQuiescer implements TrafficInterceptor {
 
     /** Called when quiescing has ended with a switch to another generation. */
     void onSwitched(QuiesceReport report);
+
+    /** Called when the proxy has started to send EOF to the client. */
+    void onHalfClosed();
 
     /** Called when quiescing has ended and the connection is about to be closed. */
     void onDrained(QuiesceReport report);
@@ -103,6 +107,8 @@ final class ConnectionQuiescer implements TrafficInterceptor {
   void quiesce(QuiesceOptions options) {
     if (!state.isIntercepted()) {
       if (state.isClosing()) {
+        closer.closeWhenAcknowledged();
+        listener.onHalfClosed();
         return;
       }
       quiesceState = QuiesceStateMachine.OPEN;
@@ -279,7 +285,7 @@ final class ConnectionQuiescer implements TrafficInterceptor {
     var result = QuiesceStateMachine.handle(quiesceState, event);
     boolean switched = isQuiescing() && result.state() instanceof QuiesceState.Switched;
     quiesceState = result.state();
-    result.actions().forEach(this::execute);
+    result.actions().forEach(action -> execute(action, result.reason()));
     if (switched) {
       cancelTimer();
       listener.onSwitched(report());
@@ -290,7 +296,7 @@ final class ConnectionQuiescer implements TrafficInterceptor {
     }
   }
 
-  private void execute(QuiesceAction action) {
+  private void execute(QuiesceAction action, QuiesceReason reason) {
     switch (action) {
       case QuiesceAction.Forward _ -> requestAction = RequestAction.FORWARD;
       case QuiesceAction.Hold _ -> requestAction = RequestAction.RESPOND_LOCALLY;
@@ -310,8 +316,9 @@ final class ConnectionQuiescer implements TrafficInterceptor {
       case QuiesceAction.ShutdownOutput _ -> {
         closer.shutdownOutput();
         reads.cancelStop();
+        listener.onHalfClosed();
       }
-      case QuiesceAction.Close _ -> close(report());
+      case QuiesceAction.Close _ -> close(report(), reason);
       case QuiesceAction.ScheduleTimer(long deadlineNanos) -> scheduleTimer(deadlineNanos);
       case QuiesceAction.Switch _ -> listener.onReadyToSwitch();
     }
@@ -323,11 +330,14 @@ final class ConnectionQuiescer implements TrafficInterceptor {
     onReadComplete();
   }
 
-  private void close(QuiesceReport report) {
+  private void close(QuiesceReport report, QuiesceReason reason) {
     cancelTimer();
     listener.onDrained(report);
+    maybeResetOnClose();
     if (report.count(QuiesceOutcome.FORCED) > 0) {
-      closer.forceClose();
+      closer.forceCloseAtDeadline();
+    } else if (reason == QuiesceReason.HALF_CLOSE_TIMED_OUT) {
+      closer.closeWithoutClientEof();
     } else {
       closer.close(
           report.count(QuiesceOutcome.CLIENT_CLOSED) > 0
@@ -337,6 +347,26 @@ final class ConnectionQuiescer implements TrafficInterceptor {
     }
   }
 
+  /**
+   * Makes the next write fail for an {@code acks=0} producer that has not noticed the EOF. After a
+   * normal close that write would succeed, and the producer would never resend its records.
+   */
+  private void maybeResetOnClose() {
+    if (clientInfo.isAcksZeroProducer()
+        && !state.isClientInputClosed()
+        && closer.isClientOutputAcknowledged()) {
+      state.clientChannel().config().setSoLinger(0);
+    }
+  }
+
+  private void onTimerExpired() {
+    long nowNanos = System.nanoTime();
+    if (closer.isClientOutputAcknowledged()) {
+      handle(new QuiesceEvent.OutputAcknowledged(nowNanos));
+    }
+    handle(new QuiesceEvent.TimerExpired(nowNanos));
+  }
+
   private static int toMillis(long nanos) {
     return (int) TimeUnit.NANOSECONDS.toMillis(nanos);
   }
@@ -344,13 +374,7 @@ final class ConnectionQuiescer implements TrafficInterceptor {
   private void scheduleTimer(long deadlineNanos) {
     cancelTimer();
     long delayNanos = Math.max(0, deadlineNanos - System.nanoTime());
-    timer =
-        state
-            .eventLoop()
-            .schedule(
-                () -> handle(new QuiesceEvent.TimerExpired(System.nanoTime())),
-                delayNanos,
-                TimeUnit.NANOSECONDS);
+    timer = state.eventLoop().schedule(this::onTimerExpired, delayNanos, TimeUnit.NANOSECONDS);
   }
 
   private void cancelTimer() {

@@ -35,6 +35,9 @@ public final class ConnectionRegistry {
     /** Called for a connection that must be drained because it cannot be switched. */
     void onSwitchImpossible(ClientConnection connection);
 
+    /** Called when the proxy has sent EOF on a connection, which stays open for a while. */
+    void onHalfClosed(ClientConnection connection);
+
     void onQuiesced(QuiesceReport report);
 
     /** Called when a connection has closed or moved to another generation. */
@@ -191,6 +194,13 @@ public final class ConnectionRegistry {
       listener.onSwitchImpossible(connection);
     }
     return listener != null;
+  }
+
+  void onHalfClosed(ClientConnection connection) {
+    var listener = drainListener;
+    if (listener != null) {
+      listener.onHalfClosed(connection);
+    }
   }
 
   void onQuiesced(QuiesceReport report) {

@@ -2,6 +2,7 @@ package dev.sluice.proxy.drain;
 
 import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.connection.UndrainedConnectionInfo;
@@ -101,31 +102,8 @@ public final class DrainManager {
 
   public void forceClose(Collection<ConnectionRegistry> registries) {
     for (var registry : registries) {
-      int connections = registry.size();
-      if (connections > 0) {
-        LOG.atWarn()
-            .addKeyValue("virtualCluster", virtualCluster)
-            .addKeyValue("generation", registry.context().generation())
-            .addKeyValue("connections", connections)
-            .addKeyValue("requestsInFlight", metrics.inFlight())
-            .log(
-                "Drain of {} timed out after {}; force-closed {} {}",
-                virtualCluster,
-                DurationFormat.format(activeTimeout()),
-                connections,
-                connections == 1 ? "connection" : "connections");
-      }
       reportFuture = combine(reportFuture, registry.forceCloseAll());
     }
-  }
-
-  /** Rounds up to 100ms, because the deadline is computed shortly before the drain starts. */
-  private Duration activeTimeout() {
-    long timeoutMs =
-        progress()
-            .map(drain -> Duration.between(drain.startedAt(), drain.deadline()).toMillis())
-            .orElse(0L);
-    return Duration.ofMillis(Math.ceilDiv(Math.max(0, timeoutMs), 100) * 100);
   }
 
   /** Completes the active drain, if any, and publishes its report. */
@@ -153,10 +131,31 @@ public final class DrainManager {
                 .controlExecutor()
                 .execute(
                     () -> {
-                      publishReport(drain.report(endedAt));
+                      var report = drain.report(endedAt);
+                      maybeLogForced(report, drain.progress().deadline());
+                      publishReport(report);
                       published.setSuccess(null);
                     }));
     reportFuture = published;
+  }
+
+  private void maybeLogForced(DrainReport report, Instant deadline) {
+    int forced = report.totals().count(QuiesceOutcome.FORCED);
+    if (forced == 0) {
+      return;
+    }
+    // Rounded up to 100ms, because the deadline is computed shortly before the drain starts.
+    long timeoutMs = Math.max(0, Duration.between(report.startedAt(), deadline).toMillis());
+    LOG.atWarn()
+        .addKeyValue("virtualCluster", virtualCluster)
+        .addKeyValue("generation", report.generation())
+        .addKeyValue("connections", forced)
+        .log(
+            "Drain of {} timed out after {}; force-closed {} {}",
+            virtualCluster,
+            DurationFormat.format(Duration.ofMillis(Math.ceilDiv(timeoutMs, 100) * 100)),
+            forced,
+            forced == 1 ? "connection" : "connections");
   }
 
   private void publishReport(DrainReport report) {

@@ -158,6 +158,11 @@ public final class DrainOperation
   }
 
   @Override
+  public void onHalfClosed(ClientConnection connection) {
+    controlExecutor.execute(() -> scheduler.onConnectionClosed(connection));
+  }
+
+  @Override
   public void onQuiesced(QuiesceReport report) {
     controlExecutor.execute(() -> totals = totals.plus(report));
   }

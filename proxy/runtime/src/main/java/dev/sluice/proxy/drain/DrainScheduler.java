@@ -96,6 +96,7 @@ final class DrainScheduler {
     start(batch);
   }
 
+  /** Stops waiting for a connection that is closed or half-closed. Idempotent. */
   void onConnectionClosed(ClientConnection connection) {
     pendingBatch.remove(connection);
     var key = keys.remove(connection);

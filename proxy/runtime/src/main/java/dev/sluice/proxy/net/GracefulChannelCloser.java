@@ -1,6 +1,7 @@
 package dev.sluice.proxy.net;
 
 import io.netty.buffer.Unpooled;
+import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.SocketChannel;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -17,12 +18,16 @@ public final class GracefulChannelCloser {
   /** How long to wait for the peer's EOF after shutting down the output. */
   public static final long LINGER_SECONDS = 5;
 
+  /** The Linux TCP state of a socket whose FIN has been acknowledged. */
+  private static final int TCP_FIN_WAIT2 = 5;
+
   private final SocketChannel channel;
   private final long stallTimeoutMs;
   private final Runnable onOutputComplete;
 
   private boolean shutdownRequested;
   private boolean flushed;
+  private long flushedNanos;
   private boolean closing;
   private boolean inputClosed;
 
@@ -90,8 +95,39 @@ public final class GracefulChannelCloser {
     return flushed || !channel.isOpen();
   }
 
+  /**
+   * Returns whether the peer's host has received all output and the EOF, so that closing cannot
+   * discard any of it. Only epoll can tell; other transports assume so {@value #LINGER_SECONDS}
+   * seconds after the last write.
+   */
+  public boolean isOutputAcknowledged() {
+    if (!shutdownRequested || !channel.isOpen()) {
+      return false;
+    }
+    if (!flushed) {
+      return SocketChannels.isHandshaking(channel); // There is no application data yet.
+    }
+    return channel instanceof EpollSocketChannel epoll
+        ? epoll.tcpInfo().state() == TCP_FIN_WAIT2
+        : System.nanoTime() - flushedNanos >= TimeUnit.SECONDS.toNanos(LINGER_SECONDS);
+  }
+
+  /** Stops waiting for the peer's EOF at the first interval that finds the output acknowledged. */
+  public void closeWhenAcknowledged(Duration interval) {
+    scheduleWhileOpen(
+        interval.toMillis(),
+        () -> {
+          if (isOutputAcknowledged()) {
+            SocketChannels.forceClose(channel);
+          } else {
+            closeWhenAcknowledged(interval);
+          }
+        });
+  }
+
   private void onFlushed() {
     flushed = true;
+    flushedNanos = System.nanoTime();
     try {
       if (channel.isOpen() && !(inputClosed && closing)) {
         sendEof();

@@ -13,6 +13,12 @@ public enum QuiesceInvariant {
   NO_FORWARDING_AFTER_HALF_CLOSE,
   /** The connection is closed or switched by the deadline. */
   CLOSED_BY_DEADLINE,
+  /** Before the deadline, a half-closed connection stays open while responses are in transit. */
+  NO_CLOSE_BEFORE_DELIVERY,
+  /** A silent client that has received all output does not keep its connection open. */
+  SILENT_CLIENTS_ARE_CLOSED,
+  /** Before the deadline, a half-closed connection stays open while the client is sending. */
+  NO_CLOSE_WHILE_SENDING,
   /** The report counts exactly the requests that got no response. */
   REPORT_MATCHES_CLIENT,
   /** Every {@code acks=0} request that is read is forwarded while the broker is connected. */

@@ -22,6 +22,12 @@ import java.util.Optional;
  */
 final class QuiesceInvariantChecker {
 
+  /** Every client gets this long after the half-close, and after each request, to send more. */
+  private static final Duration MIN_SILENCE = Duration.ofMillis(500);
+
+  /** The longest half-close timeout, plus the longest round trip. */
+  private static final Duration MAX_SILENCE = Duration.ofMillis(1_200);
+
   private final QuiesceSimulation simulation;
   private Optional<Instant> graceDeadline = Optional.empty();
   private Optional<Instant> deadline = Optional.empty();
@@ -29,6 +35,7 @@ final class QuiesceInvariantChecker {
   private Instant throttledSince = Instant.MIN;
   private Instant throttledUntil = Instant.MIN;
   private Instant halfClosedAt = Instant.MAX;
+  private Optional<Instant> acknowledgedAt = Optional.empty();
   private QuiesceReason halfCloseReason = QuiesceReason.EVENT_RECORDED;
   private boolean rejected;
   private boolean fetchAnsweredEarly;
@@ -67,6 +74,9 @@ final class QuiesceInvariantChecker {
         halfClosedAt = simulation.time().now();
         halfCloseReason = result.reason();
       }
+      if (action instanceof QuiesceAction.Close && before.phase() == QuiescePhase.HALF_CLOSED) {
+        onCloseAfterHalfClose(result.reason());
+      }
     }
     if (before.phase() != QuiescePhase.SWITCHED
         && result.state().phase() == QuiescePhase.SWITCHED) {
@@ -75,6 +85,29 @@ final class QuiesceInvariantChecker {
               || simulation.scenario().mode() == QuiesceMode.SWITCH_KEEP_UPSTREAM,
           () -> "a share consumer is switched");
       reset();
+    }
+  }
+
+  void onOutputAcknowledged() {
+    acknowledgedAt = Optional.of(simulation.time().now());
+  }
+
+  private void onCloseAfterHalfClose(QuiesceReason reason) {
+    var now = simulation.time().now();
+    var silentSince = SimClient.later(halfClosedAt, simulation.connection().lastActivityAt());
+    QuiesceInvariant.SILENT_CLIENTS_ARE_CLOSED.require(
+        acknowledgedAt.isEmpty()
+            || !now.isAfter(SimClient.later(acknowledgedAt.get(), silentSince.plus(MAX_SILENCE))),
+        () -> "closed at " + now + " after being silent since " + silentSince);
+    if (reason == QuiesceReason.HALF_CLOSE_TIMED_OUT) {
+      QuiesceInvariant.NO_CLOSE_BEFORE_DELIVERY.require(
+          simulation.client().hasReceivedEof(), () -> "the client has not received the EOF");
+      QuiesceInvariant.NO_CLOSE_WHILE_SENDING.require(
+          simulation.connection().acksZeroInFlight() <= 0 || simulation.broker().isClosed(),
+          () -> "an acks=0 request has not been written");
+      QuiesceInvariant.NO_CLOSE_WHILE_SENDING.require(
+          !now.isBefore(silentSince.plus(MIN_SILENCE)),
+          () -> "closed at " + now + " although only silent since " + silentSince);
     }
   }
 

@@ -68,6 +68,37 @@ final class QuiesceMutants {
                     ? new QuiesceAction.ScheduleTimer(Long.MAX_VALUE)
                     : action),
         new Mutant<>(
+            "the output is assumed to be acknowledged",
+            QuiesceInvariant.NO_CLOSE_BEFORE_DELIVERY,
+            (Mutation)
+                (state, event) ->
+                    original(
+                        state,
+                        event instanceof QuiesceEvent.TimerExpired(long at)
+                            ? new QuiesceEvent.OutputAcknowledged(at)
+                            : event)),
+        new Mutant<>(
+            "the proxy waits for the client's EOF",
+            QuiesceInvariant.SILENT_CLIENTS_ARE_CLOSED,
+            (Mutation)
+                (state, event) ->
+                    original(
+                        state,
+                        event instanceof QuiesceEvent.OutputAcknowledged(long at)
+                            ? new QuiesceEvent.TimerExpired(at)
+                            : event)),
+        mutateState(
+            "requests do not restart the half-close timeout",
+            QuiesceInvariant.NO_CLOSE_WHILE_SENDING,
+            quiescing ->
+                quiescing.phase() == QuiescePhase.HALF_CLOSED
+                    ? withTimes(
+                        quiescing,
+                        quiescing.throttle(),
+                        quiescing.phaseSince(),
+                        quiescing.phaseSince())
+                    : quiescing),
+        new Mutant<>(
             "lost requests are not counted",
             QuiesceInvariant.REPORT_MATCHES_CLIENT,
             (Mutation) (state, event) -> clearLossCounts(original(state, event))),
@@ -127,6 +158,7 @@ final class QuiesceMutants {
                     new ClientTraits(
                         requested.client().throttleBehavior(),
                         requested.client().roundTripNanos(),
+                        false,
                         false))),
         mutateQuiesceRequest(
             "known client traits are ignored",
@@ -163,7 +195,10 @@ final class QuiesceMutants {
                     requested,
                     requested.options(),
                     new ClientTraits(
-                        ThrottleBehavior.IGNORES, requested.client().roundTripNanos(), false))));
+                        ThrottleBehavior.IGNORES,
+                        requested.client().roundTripNanos(),
+                        false,
+                        false))));
   }
 
   private interface Mutation extends QuiesceUnderTest {
@@ -317,6 +352,7 @@ final class QuiesceMutants {
         quiescing.established(),
         quiescing.clientInputClosed(),
         quiescing.upstreamClosed(),
+        quiescing.outputAcknowledged(),
         throttle,
         quiescing.deferred(),
         lastReadAt,

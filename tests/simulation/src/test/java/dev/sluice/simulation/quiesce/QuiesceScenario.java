@@ -17,6 +17,7 @@ import java.util.List;
  * @param latency the one-way latency between client and proxy
  * @param maxClientDelayMs the maximum delay of each client read and socket write
  * @param maxBrokerTimeMs the maximum processing time of an ordinary request
+ * @param ignoresEof whether the client keeps sending for a while after EOF, and never closes
  */
 record QuiesceScenario(
     boolean faultFree,
@@ -143,8 +144,11 @@ record QuiesceScenario(
   }
 
   /** Returns the proxy's view of the client, with a slightly overestimated round-trip time. */
-  ClientTraits clientTraits(boolean shareConsumer) {
+  ClientTraits clientTraits(boolean shareConsumer, boolean acksZeroProducer) {
     return new ClientTraits(
-        assumedBehavior, latency.multipliedBy(2).plusMillis(3).toNanos(), shareConsumer);
+        assumedBehavior,
+        latency.multipliedBy(2).plusMillis(3).toNanos(),
+        shareConsumer,
+        acksZeroProducer);
   }
 }

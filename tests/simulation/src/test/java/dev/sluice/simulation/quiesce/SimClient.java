@@ -30,6 +30,7 @@ final class SimClient {
   private Instant throttledUntil = Instant.MIN;
   private int inFlightFetchId = NONE;
   private boolean eofReceived;
+  private boolean eofNoticed;
   private boolean idle;
   private boolean closedWhileThrottled;
   private int cancelled;
@@ -61,6 +62,10 @@ final class SimClient {
     }
   }
 
+  boolean hasReceivedEof() {
+    return eofReceived;
+  }
+
   int cancelled() {
     return cancelled;
   }
@@ -74,7 +79,7 @@ final class SimClient {
   }
 
   private void generateRequest() {
-    if (eofReceived || idle) {
+    if (eofNoticed || idle) {
       return;
     }
     var next = random.oneOf(scenario.requestTypes());
@@ -87,7 +92,7 @@ final class SimClient {
   }
 
   private void sendQueued() {
-    if (eofReceived) {
+    if (eofNoticed) {
       return;
     }
     if (scenario.honorsThrottle() && time.now().isBefore(throttledUntil)) {
@@ -149,7 +154,10 @@ final class SimClient {
     eofReceived = true;
     cancelled = inFlight.size();
     closedWhileThrottled = time.now().isBefore(throttledUntil);
-    if (!scenario.ignoresEof()) {
+    if (scenario.ignoresEof()) {
+      time.schedule(random.durationMs(0, 3_000), () -> eofNoticed = true);
+    } else {
+      eofNoticed = true;
       time.schedule(random.durationMs(0, 3), () -> transmit(new Chunk.Eof()));
     }
   }

@@ -88,6 +88,7 @@ final class SimConnection {
   private boolean closed;
   private boolean established;
   private boolean shareConsumer;
+  private boolean acksZeroProducer;
   private int acksZeroCount;
   private int timerEpoch;
 
@@ -126,6 +127,11 @@ final class SimConnection {
     return shareConsumer;
   }
 
+  /** Returns the time of the last client read or write. */
+  Instant lastActivityAt() {
+    return lastActivityAt;
+  }
+
   long now() {
     return nanos(time.now());
   }
@@ -152,7 +158,7 @@ final class SimConnection {
         new QuiesceEvent.QuiesceRequested(
             now(),
             options,
-            simulation.scenario().clientTraits(shareConsumer),
+            simulation.scenario().clientTraits(shareConsumer, acksZeroProducer),
             inFlight,
             acksZeroCount,
             nanos(lastActivityAt),
@@ -305,8 +311,15 @@ final class SimConnection {
     time.schedule(Duration.ZERO, this::readAvailable);
     nextWriteAt = SimClient.later(nextWriteAt, time.now());
     nextClientReadAt =
-        SimClient.later(nextClientReadAt, nextWriteAt.plus(simulation.scenario().latency()));
+        SimClient.later(nextClientReadAt, nextWriteAt.plus(simulation.scenario().latency()))
+            .plus(clientDelay().multipliedBy(5)); // A slow reader's socket buffers hold a backlog.
     time.scheduleAt(nextClientReadAt, () -> simulation.client().onEof());
+    time.scheduleAt(
+        nextClientReadAt.plus(simulation.scenario().latency()),
+        () -> {
+          checker.onOutputAcknowledged();
+          handle(new QuiesceEvent.OutputAcknowledged(now()));
+        });
   }
 
   private void close() {
@@ -347,6 +360,7 @@ final class SimConnection {
       if (maybeDefer(firstAction, header)) {
         return;
       }
+      acksZeroProducer = true;
       checker.onAcksZeroRead(forwardingAcksZero);
       acksZeroCount += forwardingAcksZero ? 1 : 0;
     } else {
