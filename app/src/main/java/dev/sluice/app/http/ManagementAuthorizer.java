@@ -26,7 +26,6 @@ public final class ManagementAuthorizer {
   private static final Logger LOG = LoggerFactory.getLogger(ManagementAuthorizer.class);
   private static final String BEARER = "bearer ";
   private static final Set<String> READ_METHODS = Set.of("GET", "HEAD");
-  private static final Set<String> PROBES = Set.of("/livez", "/readyz");
 
   private final Optional<Path> tokenFile;
 
@@ -36,11 +35,14 @@ public final class ManagementAuthorizer {
 
   /** Rejects the request with 401 or 403 unless it is allowed. Must run before every route. */
   public void authorize(Context ctx) {
+    if (Probes.isProbe(ctx)) {
+      return; // Health checkers send any Host or none. The handlers call mayReadStatus.
+    }
     boolean readOnly = READ_METHODS.contains(ctx.method().name());
     if (tokenFile.isEmpty()) {
       checkAnonymous(ctx, readOnly);
     }
-    if (readOnly && (PROBES.contains(ctx.path()) || Dashboard.serves(ctx.path()))) {
+    if (readOnly && Dashboard.serves(ctx.path())) {
       return;
     }
     checkOrigin(ctx);
@@ -60,9 +62,9 @@ public final class ManagementAuthorizer {
     }
   }
 
-  /** Returns whether the caller sent the token or none is configured. */
+  /** Returns whether the caller sent the token or, if none is configured, an allowed Host. */
   public boolean mayReadStatus(Context ctx) {
-    return tokenFile.isEmpty() || hasValidToken(ctx);
+    return tokenFile.isEmpty() ? isHostAllowed(ctx, true) : hasValidToken(ctx);
   }
 
   /** A posted configuration can use the proxy's keys, so being a local caller is not enough. */
@@ -74,18 +76,20 @@ public final class ManagementAuthorizer {
   }
 
   private static void checkAnonymous(Context ctx, boolean readOnly) {
-    if (!isLoopback(ctx.ip())) {
-      if (!readOnly) {
-        throw forbidden("Changes from another host require a token. Set management.tokenFile.");
-      }
-      return;
+    if (!readOnly && !isLoopback(ctx.ip())) {
+      throw forbidden("Changes from another host require a token. Set management.tokenFile.");
     }
-    // DNS rebinding needs a host name. Probes and scrapers behind a sidecar use an IP address.
-    var host = stripPort(ctx.host());
-    if (!isLoopbackName(host) && !(readOnly && isIpAddress(host))) {
+    if (!isHostAllowed(ctx, readOnly)) {
       throw forbidden(
-          "Host '" + ctx.host() + "' is not allowed. Use 127.0.0.1 or configure a token.");
+          (ctx.host() == null ? "A request without a Host header" : "Host '" + ctx.host() + "'")
+              + " is not allowed. Use 127.0.0.1 or configure a token.");
     }
+  }
+
+  /** DNS rebinding needs a host name. Scrapers behind a sidecar use an IP address. */
+  private static boolean isHostAllowed(Context ctx, boolean readOnly) {
+    var host = stripPort(ctx.host());
+    return !isLoopback(ctx.ip()) || isLoopbackName(host) || (readOnly && isIpAddress(host));
   }
 
   private static void checkOrigin(Context ctx) {

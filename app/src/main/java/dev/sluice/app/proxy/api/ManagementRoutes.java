@@ -3,6 +3,7 @@ package dev.sluice.app.proxy.api;
 import dev.sluice.app.http.EventBroadcaster;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.http.ManagementAuthorizer;
+import dev.sluice.app.http.Probes;
 import dev.sluice.app.http.ProblemException;
 import dev.sluice.app.proxy.config.ManagementConfig;
 import dev.sluice.app.proxy.reload.ConfigReloader;
@@ -62,8 +63,8 @@ final class ManagementRoutes {
   void register(RoutesConfig routes) {
     routes.before(authorizer::authorize);
     routes.before(ManagementRoutes::checkBody);
-    routes.get("/livez", ctx -> respond(ctx, Map.of("alive", true)));
-    routes.get("/readyz", this::readyz);
+    Probes.register(routes, Probes.LIVENESS, ctx -> respond(ctx, Map.of("alive", true)));
+    Probes.register(routes, Probes.READINESS, this::readyz);
     routes.get(CLUSTERS_PATH, ctx -> respond(ctx, snapshot()));
     var clusterRoutes = new VirtualClusterRoutes(proxy);
     routes.get(

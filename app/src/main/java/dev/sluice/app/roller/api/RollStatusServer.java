@@ -5,6 +5,7 @@ import dev.sluice.app.http.EventBroadcaster;
 import dev.sluice.app.http.HttpServerDefaults;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.http.ManagementAuthorizer;
+import dev.sluice.app.http.Probes;
 import dev.sluice.app.http.ProblemException;
 import dev.sluice.kubernetes.RollControllerHealth;
 import dev.sluice.planner.model.RollDecision;
@@ -69,7 +70,9 @@ public final class RollStatusServer implements RollListener, AutoCloseable {
         new ManagementAuthorizer(tokenFile),
         tracker,
         scrape,
-        routes -> routes.get("/livez", ctx -> ctx.contentType(JSON).result("{\"alive\":true}")));
+        routes ->
+            Probes.register(
+                routes, Probes.LIVENESS, ctx -> ctx.contentType(JSON).result("{\"alive\":true}")));
   }
 
   /**
@@ -93,9 +96,13 @@ public final class RollStatusServer implements RollListener, AutoCloseable {
         tracker,
         scrape,
         routes -> {
-          routes.get("/livez", ctx -> respondWithHealth(ctx, authorizer, health, health.isAlive()));
-          routes.get(
-              "/readyz",
+          Probes.register(
+              routes,
+              Probes.LIVENESS,
+              ctx -> respondWithHealth(ctx, authorizer, health, health.isAlive()));
+          Probes.register(
+              routes,
+              Probes.READINESS,
               ctx ->
                   respondWithHealth(
                       ctx, authorizer, health, health.isAlive() && health.status().healthy()));

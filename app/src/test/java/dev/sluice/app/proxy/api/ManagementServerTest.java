@@ -316,6 +316,25 @@ class ManagementServerTest {
   }
 
   @Test
+  void shouldRespondToProbesWithAnyMethodAndHost() throws Exception {
+    int readiness = get("/readyz").statusCode();
+    assertThat(readiness).as("one virtual cluster cannot bind its port").isEqualTo(503);
+    for (var method : List.of("GET", "HEAD", "OPTIONS")) {
+      for (var version : List.of("HTTP/1.0", "HTTP/1.1\r\nHost: evil.example")) {
+        assertThat(sendRaw(method + " /livez " + version)).contains(" 200 ");
+        assertThat(sendRaw(method + " /readyz " + version))
+            .contains(" 503 ")
+            .doesNotContain("reasons");
+        for (var path : List.of("/", "/metrics", "/api/v1/virtual-clusters", "/livez/../metrics")) {
+          assertThat(sendRaw(method + " " + path + " " + version)).as(path).contains(" 403 ");
+        }
+      }
+    }
+    assertThat(sendRaw("POST /readyz HTTP/1.0")).contains(" 403 ");
+    assertThat(get("/readyz").body()).contains("reasons");
+  }
+
+  @Test
   void shouldAcceptLocalStopWhenNoTokenIsConfigured() throws Exception {
     assertThat(post("/api/v1/stop").statusCode()).isEqualTo(202);
     await("the proxy is shutting down").atMost(TIMEOUT).until(proxy::isStopping);

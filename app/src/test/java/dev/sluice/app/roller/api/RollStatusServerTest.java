@@ -29,13 +29,17 @@ import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollStatusTracker;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -135,6 +139,34 @@ class RollStatusServerTest {
                   "--token-file",
                   token.toString());
       assertThat(status).isZero();
+    }
+  }
+
+  @Test
+  void shouldRespondToProbesWithAnyMethodAndHost() throws Exception {
+    var health = new RollControllerHealth(Clock.systemUTC());
+    health.reportLeading("waiting for payments-0");
+    try (var server =
+        RollStatusServer.start(
+            "127.0.0.1", 0, Optional.empty(), tracker, registry::scrape, health)) {
+      for (var method : List.of("GET", "HEAD", "OPTIONS")) {
+        for (var version : List.of("HTTP/1.0", "HTTP/1.0\r\nHost: evil.example")) {
+          for (var path : List.of("/livez", "/readyz")) {
+            assertThat(sendRaw(server, method + " " + path + " " + version))
+                .contains(" 200 ")
+                .doesNotContain("payments");
+          }
+          assertThat(sendRaw(server, method + " /metrics " + version)).contains(" 403 ");
+        }
+      }
+      assertThat(get(server, "/readyz").body()).contains("payments");
+    }
+  }
+
+  private static String sendRaw(RollStatusServer server, String request) throws IOException {
+    try (var socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+      socket.getOutputStream().write((request + "\r\n\r\n").getBytes(StandardCharsets.US_ASCII));
+      return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     }
   }
 
