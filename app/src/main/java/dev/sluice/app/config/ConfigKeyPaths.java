@@ -10,6 +10,8 @@ final class ConfigKeyPaths {
   /** Matches a password, even one mistakenly written in place of its enclosing mapping. */
   private static final Pattern SECRET = Pattern.compile(".*[pP]assword(\\.password)?");
 
+  private static final Pattern TLS = Pattern.compile(".*\\.tls(\\..*)?");
+
   private ConfigKeyPaths() {}
 
   static String child(String path, String key) {
@@ -21,6 +23,11 @@ final class ConfigKeyPaths {
 
   static String child(String path, int index) {
     return path + "[" + index + "]";
+  }
+
+  /** Returns whether the path is a {@code tls} section or lies within one. */
+  static boolean isTls(String path) {
+    return TLS.matcher(path).matches();
   }
 
   /** Returns whether the value at the path must be omitted from messages. */

@@ -19,12 +19,16 @@ import java.util.Objects;
 /**
  * The published JSON Schema that defines what a configuration may contain.
  *
- * <p>Error messages use a subschema's {@code title} to describe the expected value.
+ * <p>Error messages use a subschema's {@code title} to describe the expected value. A key that is
+ * {@code deprecated} is ignored with a warning, and one titled {@value #NOT_SUPPORTED} is an error.
+ * In both cases, the description is the message.
  */
 public final class ConfigSchema {
 
   private static final String PROXY_RESOURCE = "sluice.schema.json";
   private static final String ROLL_RESOURCE = "roll.schema.json";
+
+  private static final String NOT_SUPPORTED = "not supported";
 
   private final String json;
   private final Schema schema;
@@ -70,6 +74,62 @@ public final class ConfigSchema {
   }
 
   /**
+   * Warns about ignored keys, and removes lists and mappings that have no value, so that their
+   * defaults apply. Call before {@link #validate}.
+   */
+  public void normalize(YamlDocument document) {
+    normalize("", document.root(), schema.getSchemaNode(), document.issues());
+  }
+
+  private void normalize(String path, JsonNode value, JsonNode subschema, ConfigIssues issues) {
+    if (subschema.path("deprecated").asBoolean()) {
+      issues.warning(path, asMessage(subschema));
+    }
+    if (value instanceof ArrayNode array) {
+      var items = resolve(subschema.path("items"));
+      for (int i = 0; i < array.size(); i++) {
+        normalize(ConfigKeyPaths.child(path, i), array.get(i), items, issues);
+      }
+    } else if (value instanceof ObjectNode object) {
+      for (var property : subschema.path("properties").properties()) {
+        var childPath = ConfigKeyPaths.child(path, property.getKey());
+        var childSchema = resolve(property.getValue());
+        var child = object.path(property.getKey());
+        if (child.isNull() && mayBeNull(childPath, childSchema)) {
+          object.remove(property.getKey());
+        } else if (!child.isMissingNode()) {
+          normalize(childPath, child, childSchema, issues);
+        }
+      }
+    }
+  }
+
+  /** A TLS mapping without a value stays an error, because omitting it would disable a check. */
+  private static boolean mayBeNull(String path, JsonNode subschema) {
+    var type = subschema.path("type").asText();
+    return type.equals("array") || (type.equals("object") && !ConfigKeyPaths.isTls(path));
+  }
+
+  private JsonNode resolve(JsonNode subschema) {
+    return subschema.has("$ref")
+        ? schema.getSchemaNode().at(subschema.get("$ref").asText().substring(1))
+        : subschema;
+  }
+
+  private static boolean isUnsupported(JsonNode subschema) {
+    return subschema.path("title").asText().equals(NOT_SUPPORTED);
+  }
+
+  /** Returns the description in the style of other messages, without the final period. */
+  private static String asMessage(JsonNode subschema) {
+    var sentence = subschema.path("description").asText();
+    var text = sentence.substring(0, sentence.length() - 1);
+    return text.startsWith("Sluice")
+        ? text
+        : Character.toLowerCase(text.charAt(0)) + text.substring(1);
+  }
+
+  /**
    * Converts a quoted environment variable with a type error to a number or boolean, and returns
    * whether the document changed.
    */
@@ -107,6 +167,10 @@ public final class ConfigSchema {
       return;
     }
     var subschema = nodeAt(keywordPath.subList(0, keywordPath.size() - 1));
+    if (isUnsupported(subschema)) {
+      issues.error(path, NOT_SUPPORTED + ": " + asMessage(subschema));
+      return;
+    }
     switch (error.getKeyword()) {
       case "additionalProperties" ->
           reportUnknownKey(path, error.getProperty(), subschema, document);
@@ -140,15 +204,22 @@ public final class ConfigSchema {
     return presentKeys.isEmpty() ? "none is set" : String.join(" and ", presentKeys) + " are set";
   }
 
-  private static void reportUnknownKey(
+  private void reportUnknownKey(
       String path, String key, JsonNode subschema, YamlDocument document) {
     var knownKeys = new ArrayList<String>();
-    subschema.path("properties").fieldNames().forEachRemaining(knownKeys::add);
+    var validKeys = new ArrayList<String>();
+    for (var property : subschema.path("properties").properties()) {
+      var propertySchema = resolve(property.getValue());
+      knownKeys.add(property.getKey());
+      if (!isUnsupported(propertySchema) && !propertySchema.has("deprecated")) {
+        validKeys.add(property.getKey());
+      }
+    }
     var child = ConfigKeyPaths.child(path, key);
     var hint =
         SpellingSuggester.suggest(key, knownKeys)
             .map(suggestion -> "; did you mean '" + suggestion + "'?")
-            .orElse(knownKeys.isEmpty() ? "" : "; valid keys: " + String.join(", ", knownKeys));
+            .orElse(validKeys.isEmpty() ? "" : "; valid keys: " + String.join(", ", validKeys));
     document.issues().error(child, document.keyPosition(child), "unknown key '" + key + "'" + hint);
   }
 

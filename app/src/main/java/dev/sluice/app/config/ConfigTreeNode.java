@@ -33,6 +33,11 @@ public final class ConfigTreeNode {
     return new ConfigTreeNode(document, "", document.root());
   }
 
+  /** Returns the root of this node's document. */
+  public ConfigTreeNode documentRoot() {
+    return root(document);
+  }
+
   public String path() {
     return path;
   }
@@ -43,6 +48,14 @@ public final class ConfigTreeNode {
 
   public boolean has(String key) {
     return value.has(key);
+  }
+
+  /** Returns whichever of a key's two names is used, and reports an error if both are. */
+  public String keyOrAlias(String key, String alias) {
+    if (has(key) && has(alias)) {
+      error(alias, "is another name for " + key + "; set only one of them");
+    }
+    return has(alias) ? alias : key;
   }
 
   /** Returns the node under the key, or an empty node if the key is missing. */

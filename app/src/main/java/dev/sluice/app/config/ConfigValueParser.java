@@ -11,7 +11,8 @@ import java.util.regex.Pattern;
 public final class ConfigValueParser {
 
   private static final Pattern DURATION =
-      Pattern.compile("(?:(\\d{1,6})h)?(?:(\\d{1,6})m)?(?:(\\d{1,6})s)?(?:(\\d{1,9})ms)?");
+      Pattern.compile(
+          "(?:(\\d{1,4})d)?(?:(\\d{1,6})h)?(?:(\\d{1,6})m)?(?:(\\d{1,6})s)?(?:(\\d{1,9})ms)?");
   private static final Pattern SIZE = Pattern.compile("(\\d{1,10}) ?(B|KiB|MiB|GiB)?");
   private static final Pattern HOST_PORT =
       Pattern.compile("(?:\\[([0-9A-Fa-f:.%]+)]|([^\\s:\\[\\],/]+)):(\\d{1,5})");
@@ -25,10 +26,11 @@ public final class ConfigValueParser {
       return Optional.empty();
     }
     return Optional.of(
-        Duration.ofHours(groupValue(matcher, 1))
-            .plusMinutes(groupValue(matcher, 2))
-            .plusSeconds(groupValue(matcher, 3))
-            .plusMillis(groupValue(matcher, 4)));
+        Duration.ofDays(groupValue(matcher, 1))
+            .plusHours(groupValue(matcher, 2))
+            .plusMinutes(groupValue(matcher, 3))
+            .plusSeconds(groupValue(matcher, 4))
+            .plusMillis(groupValue(matcher, 5)));
   }
 
   /** Parses a size such as {@code 100MiB} or {@code 1048576} into bytes, saturating on overflow. */

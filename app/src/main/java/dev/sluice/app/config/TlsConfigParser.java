@@ -107,7 +107,7 @@ public final class TlsConfigParser {
     var name = file.toString().toLowerCase(Locale.ROOT);
     return section
         .getString("storeType")
-        .map(KeyStoreConfig.Type::valueOf)
+        .map(type -> KeyStoreConfig.Type.valueOf(type.toUpperCase(Locale.ROOT)))
         .orElse(
             PEM_EXTENSIONS.stream().anyMatch(name::endsWith)
                 ? KeyStoreConfig.Type.PEM
@@ -133,7 +133,7 @@ public final class TlsConfigParser {
 
   private static AllowDenyList parseAllowDenyList(ConfigTreeNode section) {
     return new AllowDenyList(
-        section.getStringList("allow").orElse(List.of()),
-        section.getStringList("deny").orElse(List.of()));
+        section.getStringList(section.keyOrAlias("allow", "allowed")).orElse(List.of()),
+        section.getStringList(section.keyOrAlias("deny", "denied")).orElse(List.of()));
   }
 }

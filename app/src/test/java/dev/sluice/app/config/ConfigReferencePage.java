@@ -33,6 +33,9 @@ final class ConfigReferencePage {
 
     ## Proxy configuration
 
+    A list or mapping without a value counts as omitted, except for a mapping in `tls`. The keys that are ignored or not
+    supported come from [Kroxylicious](../proxy/migrating-from-kroxylicious.md).
+
     Check the file with `sluice validate -c FILE` and run it with `sluice proxy -c FILE`.
 
     """
@@ -75,6 +78,9 @@ final class ConfigReferencePage {
   }
 
   private void appendChildren(String path, JsonNode node) {
+    if (node.has("deprecated")) {
+      return;
+    }
     appendRows(path, node);
     if (node.path("additionalProperties").isObject()) {
       appendRow(path + ".*", resolve(node.get("additionalProperties")), false);

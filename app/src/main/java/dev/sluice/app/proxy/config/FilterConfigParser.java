@@ -97,7 +97,9 @@ final class FilterConfigParser {
           "filter type '"
               + type.get()
               + "' is not on the classpath"
-              + hint(type.get(), factories.typeNames()));
+              + KroxyliciousFilters.describeAlternative(type.get())
+                  .map(alternative -> "; " + alternative)
+                  .orElse(hint(type.get(), factories.typeNames())));
     }
     var timeout = section.getDuration("timeout").orElse(FilterConfig.DEFAULT_TIMEOUT);
     return factory.flatMap(

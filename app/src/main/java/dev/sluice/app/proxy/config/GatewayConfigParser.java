@@ -69,8 +69,10 @@ final class GatewayConfigParser {
   }
 
   private ProxyProtocol proxyProtocol() {
-    return gateway
+    var section = gateway.has("proxyProtocol") ? gateway : gateway.documentRoot();
+    return section
         .getString("proxyProtocol")
+        .or(() -> section.child("proxyProtocol").getString("mode"))
         .map(mode -> ProxyProtocol.valueOf(mode.toUpperCase(Locale.ROOT)))
         .orElse(ProxyProtocol.DISABLED);
   }

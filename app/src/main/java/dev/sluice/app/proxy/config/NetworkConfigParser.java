@@ -13,7 +13,9 @@ final class NetworkConfigParser {
     return new NetworkConfig(
         section.getInt("workerThreadCount").orElse(NetworkConfig.DEFAULT_WORKER_THREADS),
         section.getDuration("shutdownTimeout").orElse(NetworkConfig.DEFAULT_SHUTDOWN_TIMEOUT),
-        section.getDuration("idleTimeout").orElse(NetworkConfig.DEFAULT_IDLE_TIMEOUT),
+        section
+            .getDuration(section.keyOrAlias("idleTimeout", "authenticatedIdleTimeout"))
+            .orElse(NetworkConfig.DEFAULT_IDLE_TIMEOUT),
         section
             .getDuration("unauthenticatedIdleTimeout")
             .orElse(NetworkConfig.DEFAULT_UNAUTHENTICATED_IDLE_TIMEOUT),
