@@ -30,6 +30,7 @@ public final class MetadataProbeCodec {
 
   private static final short HEADER_VERSION = 1;
   private static final String CLIENT_ID = "sluice-discovery";
+  private static final String HEALTH_CLIENT_ID = "sluice-health";
 
   private MetadataProbeCodec() {}
 
@@ -65,21 +66,26 @@ public final class MetadataProbeCodec {
 
   /** Returns a length-prefixed Metadata request. The caller releases it. */
   public static ByteBuf metadataRequest(ByteBufAllocator allocator) {
-    return encode(new MetadataRequestData().setTopics(List.of()), VERSION, allocator);
+    return encode(new MetadataRequestData().setTopics(List.of()), VERSION, CLIENT_ID, allocator);
   }
 
   /** Returns an ApiVersions v0 request, which needs no authentication. The caller releases it. */
   public static ByteBuf apiVersionsRequest(ByteBufAllocator allocator) {
-    return encode(new ApiVersionsRequestData(), (short) 0, allocator);
+    return encode(new ApiVersionsRequestData(), (short) 0, CLIENT_ID, allocator);
   }
 
-  private static ByteBuf encode(ApiMessage body, short version, ByteBufAllocator allocator) {
+  /** Like {@link #apiVersionsRequest}, with the client ID of health probes. */
+  public static ByteBuf healthRequest(ByteBufAllocator allocator) {
+    return encode(new ApiVersionsRequestData(), (short) 0, HEALTH_CLIENT_ID, allocator);
+  }
+
+  private static ByteBuf encode(ApiMessage body, short version, String clientId, ByteBufAllocator allocator) {
     var header =
         new RequestHeaderData()
             .setRequestApiKey(body.apiKey())
             .setRequestApiVersion(version)
             .setCorrelationId(0)
-            .setClientId(CLIENT_ID);
+            .setClientId(clientId);
 
     var cache = new ObjectSerializationCache();
     var size = new MessageSizeAccumulator();

@@ -2,6 +2,8 @@ package dev.sluice.proxy;
 
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MetadataProbeCodec;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -14,6 +16,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -37,7 +41,9 @@ public final class StubBroker implements AutoCloseable {
   private final Set<TestSocket> connections = ConcurrentHashMap.newKeySet();
   private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
   private final AtomicInteger connectionCount = new AtomicInteger();
+  private final AtomicInteger probeCount = new AtomicInteger();
   private final CountDownLatch closed = new CountDownLatch(1);
+  private volatile boolean hung;
 
   /** Advertises itself as every node, without a cluster ID. */
   public StubBroker(Script script) {
@@ -93,9 +99,19 @@ public final class StubBroker implements AutoCloseable {
     return new Endpoint("127.0.0.1", serverSocket.getLocalPort());
   }
 
-  /** Returns the number of connections served, excluding those for broker discovery. */
+  /** Returns the number of connections served, excluding discovery and health probes. */
   public int connectionCount() {
     return connectionCount.get();
+  }
+
+  /** Returns the number of health probes that got a response. */
+  public int probeCount() {
+    return probeCount.get();
+  }
+
+  /** Sets whether new connections are accepted but get no response, as with a stopped process. */
+  public void setHung(boolean hung) {
+    this.hung = hung;
   }
 
   public void stopAccepting() throws IOException {
@@ -132,7 +148,12 @@ public final class StubBroker implements AutoCloseable {
   }
 
   private void serve(TestSocket client) throws IOException, InterruptedException {
-    if (client.skipIfNext(discoveryRequest())) {
+    if (hung) {
+      client.readToEnd();
+    } else if (client.skipIfNext(bytesOf(MetadataProbeCodec::healthRequest))) {
+      probeCount.incrementAndGet();
+      client.write(KafkaFrames.response(ApiKeys.API_VERSIONS, 0, 0, new ApiVersionsResponseData()));
+    } else if (client.skipIfNext(bytesOf(MetadataProbeCodec::metadataRequest))) {
       discoveryScript.serve(client);
     } else {
       connectionCount.incrementAndGet();
@@ -140,8 +161,8 @@ public final class StubBroker implements AutoCloseable {
     }
   }
 
-  private static byte[] discoveryRequest() {
-    var frame = MetadataProbeCodec.metadataRequest(UnpooledByteBufAllocator.DEFAULT);
+  private static byte[] bytesOf(Function<ByteBufAllocator, ByteBuf> request) {
+    var frame = request.apply(UnpooledByteBufAllocator.DEFAULT);
     var bytes = new byte[frame.readableBytes()];
     frame.readBytes(bytes);
     frame.release();

@@ -1,17 +1,44 @@
 package dev.sluice.proxy.upstream;
 
+import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.LimitType;
+import dev.sluice.proxy.net.HostResolver;
 import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.proxy.net.SocketChannels;
+import dev.sluice.proxy.net.SocketDefaults;
 import dev.sluice.proxy.net.TlsContexts;
+import dev.sluice.proxy.upstream.StaggeredAttempts.Attempt;
+import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.EventLoop;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.Promise;
+import io.netty.util.concurrent.PromiseNotifier;
+import java.net.ConnectException;
+import java.net.InetAddress;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** Opens broker connections with the TLS settings of one generation. Thread-safe. */
 public final class BrokerConnector {
+
+  /** Bootstrap requires a handler, but the caller installs its own after connecting. */
+  private static final ChannelHandler NO_OP_INITIALIZER =
+      new ChannelInitializer<SocketChannel>() {
+        @Override
+        protected void initChannel(SocketChannel channel) {}
+      };
 
   private final ProxyContext network;
   private final Consumer<LimitType> onLimitReached;
@@ -24,20 +51,173 @@ public final class BrokerConnector {
     this.onLimitReached = onLimitReached;
   }
 
-  ProxyContext network() {
-    return network;
+  boolean usesTls() {
+    return tlsContexts.upstreamContext() != null;
   }
 
-  TlsContexts tlsContexts() {
-    return tlsContexts;
+  /**
+   * Connects to the first of a broker's IP addresses that accepts the connection.
+   *
+   * @return a future for a connected channel with auto-read disabled; fails with a {@link
+   *     ConnectException} that names the endpoint, or an {@link UpstreamTlsException} if TLS
+   *     negotiation failed
+   */
+  public Future<Channel> connect(Endpoint endpoint, EventLoop eventLoop) {
+    return named(
+        endpoint,
+        resolve(endpoint, eventLoop, addresses -> openAny(endpoint, addresses, eventLoop)),
+        eventLoop);
   }
 
-  void recordLimitReached(LimitType limit) {
-    onLimitReached.accept(limit);
+  /** Like {@link #connect(Endpoint, EventLoop)}, for one resolved address. */
+  Future<Channel> connect(Endpoint endpoint, InetAddress address, EventLoop eventLoop) {
+    return named(endpoint, open(endpoint, address, eventLoop), eventLoop);
   }
 
-  /** Connects to the first reachable endpoint; see {@link ConnectAttempt#start}. */
-  public Future<Channel> connect(List<Endpoint> endpoints, EventLoop eventLoop) {
-    return ConnectAttempt.start(endpoints, eventLoop, this);
+  private static Future<Channel> named(
+      Endpoint endpoint, Future<Channel> attempt, EventLoop eventLoop) {
+    Promise<Channel> result = eventLoop.newPromise();
+    attempt.addListener(
+        _ -> {
+          if (attempt.isSuccess()) {
+            result.setSuccess(attempt.getNow());
+          } else {
+            result.setFailure(
+                failure(
+                    endpoint + ": " + attempt.cause().getMessage(),
+                    attempt.cause() instanceof UpstreamTlsException));
+          }
+        });
+    return result;
+  }
+
+  /** Resolves the endpoint's host and passes its addresses to the action on the event loop. */
+  static <T> Future<T> resolve(
+      Endpoint endpoint, EventLoop eventLoop, Function<List<InetAddress>, Future<T>> action) {
+    Promise<T> result = eventLoop.newPromise();
+    HostResolver.resolve(endpoint.host(), eventLoop)
+        .addListener(
+            (Future<List<InetAddress>> lookup) -> {
+              if (lookup.isSuccess()) {
+                PromiseNotifier.cascade(action.apply(lookup.getNow()), result);
+              } else {
+                result.setFailure(new ConnectException("no such host"));
+              }
+            });
+    return result;
+  }
+
+  /** Returns one attempt for each address of a host. */
+  static <T> List<Attempt<T>> attempts(
+      List<InetAddress> addresses, Function<InetAddress, Future<T>> action) {
+    return addresses.stream()
+        .map(
+            address ->
+                new Attempt<>(
+                    addresses.size() == 1 ? "" : address.getHostAddress(),
+                    () -> action.apply(address)))
+        .toList();
+  }
+
+  private Future<Channel> openAny(Endpoint endpoint, List<InetAddress> addresses, EventLoop eventLoop) {
+    return StaggeredAttempts.start(
+        attempts(addresses, address -> open(endpoint, address, eventLoop)),
+        Channel::close,
+        eventLoop);
+  }
+
+  /** Connects to one address. The error message does not name it. */
+  Future<Channel> open(Endpoint endpoint, InetAddress address, EventLoop eventLoop) {
+    Promise<Channel> result = eventLoop.newPromise();
+    int timeoutMs = Math.clamp(network.config().connectTimeout().toMillis(), 1, Integer.MAX_VALUE);
+    new Bootstrap()
+        .group(eventLoop)
+        .channel(network.transport().channelClass())
+        .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, timeoutMs)
+        .option(ChannelOption.AUTO_READ, false)
+        .option(ChannelOption.ALLOW_HALF_CLOSURE, true)
+        .option(ChannelOption.SO_KEEPALIVE, true)
+        .option(ChannelOption.TCP_NODELAY, true)
+        .option(ChannelOption.RECVBUF_ALLOCATOR, SocketDefaults.recvAllocator())
+        .option(ChannelOption.WRITE_BUFFER_WATER_MARK, SocketDefaults.waterMark())
+        .handler(NO_OP_INITIALIZER)
+        .connect(address, endpoint.port())
+        .addListener(
+            (ChannelFuture connectFuture) -> {
+              if (!connectFuture.isSuccess()) {
+                result.setFailure(onConnectFailed(connectFuture.cause()));
+                return;
+              }
+              try {
+                maybeHandshake(endpoint, (SocketChannel) connectFuture.channel(), result);
+              } catch (RuntimeException | OutOfMemoryError e) {
+                connectFuture.channel().close();
+                result.tryFailure(e);
+              }
+            });
+    return result;
+  }
+
+  private ConnectException onConnectFailed(Throwable cause) {
+    if (cause instanceof ConnectTimeoutException) {
+      onLimitReached.accept(LimitType.CONNECT_TIMEOUT);
+      return new ConnectException(
+          "connection timed out after " + DurationFormat.format(network.config().connectTimeout()));
+    }
+    // The native transport adds the system call and the error number.
+    var message = String.valueOf(cause.getMessage());
+    return new ConnectException(
+        message.contains("Connection refused") ? "connection refused" : message);
+  }
+
+  private void maybeHandshake(Endpoint endpoint, SocketChannel channel, Promise<Channel> result) {
+    BrokerRouteVerifier.attach(channel, endpoint);
+    tlsContexts.addSslHandler(channel, endpoint, network);
+    var sslHandler = SocketChannels.sslHandler(channel);
+    if (sslHandler == null) {
+      result.setSuccess(channel);
+      return;
+    }
+    var failureHandler = new HandshakeFailureHandler();
+    channel.pipeline().addLast(failureHandler);
+    channel.config().setAutoRead(true);
+    sslHandler
+        .handshakeFuture()
+        .addListener(
+            handshake -> {
+              if (handshake.isSuccess()) {
+                channel.config().setAutoRead(false);
+                channel.pipeline().remove(failureHandler);
+                result.setSuccess(channel);
+                return;
+              }
+              var cause = handshake.cause();
+              if (cause instanceof SslHandshakeTimeoutException) {
+                onLimitReached.accept(LimitType.TLS_HANDSHAKE_TIMEOUT);
+              }
+              channel.close();
+              result.setFailure(
+                  failure(
+                      SocketChannels.describe(cause), SocketChannels.isNegotiationFailure(cause)));
+            });
+  }
+
+  private static ConnectException failure(String message, boolean tlsNegotiationFailed) {
+    return tlsNegotiationFailed ? new UpstreamTlsException(message) : new ConnectException(message);
+  }
+
+  /** Closes the channel on an error or EOF. The handshake future reports the failure. */
+  private static final class HandshakeFailureHandler extends ChannelInboundHandlerAdapter {
+    @Override
+    public void exceptionCaught(ChannelHandlerContext ctx, Throwable failure) {
+      SocketChannels.forceClose((SocketChannel) ctx.channel());
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+      if (SocketChannels.isEndOfInput(event)) {
+        SocketChannels.forceClose((SocketChannel) ctx.channel());
+      }
+    }
   }
 }

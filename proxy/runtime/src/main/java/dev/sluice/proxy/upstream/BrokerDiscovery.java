@@ -29,7 +29,8 @@ final class BrokerDiscovery {
   private final String virtualCluster;
   private final ProxyContext network;
   private final BrokerAddressCache brokers;
-  private final BrokerConnector connector;
+  private final BrokerProber prober;
+  private final boolean usesTls;
 
   private volatile @Nullable String tlsFailure;
   private volatile @Nullable String clusterId;
@@ -43,11 +44,13 @@ final class BrokerDiscovery {
       String virtualCluster,
       ProxyContext network,
       BrokerAddressCache brokers,
-      BrokerConnector connector) {
+      BrokerProber prober,
+      boolean usesTls) {
     this.virtualCluster = virtualCluster;
     this.network = network;
     this.brokers = brokers;
-    this.connector = connector;
+    this.prober = prober;
+    this.usesTls = usesTls;
   }
 
   /**
@@ -69,9 +72,8 @@ final class BrokerDiscovery {
     Promise<Void> promise = network.controlExecutor().newPromise();
     pendingRefresh = promise;
     promise.addListener(_ -> onRefreshComplete());
-    var eventLoop = network.workerGroup().next();
-    connector
-        .connect(brokers.bootstrapServers(), eventLoop)
+    prober
+        .connectToBootstrapServer(network.workerGroup().next())
         .addListener((Future<Channel> connectFuture) -> requestMetadata(connectFuture, promise));
     return promise;
   }
@@ -81,9 +83,13 @@ final class BrokerDiscovery {
     return Optional.ofNullable(clusterId);
   }
 
-  /** Returns why TLS negotiation failed in the last attempt, if it did. Thread-safe. */
+  /**
+   * Returns why TLS negotiation failed in the last attempt, if it did. The attempt may still be
+   * waiting for a hung server. Thread-safe.
+   */
   Optional<String> tlsFailure() {
-    return Optional.ofNullable(tlsFailure);
+    return Optional.ofNullable(tlsFailure)
+        .or(() -> connected ? Optional.empty() : prober.tlsFailure());
   }
 
   private synchronized void onRefreshComplete() {
@@ -124,8 +130,7 @@ final class BrokerDiscovery {
       return;
     }
     if (SocketChannels.isNegotiationFailure(response.cause())) {
-      // With TLS 1.3, a broker rejects the client certificate only after the handshake.
-      tlsFailure = "the broker rejected the connection: " + response.cause().getMessage();
+      tlsFailure = UpstreamTlsException.rejectedAfterHandshake(response.cause()).getMessage();
     }
     LOG.atDebug()
         .addKeyValue("virtualCluster", virtualCluster)
@@ -139,12 +144,13 @@ final class BrokerDiscovery {
    * restarting broker does, so the handshake alone cannot distinguish them.
    */
   void detectPlaintextListener(Runnable onComplete) {
-    if (connected || tlsFailure != null || connector.tlsContexts().upstreamContext() == null) {
+    if (connected || tlsFailure().isPresent() || !usesTls) {
       onComplete.run();
       return;
     }
-    new BrokerConnector(network, TlsContexts.PLAINTEXT, _ -> {})
-        .connect(brokers.bootstrapServers(), network.workerGroup().next())
+    var plaintext = new BrokerConnector(network, TlsContexts.PLAINTEXT, _ -> {});
+    new BrokerProber(brokers.bootstrapServers(), plaintext, network)
+        .connectToBootstrapServer(network.workerGroup().next())
         .addListener(
             (Future<Channel> attempt) -> {
               if (!attempt.isSuccess()) {

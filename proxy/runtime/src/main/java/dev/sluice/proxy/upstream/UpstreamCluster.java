@@ -30,6 +30,7 @@ public final class UpstreamCluster {
   private final BrokerAddressCache brokers;
   private final BrokerDiscovery discovery;
   private final BrokerConnector connector;
+  private final BrokerProber prober;
 
   public UpstreamCluster(
       VirtualClusterConfig config,
@@ -40,7 +41,9 @@ public final class UpstreamCluster {
     this.network = network;
     this.brokers = new BrokerAddressCache(config.name(), config.bootstrapServers(), gateways);
     this.connector = new BrokerConnector(network, tlsContexts, onLimitReached);
-    this.discovery = new BrokerDiscovery(config.name(), network, brokers, connector);
+    this.prober = new BrokerProber(config.bootstrapServers(), connector, network);
+    this.discovery =
+        new BrokerDiscovery(config.name(), network, brokers, prober, connector.usesTls());
   }
 
   /**
@@ -95,7 +98,19 @@ public final class UpstreamCluster {
         network
             .controlExecutor()
             .schedule(() -> promise.trySuccess(null), timeout.toMillis(), TimeUnit.MILLISECONDS);
-    return promise.addListener(_ -> timer.cancel(false));
+    // A hung bootstrap server delays the failure of the refresh beyond the timeout.
+    var earlyCheck =
+        network
+            .controlExecutor()
+            .schedule(
+                () -> discovery.detectPlaintextListener(() -> {}),
+                timeout.toMillis() / 2,
+                TimeUnit.MILLISECONDS);
+    return promise.addListener(
+        _ -> {
+          timer.cancel(false);
+          earlyCheck.cancel(false);
+        });
   }
 
   /** Returns why TLS negotiation failed in the last discovery, if it did. Thread-safe. */
@@ -128,7 +143,7 @@ public final class UpstreamCluster {
    */
   public Future<Channel> connect(OptionalInt node, EventLoop eventLoop) {
     if (node.isEmpty()) {
-      return connector.connect(brokers.bootstrapServers(), eventLoop);
+      return prober.connectToBootstrapServer(eventLoop);
     }
     int nodeId = node.getAsInt();
     Promise<Channel> result = eventLoop.newPromise();
@@ -149,7 +164,7 @@ public final class UpstreamCluster {
       return;
     }
     connector
-        .connect(List.of(address), eventLoop)
+        .connect(address, eventLoop)
         .addListener(
             (Future<Channel> attempt) -> {
               if (attempt.isSuccess()) {
@@ -169,8 +184,8 @@ public final class UpstreamCluster {
   }
 
   private void connectUnverified(EventLoop eventLoop, Promise<Channel> result) {
-    connector
-        .connect(brokers.bootstrapServers(), eventLoop)
+    prober
+        .connectToBootstrapServer(eventLoop)
         .addListener(
             (Future<Channel> attempt) -> {
               if (attempt.isSuccess()) {

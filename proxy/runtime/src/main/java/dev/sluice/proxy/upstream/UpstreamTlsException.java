@@ -10,4 +10,9 @@ final class UpstreamTlsException extends ConnectException {
   UpstreamTlsException(String message) {
     super(message);
   }
+
+  /** With TLS 1.3, a broker rejects the client certificate only after the handshake. */
+  static UpstreamTlsException rejectedAfterHandshake(Throwable cause) {
+    return new UpstreamTlsException("the broker rejected the connection: " + cause.getMessage());
+  }
 }

@@ -16,7 +16,6 @@ import io.netty.channel.epoll.Epoll;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.util.concurrent.Future;
 import java.time.Duration;
-import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -37,7 +36,7 @@ class ClientInfoTest {
                   TestNetworkContexts.create(transport, eventLoopGroup, new SimpleMeterRegistry()),
                   TlsContexts.PLAINTEXT,
                   _ -> {})
-              .connect(List.of(peer.endpoint()), eventLoopGroup.next());
+              .connect(peer.endpoint(), eventLoopGroup.next());
       assertThat(connectFuture.await(10, TimeUnit.SECONDS)).isTrue();
       var channel = (SocketChannel) connectFuture.getNow();
       long roundTripNanos = clientInfo.traits(channel).roundTripNanos();

@@ -1,0 +1,237 @@
+package dev.sluice.proxy.upstream;
+
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.protocol.MetadataProbeCodec;
+import dev.sluice.proxy.net.HostResolver;
+import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.proxy.net.SocketChannels;
+import dev.sluice.proxy.upstream.StaggeredAttempts.Attempt;
+import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
+import io.netty.handler.codec.DecoderException;
+import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.Promise;
+import io.netty.util.concurrent.PromiseNotifier;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks whether brokers respond, and connects to a bootstrap server that does.
+ *
+ * <p>The kernel accepts connections for a hung broker, so a probe sends ApiVersions, which needs no
+ * credentials. A probe needs its own connection, because a SASL listener accepts only one
+ * ApiVersions request before authentication.
+ *
+ * <p>Thread-safe. All probes run on one event loop.
+ */
+final class BrokerProber {
+
+  /** An IP address at which a server has just responded. */
+  private record Responder(Endpoint endpoint, InetAddress address) {}
+
+  private final BrokerConnector connector;
+  private final EventLoop probeLoop;
+  private final List<Server> bootstrapServers;
+
+  BrokerProber(List<Endpoint> bootstrapServers, BrokerConnector connector, ProxyContext network) {
+    this.connector = connector;
+    this.probeLoop = network.workerGroup().next();
+    this.bootstrapServers = bootstrapServers.stream().distinct().map(Server::new).toList();
+  }
+
+  /**
+   * Connects to the first bootstrap server that responds to a probe now. Servers that have stopped
+   * responding are probed last. If there is only one IP address to choose from, it is not probed.
+   *
+   * @return see {@link BrokerConnector#connect}; the error message lists every server
+   */
+  Future<Channel> connectToBootstrapServer(EventLoop eventLoop) {
+    if (bootstrapServers.size() > 1) {
+      return connectToResponder(eventLoop);
+    }
+    var endpoint = bootstrapServers.getFirst().endpoint;
+    Promise<Channel> result = eventLoop.newPromise();
+    HostResolver.resolve(endpoint.host(), eventLoop)
+        .addListener(
+            (Future<List<InetAddress>> lookup) -> {
+              if (!lookup.isSuccess()) {
+                result.setFailure(new ConnectException(endpoint + ": no such host"));
+              } else if (lookup.getNow().size() == 1) {
+                PromiseNotifier.cascade(
+                    connector.connect(endpoint, lookup.getNow().getFirst(), eventLoop), result);
+              } else {
+                PromiseNotifier.cascade(connectToResponder(eventLoop), result);
+              }
+            });
+    return result;
+  }
+
+  private Future<Channel> connectToResponder(EventLoop eventLoop) {
+    Promise<Channel> result = eventLoop.newPromise();
+    runOnProbeLoop(
+        this::findResponder,
+        eventLoop,
+        probe -> {
+          if (probe.isSuccess()) {
+            var responder = probe.getNow();
+            PromiseNotifier.cascade(
+                connector.connect(responder.endpoint(), responder.address(), eventLoop), result);
+          } else {
+            result.setFailure(probe.cause());
+          }
+        });
+    return result;
+  }
+
+  private Future<Responder> findResponder() {
+    long nowNanos = System.nanoTime();
+    var attempts =
+        bootstrapServers.stream()
+            .sorted(Comparator.comparing(server -> server.isUnresponsive(nowNanos)))
+            .map(server -> new Attempt<>(server.endpoint.toString(), server::probe))
+            .toList();
+    return StaggeredAttempts.start(attempts, _ -> {}, probeLoop);
+  }
+
+  /**
+   * Probes a broker or bootstrap server.
+   *
+   * @param callback receives the error, or empty if the server responded, on the executor
+   */
+  void probe(Endpoint endpoint, EventExecutor executor, Consumer<Optional<String>> callback) {
+    var server =
+        bootstrapServers.stream()
+            .filter(candidate -> candidate.endpoint.equals(endpoint))
+            .findFirst()
+            .orElseGet(() -> new Server(endpoint));
+    runOnProbeLoop(
+        server::probe,
+        executor,
+        probe ->
+            callback.accept(
+                Optional.ofNullable(probe.cause()).map(cause -> String.valueOf(cause.getMessage()))));
+  }
+
+  /** Returns the error of a bootstrap server whose last probe failed in TLS negotiation, if any. */
+  Optional<String> tlsFailure() {
+    for (var server : bootstrapServers) {
+      if (server.lastFailure instanceof UpstreamTlsException failure) {
+        return Optional.of(server.endpoint + ": " + failure.getMessage());
+      }
+    }
+    return Optional.empty();
+  }
+
+  private void runOnProbeLoop(
+      Supplier<Future<Responder>> action,
+      EventExecutor executor,
+      Consumer<Future<Responder>> callback) {
+    execute(
+        probeLoop,
+        () -> {
+          var future = action.get();
+          future.addListener(_ -> execute(executor, () -> callback.accept(future)));
+        });
+  }
+
+  private static void execute(EventExecutor executor, Runnable task) {
+    try {
+      executor.execute(task);
+    } catch (RejectedExecutionException _) {
+      // The proxy has shut down, so nothing waits for the result.
+    }
+  }
+
+  private Future<Responder> probeAddress(Endpoint endpoint, InetAddress address) {
+    Promise<Responder> result = probeLoop.newPromise();
+    connector
+        .open(endpoint, address, probeLoop)
+        .addListener(
+            (Future<Channel> attempt) -> {
+              if (!attempt.isSuccess()) {
+                result.setFailure(attempt.cause());
+                return;
+              }
+              var channel = attempt.getNow();
+              channel.config().setAutoRead(true);
+              BrokerClient.probe(channel, MetadataProbeCodec::healthRequest, _ -> true)
+                  .addListener(
+                      response -> {
+                        channel.close();
+                        if (response.isSuccess()) {
+                          result.setSuccess(new Responder(endpoint, address));
+                        } else {
+                          result.setFailure(explain(response.cause()));
+                        }
+                      });
+            });
+    return result;
+  }
+
+  private static Throwable explain(Throwable cause) {
+    if (SocketChannels.isNegotiationFailure(cause)) {
+      return UpstreamTlsException.rejectedAfterHandshake(cause);
+    }
+    return cause instanceof DecoderException
+        ? new ConnectException("received a non-Kafka response; the listener may require TLS")
+        : cause;
+  }
+
+  /** The probe results of one endpoint. Changed only on the probe loop. */
+  private final class Server {
+    private final Endpoint endpoint;
+    private @Nullable Future<Responder> pending;
+    private long pendingSinceNanos;
+    private @Nullable InetAddress lastResponder;
+    private volatile @Nullable Throwable lastFailure;
+
+    Server(Endpoint endpoint) {
+      this.endpoint = endpoint;
+    }
+
+    boolean isUnresponsive(long nowNanos) {
+      return lastFailure != null
+          || (pending != null
+              && nowNanos - pendingSinceNanos
+                  >= TimeUnit.MILLISECONDS.toNanos(StaggeredAttempts.DELAY_MS));
+    }
+
+    /** Starts a probe, or joins the one in progress so that a burst of clients causes only one. */
+    Future<Responder> probe() {
+      if (pending != null) {
+        return pending;
+      }
+      var probe = BrokerConnector.resolve(endpoint, probeLoop, this::probeAddresses);
+      pending = probe;
+      pendingSinceNanos = System.nanoTime();
+      return probe.addListener(
+          _ -> {
+            pending = null;
+            lastFailure = probe.cause();
+            if (probe.isSuccess()) {
+              lastResponder = probe.getNow().address();
+            }
+          });
+    }
+
+    private Future<Responder> probeAddresses(List<InetAddress> addresses) {
+      var ordered =
+          addresses.stream()
+              .sorted(Comparator.comparing(address -> !address.equals(lastResponder)))
+              .toList();
+      return StaggeredAttempts.start(
+          BrokerConnector.attempts(ordered, address -> probeAddress(endpoint, address)),
+          _ -> {},
+          probeLoop);
+    }
+  }
+}

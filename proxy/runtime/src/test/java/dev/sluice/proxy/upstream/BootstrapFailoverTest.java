@@ -1,0 +1,262 @@
+package dev.sluice.proxy.upstream;
+
+import static dev.sluice.proxy.ConfigOverrides.withUpstream;
+import static dev.sluice.proxy.ProxyFixture.assertEchoedAt;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThatCode;
+
+import dev.sluice.filter.ApiSelector;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.protocol.MetadataProbeCodec;
+import dev.sluice.proxy.BlackholeServer;
+import dev.sluice.proxy.KafkaFrames;
+import dev.sluice.proxy.ProxyFixture;
+import dev.sluice.proxy.ProxyFixture.Options;
+import dev.sluice.proxy.ProxyOperations;
+import dev.sluice.proxy.ProxyTlsFixture;
+import dev.sluice.proxy.ScriptedFilter;
+import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestResolverProvider;
+import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.tls.TlsConfig;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Nothing waits for a bootstrap server that does not respond while another one does. */
+@Timeout(20)
+class BootstrapFailoverTest {
+
+  private static final Duration NEVER = Duration.ofHours(1);
+  private static final int TLS_HANDSHAKE_RECORD = 0x16;
+
+  /** No timeout ends the wait for a server during a test. */
+  private static final NetworkConfig NETWORK =
+      new NetworkConfig(2, Duration.ofSeconds(1), NEVER, NEVER, NEVER, NEVER, NEVER, NEVER);
+
+  private final StubBroker first = StubBroker.echo();
+  private final StubBroker second = StubBroker.echo();
+
+  @TempDir private Path directory;
+
+  @AfterEach
+  void closeBrokers() throws IOException {
+    first.close();
+    second.close();
+  }
+
+  @Test
+  void shouldSkipServerThatHasJustStoppedResponding() throws Exception {
+    try (var proxy = serving(config(first.endpoint(), second.endpoint()))) {
+      assertEchoedAt(proxy.bootstrap());
+      int before = second.connectionCount();
+      first.setHung(true);
+      for (int i = 0; i < 8; i++) {
+        assertEchoedAt(proxy.bootstrap());
+      }
+      assertThat(second.connectionCount()).isEqualTo(before + 8);
+    }
+  }
+
+  @Test
+  void shouldAvoidServerUntilItRespondsToProbe() throws Exception {
+    first.setHung(true);
+    try (var proxy = serving(config(first.endpoint(), second.endpoint()))) {
+      assertEchoedAt(proxy.bootstrap());
+      first.setHung(false);
+      assertEchoedAt(proxy.bootstrap());
+      assertThat(first.connectionCount()).isZero();
+    }
+  }
+
+  @Test
+  void shouldSkipBlackholedServer() throws Exception {
+    try (var blackhole = new BlackholeServer();
+        var proxy = serving(config(blackhole.endpoint(), second.endpoint()))) {
+      assertEchoedAt(proxy.bootstrap());
+    }
+  }
+
+  @Test
+  void shouldSkipHungAddressOfHostName() throws Exception {
+    first.setHung(true);
+    try (var _ = echoAtSecondAddress(first.endpoint().port());
+        var proxy = serving(config(twoAddresses(first.endpoint().port())))) {
+      assertEchoedAt(proxy.bootstrap());
+    }
+  }
+
+  @Test
+  void shouldSkipBlackholedAddressOfBroker() throws Exception {
+    try (var blackhole = new BlackholeServer();
+        var broker = echoAtSecondAddress(blackhole.endpoint().port());
+        var bootstrap =
+            new StubBroker(
+                StubBroker::echo,
+                peer -> peer.write(metadata(0, twoAddresses(blackhole.endpoint().port()))));
+        var proxy = serving(config(bootstrap.endpoint()))) {
+      assertEchoedAt(proxy.node(1));
+      assertThat(broker.connectionCount()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void shouldSkipServerThatHangsInTlsHandshake() throws Exception {
+    var tls = new ProxyTlsFixture(directory);
+    first.setHung(true);
+    try (var broker = new StubBroker(tls.listen(tls.issue("broker")), StubBroker::echo, _ -> {});
+        var proxy =
+            serving(withTls(config(first.endpoint(), broker.endpoint()), tls.clientConfig()))) {
+      assertEchoedAt(proxy.bootstrap());
+    }
+  }
+
+  @Test
+  void shouldDiscoverBrokersThroughNextServer() throws Exception {
+    first.setHung(true);
+    try (var proxy = serving(config(first.endpoint(), second.endpoint()))) {
+      assertEchoedAt(proxy.node(1));
+    }
+  }
+
+  @Test
+  void shouldAuthenticateWithNextServerWhileBrokerAddressIsUnknown() throws Exception {
+    first.setHung(true);
+    var login =
+        KafkaFrames.request(ApiKeys.SASL_AUTHENTICATE, 2, 1, new SaslAuthenticateRequestData());
+    try (var sasl = new StubBroker(StubBroker::echo, _ -> {});
+        var proxy = serving(config(first.endpoint(), sasl.endpoint()));
+        var client = TestSocket.connect(proxy.node(1))) {
+      assertThat(client.write(login).readFrame()).isEqualTo(KafkaFrames.echoResponse(login));
+    }
+  }
+
+  @Test
+  void shouldSendFilterRequestsToNextServer() throws Exception {
+    first.setHung(true);
+    var filter = new ScriptedFilter(ApiSelector.NONE);
+    try (var broker =
+            new StubBroker(
+                peer ->
+                    peer.write(
+                        metadata(
+                            KafkaFrames.correlationIdOfRequest(peer.readFrame()),
+                            second.endpoint())));
+        var _ = serving(ScriptedFilter.addTo(config(first.endpoint(), broker.endpoint()), filter))) {
+      var response =
+          filter
+              .factoryContext()
+              .kafkaClient()
+              .send(new MetadataRequestData(), MetadataProbeCodec.VERSION);
+      assertThat(ProxyOperations.awaitResult(response)).isInstanceOf(MetadataResponseData.class);
+    }
+  }
+
+  @Test
+  void shouldSwitchConnectionToNextServerOnReload() throws Exception {
+    first.setHung(true);
+    try (var old = StubBroker.echo();
+        var proxy = ProxyFixture.serving(old, Options.DEFAULT.withNetwork(NETWORK));
+        var client = proxy.connect()) {
+      client.write(KafkaFrames.heartbeat(1)).readFrame();
+      var servers = List.of(first.endpoint(), second.endpoint());
+      ProxyOperations.switchTo(
+          proxy,
+          withUpstream(proxy.status().config(), servers, Optional.empty()),
+          SwitchMode.IN_PLACE);
+      ProxyOperations.awaitReloadComplete(proxy);
+      client.write(KafkaFrames.heartbeat(2)).readFrame();
+      assertThat(second.connectionCount()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void shouldRejectReloadWithUntrustedCertificateWhileFirstServerHangs() throws Exception {
+    var tls = new ProxyTlsFixture(directory);
+    try (var broker =
+        new StubBroker(tls.listen(tls.issueForWrongHost("broker")), StubBroker::echo, _ -> {})) {
+      assertTlsReloadRejected(broker, tls.clientConfig());
+    }
+  }
+
+  @Test
+  void shouldRejectTlsReloadForPlaintextListenerWhileFirstServerHangs() throws Exception {
+    var response = KafkaFrames.response(ApiKeys.API_VERSIONS, 0, 0, new ApiVersionsResponseData());
+    try (var broker =
+        new StubBroker(
+            peer -> {
+              if (peer.read() != TLS_HANDSHAKE_RECORD) {
+                peer.write(response).readToEnd();
+              }
+            })) {
+      assertTlsReloadRejected(broker, new ProxyTlsFixture(directory).clientConfig());
+    }
+  }
+
+  private void assertTlsReloadRejected(StubBroker broker, TlsConfig tls) {
+    first.setHung(true);
+    try (var proxy = serving(config(second.endpoint()))) {
+      var servers = List.of(first.endpoint(), broker.endpoint());
+      ProxyOperations.switchTo(
+          proxy, withUpstream(proxy.status().config(), servers, Optional.of(tls)), SwitchMode.DRAIN);
+      assertThat(ProxyOperations.awaitReloadComplete(proxy).generation()).isEqualTo(1);
+    }
+  }
+
+  private static StubBroker echoAtSecondAddress(int port) throws IOException {
+    var address = InetAddress.ofLiteral("127.0.0.2");
+    assumeThatCode(() -> new ServerSocket(0, 1, address).close()).doesNotThrowAnyException();
+    return new StubBroker(new ServerSocket(port, 100, address), StubBroker::echo, _ -> {});
+  }
+
+  private static Endpoint twoAddresses(int port) {
+    return new Endpoint(TestResolverProvider.TWO_ADDRESSES, port);
+  }
+
+  private static byte[] metadata(int correlationId, Endpoint broker) {
+    var metadata = new MetadataResponseData();
+    metadata
+        .brokers()
+        .add(
+            new MetadataResponseBroker().setNodeId(1).setHost(broker.host()).setPort(broker.port()));
+    return KafkaFrames.response(
+        ApiKeys.METADATA, MetadataProbeCodec.VERSION, correlationId, metadata);
+  }
+
+  private static VirtualClusterConfig config(Endpoint... servers) {
+    var config =
+        ProxyFixture.clusterConfig(
+            ProxyFixture.NAME, servers[0], FreePorts.allocateRange(ProxyFixture.NODES + 1));
+    return withUpstream(config, List.of(servers), Optional.empty());
+  }
+
+  private static VirtualClusterConfig withTls(VirtualClusterConfig config, TlsConfig tls) {
+    return withUpstream(config, config.bootstrapServers(), Optional.of(tls));
+  }
+
+  private static ProxyFixture serving(VirtualClusterConfig config) {
+    var proxy = ProxyFixture.start(NETWORK, VirtualClusterFailurePolicy.DEFAULT, List.of(config));
+    proxy.awaitState(ProxyFixture.NAME, Serving.class);
+    return proxy;
+  }
+}
