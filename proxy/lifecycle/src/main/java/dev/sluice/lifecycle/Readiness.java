@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Indicates whether the proxy is ready for client traffic.
@@ -39,11 +40,30 @@ public record Readiness(boolean ready, List<String> reasons) {
    */
   public static Readiness of(
       Policy policy, Collection<VirtualClusterLifecycle> snapshots, Instant now) {
+    return of(policy, snapshots, Set.of(), now);
+  }
+
+  /**
+   * Like {@link #of(Policy, Collection, Instant)}, but the named clusters are not ready either.
+   *
+   * @param withoutUpstream the names of the clusters of which no broker is reachable
+   */
+  public static Readiness of(
+      Policy policy,
+      Collection<VirtualClusterLifecycle> snapshots,
+      Set<String> withoutUpstream,
+      Instant now) {
     var required = snapshots.stream().filter(snapshot -> isRequired(snapshot.state())).toList();
     var reasons = new ArrayList<String>();
     boolean shuttingDown = false;
     for (var snapshot : required) {
-      notReadyReason(snapshot, now).ifPresent(reasons::add);
+      notReadyReason(snapshot, now)
+          .or(
+              () ->
+                  Optional.of(snapshot.name())
+                      .filter(withoutUpstream::contains)
+                      .map(name -> name + " cannot reach any broker."))
+          .ifPresent(reasons::add);
       shuttingDown |= isShuttingDown(snapshot.state());
     }
     if (required.isEmpty()) {

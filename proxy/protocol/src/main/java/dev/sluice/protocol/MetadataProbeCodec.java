@@ -52,16 +52,21 @@ public final class MetadataProbeCodec {
     var _ =
         MessageCodec.decodeResponse(
             response, ApiRegistry.responseHeaderVersion(API_KEY, VERSION), message, VERSION);
+    return new ClusterMetadata(Optional.ofNullable(message.clusterId()), brokers(message));
+  }
+
+  /** Returns the valid broker addresses of a Metadata response by node ID. */
+  public static Map<Integer, Endpoint> brokers(MetadataResponseData message) {
     var brokers = new HashMap<Integer, Endpoint>();
     for (var broker : message.brokers()) {
       if (broker.nodeId() >= 0
-          && !broker.host().isEmpty()
+          && !broker.host().isBlank()
           && broker.port() >= 1
           && broker.port() <= 65_535) {
         brokers.put(broker.nodeId(), new Endpoint(broker.host(), broker.port()));
       }
     }
-    return new ClusterMetadata(Optional.ofNullable(message.clusterId()), Map.copyOf(brokers));
+    return Map.copyOf(brokers);
   }
 
   /** Returns a length-prefixed Metadata request. The caller releases it. */
@@ -79,7 +84,8 @@ public final class MetadataProbeCodec {
     return encode(new ApiVersionsRequestData(), (short) 0, HEALTH_CLIENT_ID, allocator);
   }
 
-  private static ByteBuf encode(ApiMessage body, short version, String clientId, ByteBufAllocator allocator) {
+  private static ByteBuf encode(
+      ApiMessage body, short version, String clientId, ByteBufAllocator allocator) {
     var header =
         new RequestHeaderData()
             .setRequestApiKey(body.apiKey())

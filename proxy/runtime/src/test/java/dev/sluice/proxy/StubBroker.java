@@ -43,6 +43,7 @@ public final class StubBroker implements AutoCloseable {
   private final AtomicInteger connectionCount = new AtomicInteger();
   private final AtomicInteger probeCount = new AtomicInteger();
   private final CountDownLatch closed = new CountDownLatch(1);
+  private volatile CountDownLatch probeGate = new CountDownLatch(0);
   private volatile boolean hung;
 
   /** Advertises itself as every node, without a cluster ID. */
@@ -114,6 +115,16 @@ public final class StubBroker implements AutoCloseable {
     this.hung = hung;
   }
 
+  /** Withholds probe responses, so that a proxy with several bootstrap servers keeps connecting. */
+  public StubBroker holdProbes() {
+    probeGate = new CountDownLatch(1);
+    return this;
+  }
+
+  public void releaseProbes() {
+    probeGate.countDown();
+  }
+
   public void stopAccepting() throws IOException {
     serverSocket.close();
   }
@@ -151,6 +162,7 @@ public final class StubBroker implements AutoCloseable {
     if (hung) {
       client.readToEnd();
     } else if (client.skipIfNext(bytesOf(MetadataProbeCodec::healthRequest))) {
+      probeGate.await();
       probeCount.incrementAndGet();
       client.write(KafkaFrames.response(ApiKeys.API_VERSIONS, 0, 0, new ApiVersionsResponseData()));
     } else if (client.skipIfNext(bytesOf(MetadataProbeCodec::metadataRequest))) {
@@ -176,6 +188,7 @@ public final class StubBroker implements AutoCloseable {
   @Override
   public void close() throws IOException {
     closed.countDown();
+    releaseProbes();
     serverSocket.close();
     for (var client : connections) {
       client.close();

@@ -1,5 +1,7 @@
 package dev.sluice.protocol.rewrite;
 
+import dev.sluice.protocol.Endpoint;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Receives the upstream broker addresses found in responses. */
@@ -15,4 +17,12 @@ public interface BrokerAddressListener {
    * @param rack the rack, or null if the response does not include one
    */
   void onBrokerAddress(int nodeId, String host, int port, @Nullable String rack);
+
+  /**
+   * Called on the rewriting thread for a Metadata response, which lists all live brokers. Must not
+   * block.
+   *
+   * @param brokers the original addresses by node ID; not empty, and not modified afterwards
+   */
+  default void onBrokerList(Map<Integer, Endpoint> brokers) {}
 }

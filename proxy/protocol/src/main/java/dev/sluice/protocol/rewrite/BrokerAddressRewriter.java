@@ -4,6 +4,7 @@ import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.protocol.MessageCodec;
+import dev.sluice.protocol.MetadataProbeCodec;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
@@ -88,6 +89,10 @@ public final class BrokerAddressRewriter {
   }
 
   private void rewriteMetadata(MetadataResponseData message) {
+    var brokers = MetadataProbeCodec.brokers(message);
+    if (!brokers.isEmpty()) {
+      addressListener.onBrokerList(brokers);
+    }
     message
         .brokers()
         .removeIf(

@@ -22,6 +22,7 @@ import dev.sluice.proxy.metrics.LogRateLimiter;
 import dev.sluice.proxy.metrics.VirtualClusterMetrics;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.VirtualClusterTimers;
+import dev.sluice.proxy.upstream.UpstreamHealthMonitor;
 import io.netty.util.concurrent.Future;
 import java.time.Instant;
 import java.util.List;
@@ -59,6 +60,7 @@ public final class VirtualCluster {
   private final Listener listener;
   private final VirtualClusterMetrics metrics;
   private final CertificateMetrics certificateMetrics;
+  private final UpstreamHealthMonitor healthMonitor;
   private final LogRateLimiter<DisconnectCause> logLimiter;
   private final ListenerManager listenerManager;
   private final GenerationManager generations;
@@ -90,6 +92,7 @@ public final class VirtualCluster {
         new LogRateLimiter<>(
             DisconnectCause.class, network.config().logRateLimitInterval(), System::nanoTime);
     this.certificateMetrics = new CertificateMetrics(network.meterRegistry(), config.name());
+    this.healthMonitor = new UpstreamHealthMonitor(config.name(), network);
     this.listenerManager = new ListenerManager(config.name(), network, listenerContext);
     this.generations =
         new GenerationManager(
@@ -142,12 +145,16 @@ public final class VirtualCluster {
         drainManager.lastReport(),
         generations.unmappedNodeIds(current.lifecycle.generation()),
         generations.gatewayTls(current.lifecycle.generation()),
-        listenerManager.retiredPorts());
+        listenerManager.retiredPorts(),
+        healthMonitor.health());
   }
 
-  /** Closes timed-out connections and logs the counts of suppressed messages. */
+  /**
+   * Closes timed-out connections, probes the brokers and logs the counts of suppressed messages.
+   */
   public void runPeriodicChecks() {
     generations.checkTimeouts();
+    healthMonitor.poll();
     logLimiter.flushSuppressed(
         (cause, count) ->
             (cause == DisconnectCause.REROUTED ? LOG.atInfo() : LOG.atWarn())
@@ -221,6 +228,7 @@ public final class VirtualCluster {
 
   void removeMetrics() {
     metrics.remove();
+    healthMonitor.stop();
     certificateMetrics.update(Map.of());
   }
 
@@ -281,12 +289,14 @@ public final class VirtualCluster {
     admitted.connections().setDrainListener(null);
     listenerManager.admit(admitted.endpoints(), admitted.connections()::tryAccept);
     certificateMetrics.update(admitted.tlsContexts().certificateExpiries());
+    healthMonitor.start(admitted.upstream());
   }
 
   private void takeOver(LifecycleAction.TakeOver takeOver) {
     var next = generations.get(takeOver.to());
     listenerManager.admit(next.endpoints(), next.connections()::tryAccept);
     certificateMetrics.update(next.tlsContexts().certificateExpiries());
+    healthMonitor.start(next.upstream());
     drainManager.start(
         new DrainOperation.Scope(
             takeOver.mode(),
@@ -331,6 +341,7 @@ public final class VirtualCluster {
 
   private void releaseAll() {
     timers.cancelAll();
+    healthMonitor.stop();
     drainManager.complete();
     certificateMetrics.update(Map.of());
     generations.releaseAllKeepingConfig(lifecycle().generation());

@@ -5,6 +5,7 @@ import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.drain.DrainProgress;
 import dev.sluice.proxy.drain.DrainReport;
 import dev.sluice.proxy.tls.ServerTlsContext;
+import dev.sluice.proxy.upstream.UpstreamHealth;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -25,6 +26,7 @@ import java.util.SortedSet;
  *     absent
  * @param retiredPorts the ports kept open only for clients with stale metadata, with their latest
  *     closing times
+ * @param upstream the health of the brokers
  */
 public record VirtualClusterStatus(
     VirtualClusterLifecycle lifecycle,
@@ -35,4 +37,5 @@ public record VirtualClusterStatus(
     Optional<DrainReport> lastDrain,
     SortedSet<Integer> unmappedNodeIds,
     SortedMap<String, ServerTlsContext> gatewayTls,
-    SortedMap<Integer, Instant> retiredPorts) {}
+    SortedMap<Integer, Instant> retiredPorts,
+    UpstreamHealth upstream) {}

@@ -178,6 +178,7 @@ final class BrokerConnection {
     var liveBrokers = lookup.getNow().brokers();
     var brokers = state.context().upstream().brokers();
     brokers.update(liveBrokers);
+    state.context().upstream().addressListener().onBrokerList(liveBrokers);
     // No address is kept for a broker that no gateway exposes, so reconnecting would not reach it.
     route.onVerified(brokers.addresses().containsKey(nodeId) ? liveBrokers.get(nodeId) : null);
   }

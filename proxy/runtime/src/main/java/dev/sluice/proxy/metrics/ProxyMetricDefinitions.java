@@ -15,6 +15,11 @@ public final class ProxyMetricDefinitions {
       Label.dynamic("virtual_cluster", "the virtual cluster name");
 
   private static final Label API_LABEL = Label.dynamic("api", "the Kafka API, such as `Produce`");
+  private static final Label NODE_ID_LABEL =
+      Label.dynamic(
+          "node_id", "the broker's node ID; empty for a bootstrap server whose ID is unknown");
+  private static final Label ADDRESS_LABEL =
+      Label.dynamic("address", "the host and port at which the proxy reaches the broker");
   private static final Label CAUSE_LABEL =
       Label.of(
           "cause",
@@ -192,6 +197,24 @@ public final class ProxyMetricDefinitions {
               Label.dynamic("gateway", "the gateway name"))
           .withUnit("seconds");
 
+  static final MetricDefinition BROKER_REACHABLE =
+      MetricDefinition.gauge(
+          "sluice.upstream.broker.reachable",
+          "Whether a broker or bootstrap server responded to the proxy's last probe: 1 if it did, otherwise 0.",
+          "A virtual cluster is serving, but its clients fail. `sluice status NAME` shows the error.",
+          CLUSTER_LABEL,
+          NODE_ID_LABEL,
+          ADDRESS_LABEL);
+  static final MetricDefinition BROKER_LAST_RESPONSE =
+      MetricDefinition.gauge(
+              "sluice.upstream.broker.last.response.timestamp",
+              "Time at which a broker or bootstrap server last responded to a probe, in seconds since the Unix epoch; 0 if it never has.",
+              "Finding out when an outage began.",
+              CLUSTER_LABEL,
+              NODE_ID_LABEL,
+              ADDRESS_LABEL)
+          .withUnit("seconds");
+
   /** The metrics reported for each virtual cluster. */
   public static final List<MetricDefinition> PER_CLUSTER =
       List.of(
@@ -210,7 +233,9 @@ public final class ProxyMetricDefinitions {
           DRAIN_UNANSWERED_REQUESTS,
           DRAIN_EARLY_RESPONSES,
           DRAIN_DURATION,
-          CERTIFICATE_EXPIRATION);
+          CERTIFICATE_EXPIRATION,
+          BROKER_REACHABLE,
+          BROKER_LAST_RESPONSE);
 
   /** The metrics reported once for the proxy. */
   public static final List<MetricDefinition> PROXY_WIDE =

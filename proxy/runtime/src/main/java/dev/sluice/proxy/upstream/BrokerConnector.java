@@ -119,7 +119,8 @@ public final class BrokerConnector {
         .toList();
   }
 
-  private Future<Channel> openAny(Endpoint endpoint, List<InetAddress> addresses, EventLoop eventLoop) {
+  private Future<Channel> openAny(
+      Endpoint endpoint, List<InetAddress> addresses, EventLoop eventLoop) {
     return StaggeredAttempts.start(
         attempts(addresses, address -> open(endpoint, address, eventLoop)),
         Channel::close,

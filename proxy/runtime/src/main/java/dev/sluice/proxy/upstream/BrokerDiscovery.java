@@ -1,5 +1,6 @@
 package dev.sluice.proxy.upstream;
 
+import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.protocol.MetadataProbeCodec.ClusterMetadata;
 import dev.sluice.proxy.net.ProxyContext;
@@ -8,6 +9,8 @@ import dev.sluice.proxy.net.TlsContexts;
 import io.netty.channel.Channel;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
+import java.net.SocketTimeoutException;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +38,8 @@ final class BrokerDiscovery {
   private volatile @Nullable String tlsFailure;
   private volatile @Nullable String clusterId;
   private volatile boolean connected;
+  private volatile boolean rejected;
+  private volatile Map<Integer, Endpoint> liveBrokers = Map.of();
 
   private @Nullable Promise<Void> pendingRefresh;
   private long lastRefreshNanos;
@@ -78,6 +83,28 @@ final class BrokerDiscovery {
     return promise;
   }
 
+  /**
+   * Like {@link #refresh}, but does nothing if the listener appears to require SASL, because the
+   * broker logs each attempt as a failed authentication. Thread-safe.
+   */
+  Future<Void> refreshUnlessRejected() {
+    return rejected ? network.controlExecutor().newSucceededFuture(null) : refresh();
+  }
+
+  /** Allows another attempt, because a stopping broker also closes the connection. Thread-safe. */
+  void clearRejection() {
+    rejected = false;
+  }
+
+  /** Returns the latest broker list from any connection; empty if there is none. Thread-safe. */
+  Map<Integer, Endpoint> liveBrokers() {
+    return liveBrokers;
+  }
+
+  void onBrokerList(Map<Integer, Endpoint> listed) {
+    liveBrokers = listed;
+  }
+
   /** Returns the last reported cluster ID, if any. Thread-safe. */
   Optional<String> clusterId() {
     return Optional.ofNullable(clusterId);
@@ -102,7 +129,7 @@ final class BrokerDiscovery {
         connectFuture.cause() instanceof UpstreamTlsException failure ? failure.getMessage() : null;
     connected = connectFuture.isSuccess();
     if (!connectFuture.isSuccess()) {
-      LOG.atWarn()
+      LOG.atDebug()
           .addKeyValue("virtualCluster", virtualCluster)
           .addKeyValue("cause", connectFuture.cause().getMessage())
           .log("Cannot connect to any bootstrap server of the target cluster; clients will retry");
@@ -124,9 +151,14 @@ final class BrokerDiscovery {
   }
 
   private void onMetadata(Future<ClusterMetadata> response) {
+    rejected =
+        !response.isSuccess()
+            && clusterId == null
+            && !(response.cause() instanceof SocketTimeoutException);
     if (response.isSuccess()) {
       clusterId = response.getNow().clusterId().orElse(clusterId);
       brokers.update(response.getNow().brokers());
+      onBrokerList(response.getNow().brokers());
       return;
     }
     if (SocketChannels.isNegotiationFailure(response.cause())) {

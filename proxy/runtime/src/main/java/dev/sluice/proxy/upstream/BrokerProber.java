@@ -118,7 +118,8 @@ final class BrokerProber {
         executor,
         probe ->
             callback.accept(
-                Optional.ofNullable(probe.cause()).map(cause -> String.valueOf(cause.getMessage()))));
+                Optional.ofNullable(probe.cause())
+                    .map(cause -> String.valueOf(cause.getMessage()))));
   }
 
   /** Returns the error of a bootstrap server whose last probe failed in TLS negotiation, if any. */

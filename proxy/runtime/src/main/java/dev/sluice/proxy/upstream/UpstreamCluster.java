@@ -17,11 +17,13 @@ import io.netty.util.concurrent.Promise;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SortedSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** The Kafka cluster behind one generation. Discovers its brokers and opens connections to them. */
 public final class UpstreamCluster {
@@ -129,7 +131,36 @@ public final class UpstreamCluster {
   }
 
   public BrokerAddressListener addressListener() {
-    return (nodeId, host, port, _) -> brokers.onBrokerAddress(nodeId, host, port);
+    return new BrokerAddressListener() {
+      @Override
+      public void onBrokerAddress(int nodeId, String host, int port, @Nullable String rack) {
+        brokers.onBrokerAddress(nodeId, host, port);
+      }
+
+      @Override
+      public void onBrokerList(Map<Integer, Endpoint> listed) {
+        discovery.onBrokerList(listed);
+      }
+    };
+  }
+
+  /** See {@link BrokerDiscovery#liveBrokers}. */
+  Map<Integer, Endpoint> liveBrokers() {
+    return discovery.liveBrokers();
+  }
+
+  /** See {@link BrokerDiscovery#refreshUnlessRejected}. */
+  Future<Void> refreshBrokers() {
+    return discovery.refreshUnlessRejected();
+  }
+
+  void onBrokerRecovered() {
+    discovery.clearRejection();
+  }
+
+  /** Probes a broker and passes the error, if any, to the callback on the control thread. */
+  void probe(Endpoint endpoint, Consumer<Optional<String>> callback) {
+    prober.probe(endpoint, network.controlExecutor(), callback);
   }
 
   public BrokerAddressCache brokers() {

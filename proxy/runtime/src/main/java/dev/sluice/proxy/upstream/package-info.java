@@ -1,5 +1,6 @@
 /**
- * Discovers the brokers of the target Kafka cluster, caches their addresses and connects to them.
+ * Discovers the brokers of the target Kafka cluster, caches their addresses, connects to them and
+ * monitors their health.
  */
 @NullMarked
 package dev.sluice.proxy.upstream;

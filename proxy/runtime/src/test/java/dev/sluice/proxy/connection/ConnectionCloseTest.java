@@ -10,6 +10,7 @@ import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.net.GracefulChannelCloser;
@@ -56,7 +57,7 @@ class ConnectionCloseTest {
     var sent = acksZeroRequests();
     var received = new CompletableFuture<byte[]>();
     try (var blackhole = new BlackholeServer();
-        var broker = new StubBroker(client -> received.complete(client.readToEnd()));
+        var broker = new StubBroker(client -> received.complete(client.readToEnd())).holdProbes();
         var proxy =
             ProxyFixture.serving(
                 List.of(blackhole.endpoint(), broker.endpoint()), TestLimits.connectTimeout(400))) {
@@ -64,6 +65,8 @@ class ConnectionCloseTest {
         client.write(sent, 0, 5);
         client.write(sent, 5, sent.length);
       }
+      await().until(() -> proxy.limitReachedCount(LimitType.CONNECT_TIMEOUT) > 0);
+      broker.releaseProbes();
       assertThat(received.get(10, TimeUnit.SECONDS)).isEqualTo(sent);
     }
   }
@@ -144,13 +147,15 @@ class ConnectionCloseTest {
       expected.writeBytes(KafkaFrames.echoResponse(KafkaFrames.heartbeat(i)));
     }
     try (var blackhole = new BlackholeServer();
-        var broker = StubBroker.echo();
+        var broker = StubBroker.echo().holdProbes();
         var proxy =
             ProxyFixture.serving(
                 List.of(blackhole.endpoint(), broker.endpoint()),
                 TestLimits.connectTimeout(300).withLimits(new LimitsConfig(1 << 20, 10, 3)));
         var client = proxy.connect()) {
       client.write(bytes.toByteArray()).halfClose();
+      await().until(() -> proxy.limitReachedCount(LimitType.CONNECT_TIMEOUT) > 0);
+      broker.releaseProbes();
       assertThat(client.readToEnd()).isEqualTo(expected.toByteArray());
     }
   }

@@ -1,6 +1,7 @@
 package dev.sluice.proxy.connection;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.sluice.proxy.BlackholeServer;
 import dev.sluice.proxy.KafkaFrames;
@@ -8,6 +9,7 @@ import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.config.LimitType;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -267,7 +269,7 @@ class FrameForwardingTest {
       requests.add(KafkaFrames.heartbeat(i, 200));
     }
     try (var blackhole = new BlackholeServer();
-        var broker = StubBroker.echo();
+        var broker = StubBroker.echo().holdProbes();
         var proxy =
             ProxyFixture.serving(
                 List.of(blackhole.endpoint(), broker.endpoint()), TestLimits.connectTimeout(300));
@@ -275,6 +277,8 @@ class FrameForwardingTest {
       var requestBytes = KafkaFrames.concat(requests.toArray(byte[][]::new));
       var writer =
           Thread.ofVirtual().start(() -> writeInChunks(client, requestBytes, new Random(1)));
+      await().until(() -> proxy.limitReachedCount(LimitType.CONNECT_TIMEOUT) > 0);
+      broker.releaseProbes();
       for (var request : requests) {
         assertThat(Arrays.equals(client.readFrame(), KafkaFrames.echoResponse(request))).isTrue();
       }

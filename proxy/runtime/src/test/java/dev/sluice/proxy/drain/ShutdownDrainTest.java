@@ -207,7 +207,7 @@ class ShutdownDrainTest {
   @Test
   void shouldForwardRequestsReadBeforeBrokerConnected() throws Exception {
     try (var blackhole = new BlackholeServer();
-        var broker = StubBroker.echo();
+        var broker = StubBroker.echo().holdProbes();
         var proxy =
             ProxyFixture.serving(
                 List.of(blackhole.endpoint(), broker.endpoint()), TestLimits.connectTimeout(700));
@@ -216,6 +216,8 @@ class ShutdownDrainTest {
       await().until(() -> proxy.status().connections(), connections -> connections == 1);
       await().during(Duration.ofMillis(100)).until(() -> true);
       var _ = proxy.proxy().stop("now");
+      proxy.awaitState(ProxyFixture.NAME, VirtualClusterState.Draining.class);
+      broker.releaseProbes();
       assertThat(client.readToEnd()).isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)));
       client.disconnect();
       proxy.awaitShutdown();

@@ -16,7 +16,10 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -53,6 +56,10 @@ class VirtualClusterMetricsTest {
     }
     metrics.recordDrain(Duration.ofMillis(1));
     new CertificateMetrics(registry, "one").update(Map.of("tls", Instant.EPOCH));
+    new BrokerHealthMetrics(registry, "one")
+        .update(
+            List.of(
+                new BrokerHealthMetrics.Sample(OptionalInt.of(1), "a:1", true, Optional.empty())));
 
     // This registry exposes histogram buckets as separate meters.
     assertThat(registry.getMeters().stream().map(meter -> meter.getId().getName()))

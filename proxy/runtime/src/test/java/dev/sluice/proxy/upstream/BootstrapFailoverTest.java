@@ -162,7 +162,8 @@ class BootstrapFailoverTest {
                         metadata(
                             KafkaFrames.correlationIdOfRequest(peer.readFrame()),
                             second.endpoint())));
-        var _ = serving(ScriptedFilter.addTo(config(first.endpoint(), broker.endpoint()), filter))) {
+        var _ =
+            serving(ScriptedFilter.addTo(config(first.endpoint(), broker.endpoint()), filter))) {
       var response =
           filter
               .factoryContext()
@@ -218,7 +219,9 @@ class BootstrapFailoverTest {
     try (var proxy = serving(config(second.endpoint()))) {
       var servers = List.of(first.endpoint(), broker.endpoint());
       ProxyOperations.switchTo(
-          proxy, withUpstream(proxy.status().config(), servers, Optional.of(tls)), SwitchMode.DRAIN);
+          proxy,
+          withUpstream(proxy.status().config(), servers, Optional.of(tls)),
+          SwitchMode.DRAIN);
       assertThat(ProxyOperations.awaitReloadComplete(proxy).generation()).isEqualTo(1);
     }
   }
@@ -238,7 +241,10 @@ class BootstrapFailoverTest {
     metadata
         .brokers()
         .add(
-            new MetadataResponseBroker().setNodeId(1).setHost(broker.host()).setPort(broker.port()));
+            new MetadataResponseBroker()
+                .setNodeId(1)
+                .setHost(broker.host())
+                .setPort(broker.port()));
     return KafkaFrames.response(
         ApiKeys.METADATA, MetadataProbeCodec.VERSION, correlationId, metadata);
   }

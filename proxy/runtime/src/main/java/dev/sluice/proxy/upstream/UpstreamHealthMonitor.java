@@ -1,0 +1,153 @@
+package dev.sluice.proxy.upstream;
+
+import dev.sluice.lifecycle.reload.UpstreamClusterMatch;
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.metrics.BrokerHealthMetrics;
+import dev.sluice.proxy.net.ProxyContext;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Probes the brokers of one virtual cluster periodically and reports the results in its status,
+ * metrics and log. It outlives generations, so a reload neither resets the results nor logs an
+ * outage again.
+ *
+ * <p>{@link #health} is thread-safe. All other methods must be called on the control thread.
+ */
+public final class UpstreamHealthMonitor {
+
+  /** The time from the end of one probe of an address to the start of the next. */
+  private static final Duration PROBE_INTERVAL = Duration.ofSeconds(3);
+
+  private static final Logger LOG = LoggerFactory.getLogger(UpstreamHealthMonitor.class);
+
+  private final String virtualCluster;
+  private final ProxyContext network;
+  private final BrokerHealthMetrics metrics;
+  private final Set<Endpoint> probing = new HashSet<>();
+  private final Map<Endpoint, Long> lastProbeNanos = new HashMap<>();
+
+  private UpstreamHealthTracker tracker = new UpstreamHealthTracker();
+  private @Nullable UpstreamCluster upstream;
+  private volatile UpstreamHealth health = UpstreamHealth.NOT_MONITORED;
+
+  public UpstreamHealthMonitor(String virtualCluster, ProxyContext network) {
+    this.virtualCluster = virtualCluster;
+    this.network = network;
+    this.metrics = new BrokerHealthMetrics(network.meterRegistry(), virtualCluster);
+  }
+
+  public UpstreamHealth health() {
+    return health;
+  }
+
+  /** Probes with the settings of the given generation from now on, starting immediately. */
+  public void start(UpstreamCluster next) {
+    if (next.equals(upstream)) {
+      return;
+    }
+    tracker.setBootstrapServers(next.brokers().bootstrapServers(), isSameCluster(next));
+    upstream = next;
+    probing.clear();
+    lastProbeNanos.clear();
+    poll();
+    next.refreshBrokers().addListener(_ -> poll());
+  }
+
+  /** Without cluster IDs, the rule is that of {@link BrokerAddressCache#maybeInherit}. */
+  private boolean isSameCluster(UpstreamCluster next) {
+    var previousId = Optional.ofNullable(upstream).flatMap(UpstreamCluster::clusterId);
+    return switch (UpstreamClusterMatch.of(previousId, next.clusterId())) {
+      case SAME -> true;
+      case OTHER -> false;
+      case UNKNOWN -> tracker.addresses().contains(next.brokers().bootstrapServers().getFirst());
+    };
+  }
+
+  /** Stops probing and removes the results and their metrics. */
+  public void stop() {
+    upstream = null;
+    tracker = new UpstreamHealthTracker();
+    publish();
+  }
+
+  /** Updates the broker list and starts the probes that are due. Call about once per second. */
+  public void poll() {
+    var current = upstream;
+    if (current == null) {
+      return;
+    }
+    current.refreshBrokers();
+    for (int nodeId : tracker.updateBrokers(current.liveBrokers(), network.clock().instant())) {
+      LOG.atInfo()
+          .addKeyValue("virtualCluster", virtualCluster)
+          .log("Broker {} is no longer in the cluster's metadata; stopped monitoring it", nodeId);
+    }
+    var addresses = tracker.addresses();
+    lastProbeNanos.keySet().retainAll(addresses);
+    long nowNanos = System.nanoTime();
+    for (var address : addresses) {
+      var last = lastProbeNanos.get(address);
+      if ((last == null || nowNanos - last >= PROBE_INTERVAL.toNanos()) && probing.add(address)) {
+        current.probe(address, error -> onProbeComplete(current, address, error));
+      }
+    }
+    publish();
+  }
+
+  private void onProbeComplete(UpstreamCluster source, Endpoint address, Optional<String> error) {
+    if (!source.equals(upstream) || !probing.remove(address)) {
+      return;
+    }
+    if (!tracker.addresses().contains(address)) {
+      return;
+    }
+    lastProbeNanos.put(address, System.nanoTime());
+    if (tracker.onProbeComplete(address, error, network.clock().instant())) {
+      logChange(address, error);
+      if (error.isEmpty()) {
+        source.onBrokerRecovered();
+      }
+    }
+    publish();
+  }
+
+  private void logChange(Endpoint address, Optional<String> error) {
+    var name =
+        tracker.health().brokers().stream()
+            .filter(broker -> broker.address().equals(address))
+            .findFirst()
+            .orElseThrow()
+            .displayName();
+    if (error.isPresent()) {
+      LOG.atWarn()
+          .addKeyValue("virtualCluster", virtualCluster)
+          .log("{} is unreachable: {}", name, error.get());
+    } else {
+      LOG.atInfo().addKeyValue("virtualCluster", virtualCluster).log("{} is reachable again", name);
+    }
+  }
+
+  private void publish() {
+    var snapshot = tracker.health();
+    metrics.update(
+        snapshot.brokers().stream()
+            .filter(broker -> broker.reachable().isPresent())
+            .map(
+                broker ->
+                    new BrokerHealthMetrics.Sample(
+                        broker.nodeId(),
+                        broker.address().toString(),
+                        broker.isReachable(),
+                        broker.lastResponse()))
+            .toList());
+    health = snapshot;
+  }
+}
