@@ -92,6 +92,24 @@ groups:
           summary: "A reload of {{ $labels.instance }} was not fully applied (outcome: {{ $labels.outcome }})"
           runbook: docs/troubleshooting.md#a-configuration-change-is-not-applied
 
+      - alert: SluiceBrokerUnreachable
+        expr: sluice_upstream_broker_reachable == 0
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: "Broker {{ $labels.address }} of {{ $labels.virtual_cluster }} does not respond to the proxy"
+          description: "Run `sluice status {{ $labels.virtual_cluster }}` to see the error."
+          runbook: docs/troubleshooting.md#a-broker-is-unreachable
+
+      - alert: SluiceAllBrokersUnreachable
+        expr: max by (instance, virtual_cluster) (sluice_upstream_broker_reachable) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "No broker of {{ $labels.virtual_cluster }} responds to the proxy"
+          description: "Run `sluice status {{ $labels.virtual_cluster }}` to see the errors."
+          runbook: docs/troubleshooting.md#a-broker-is-unreachable
+
       - alert: SluiceKafkaUnreachable
         expr: sum by (instance, virtual_cluster) (rate(sluice_disconnects_total{cause="upstream_unreachable"}[5m])) > 0
         for: 5m

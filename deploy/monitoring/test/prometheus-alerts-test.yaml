@@ -55,6 +55,41 @@ tests:
               summary: "payments has been draining for 10 minutes"
               runbook: docs/troubleshooting.md#a-drain-is-slow
 
+  - name: one broker stays unreachable while another restarts
+    interval: 1m
+    input_series:
+      - { series: 'sluice_upstream_broker_reachable{instance="a:9190",virtual_cluster="orders",node_id="1",address="kafka-1:9092"}', values: "1 0x10" }
+      - { series: 'sluice_upstream_broker_reachable{instance="a:9190",virtual_cluster="orders",node_id="2",address="kafka-2:9092"}', values: "1 1 0 0 1x7" }
+      - { series: 'sluice_upstream_broker_reachable{instance="a:9190",virtual_cluster="orders",node_id="3",address="kafka-3:9092"}', values: "1x11" }
+    alert_rule_test:
+      - { alertname: SluiceBrokerUnreachable, eval_time: 3m, exp_alerts: [] }
+      - { alertname: SluiceAllBrokersUnreachable, eval_time: 3m, exp_alerts: [] }
+      - alertname: SluiceBrokerUnreachable
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: orders, node_id: "1", address: "kafka-1:9092" }
+            exp_annotations:
+              summary: "Broker kafka-1:9092 of orders does not respond to the proxy"
+              description: "Run `sluice status orders` to see the error."
+              runbook: docs/troubleshooting.md#a-broker-is-unreachable
+
+  - name: no bootstrap server of one virtual cluster responds
+    interval: 1m
+    input_series:
+      - { series: 'sluice_upstream_broker_reachable{instance="a:9190",virtual_cluster="orders",address="kafka-1:9092"}', values: "1 0x10" }
+      - { series: 'sluice_upstream_broker_reachable{instance="a:9190",virtual_cluster="orders",address="kafka-2:9092"}', values: "0x11" }
+      - { series: 'sluice_upstream_broker_reachable{instance="a:9190",virtual_cluster="payments",address="other:9092"}', values: "1x11" }
+    alert_rule_test:
+      - { alertname: SluiceAllBrokersUnreachable, eval_time: 1m, exp_alerts: [] }
+      - alertname: SluiceAllBrokersUnreachable
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: "a:9190", virtual_cluster: orders }
+            exp_annotations:
+              summary: "No broker of orders responds to the proxy"
+              description: "Run `sluice status orders` to see the errors."
+              runbook: docs/troubleshooting.md#a-broker-is-unreachable
+
   - name: no virtual cluster is serving
     interval: 1m
     input_series:

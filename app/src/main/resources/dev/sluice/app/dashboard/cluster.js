@@ -51,6 +51,7 @@ export function renderCard(cluster, onAction, onOpen) {
       { class: "reason" },
       state === "failed" ? formatAge(cluster.since) : `${formatAge(cluster.since)} · ${cluster.reason.message}`,
     ),
+    renderUpstreamSummary(cluster),
     definitionList([
       ["generation", cluster.generation],
       ["connections", cluster.connections],
@@ -84,6 +85,32 @@ function renderActions(cluster, onAction) {
         ),
       ),
     )
+  );
+}
+
+/** Shows how many brokers respond to the proxy's probes. */
+function renderUpstreamSummary({ upstream }) {
+  if (!upstream?.brokers.length) {
+    return false;
+  }
+  const { status, brokers } = upstream;
+  const count = brokers.filter(({ reachable }) => reachable).length;
+  const failing = status === "degraded" || status === "unreachable";
+  return element("p", { class: failing ? "upstream warning" : "upstream reason" }, `Upstream ${status}: ${count} of ${brokers.length} reachable`);
+}
+
+const renderBrokers = ({ upstream }) =>
+  upstream?.brokers.length > 0 &&
+  element("section", {}, element("h3", {}, "Brokers"), element("ul", { class: "brokers" }, ...upstream.brokers.map(renderBroker)));
+
+function renderBroker({ nodeId, address, reachable, lastResponseAt, lastError, lastErrorAt }) {
+  const name = nodeId === undefined ? `Bootstrap server ${address}` : `Broker ${nodeId} at ${address}`;
+  return element(
+    "li",
+    { class: reachable === false && "warning" },
+    `${name}: ${reachable === undefined ? "unknown" : reachable ? "reachable" : "unreachable"}`,
+    ...(lastResponseAt ? [" · last response ", timeElement(lastResponseAt)] : []),
+    ...(lastError ? [" · last error ", timeElement(lastErrorAt), ` ${lastError}`] : []),
   );
 }
 
@@ -169,6 +196,7 @@ export function renderDetails(cluster, onAction) {
     ]),
     cluster.drain && renderDrain(cluster),
     renderUnmappedNodes(cluster),
+    renderBrokers(cluster),
     failure &&
       element(
         "section",

@@ -91,7 +91,9 @@ class DashboardTest {
 
     browser.awaitText("[data-cluster=payments] .badge", "serving");
     browser.awaitText("#proxy", "serving");
+    browser.awaitText("[data-cluster=payments] .upstream", "Upstream unreachable: 0 of 1");
     browser.click("[data-cluster=payments] h3 button");
+    browser.awaitText("#details-body .brokers", "connection refused");
     browser.awaitText("#details-body .timeline", "failed → initializing");
     assertThat(browser.text(".diagram .current")).isEqualTo("serving");
     assertThat(diagramTransitions()).containsExactlyInAnyOrderElementsOf(documentedTransitions());

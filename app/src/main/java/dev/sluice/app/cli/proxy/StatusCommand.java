@@ -46,7 +46,10 @@ public final class StatusCommand implements Callable<Integer> {
   @Mixin private final ManagementClientOptions management = new ManagementClientOptions();
   @Mixin private final OutputOption output = new OutputOption();
 
-  @Parameters(arity = "0..1", paramLabel = "NAME", description = "Show only this virtual cluster.")
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "NAME",
+      description = "Show only this virtual cluster, with its brokers.")
   private @Nullable String name;
 
   @Option(names = "--watch", description = "Keep printing changes until Ctrl-C.")
@@ -107,7 +110,12 @@ public final class StatusCommand implements Callable<Integer> {
   private List<String> formatClusters(JsonNode status) {
     if (name != null) {
       var cluster = Json.fromTree(status, VirtualClusterJson.class);
-      return formatTable(List.of(cluster), TlsStatusFormatter.format(cluster));
+      var details = new ArrayList<>(TlsStatusFormatter.format(cluster));
+      // Every probe changes the table, which would flood a log that --watch appends to.
+      if (!watch || terminal.interactive()) {
+        details.addAll(UpstreamTable.format(cluster));
+      }
+      return formatTable(List.of(cluster), details);
     }
     var proxy = Json.fromTree(status, ProxyJson.class);
     return formatTable(proxy.virtualClusters(), List.of(formatConfigSource(proxy.configuration())));

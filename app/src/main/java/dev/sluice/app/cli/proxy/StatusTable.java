@@ -15,8 +15,17 @@ final class StatusTable {
 
   private static final List<String> HEADERS =
       List.of(
-          "NAME", "STATE", "AGE", "GENERATION", "CONNECTIONS", "IN FLIGHT", "BOOTSTRAP", "REASON");
+          "NAME",
+          "STATE",
+          "UPSTREAM",
+          "AGE",
+          "GENERATION",
+          "CONNECTIONS",
+          "IN FLIGHT",
+          "BOOTSTRAP",
+          "REASON");
   private static final int STATE_COLUMN = 1;
+  private static final int UPSTREAM_COLUMN = 2;
 
   private static final int MAX_LISTED_PORTS = 6;
 
@@ -38,9 +47,12 @@ final class StatusTable {
             TableFormatter.format(
                 rows,
                 (column, cell, padded) ->
-                    interactive && column == STATE_COLUMN ? colorize(cell, padded) : padded));
+                    interactive && (column == STATE_COLUMN || column == UPSTREAM_COLUMN)
+                        ? colorize(cell, padded)
+                        : padded));
     clusters.forEach(
         cluster -> {
+          lines.addAll(UpstreamTable.warnings(cluster));
           lines.addAll(blockingConnections(cluster));
           lines.addAll(retiredPorts(cluster));
           lines.addAll(unmappedNodeWarnings(cluster));
@@ -54,6 +66,7 @@ final class StatusTable {
     return List.of(
         cluster.name(),
         cluster.state(),
+        UpstreamTable.summary(cluster),
         interactive ? formatAge(Duration.between(since, now)) : since.toString(),
         String.valueOf(cluster.generation()),
         String.valueOf(cluster.connections()),
@@ -125,9 +138,9 @@ final class StatusTable {
   private static String colorize(String state, String padded) {
     var style =
         switch (state) {
-          case "serving" -> "green";
-          case "failed" -> "red";
-          case "draining", "initializing" -> "yellow";
+          case "serving", "healthy" -> "green";
+          case "failed", "unreachable" -> "red";
+          case "draining", "initializing", "degraded" -> "yellow";
           default -> "faint";
         };
     return Ansi.ON.string("@|" + style + " " + padded + "|@");

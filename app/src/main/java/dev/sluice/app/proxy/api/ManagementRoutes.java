@@ -19,7 +19,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Defines the routes of the proxy's management API. */
@@ -39,6 +41,7 @@ final class ManagementRoutes {
 
   private final Proxy proxy;
   private final Readiness.Policy readinessPolicy;
+  private final boolean readinessRequiresUpstream;
   private final Duration shutdownTimeout;
   private final ManagementAuthorizer authorizer;
   private final EventBroadcaster events;
@@ -53,6 +56,7 @@ final class ManagementRoutes {
       EventBroadcaster events) {
     this.proxy = proxy;
     this.readinessPolicy = config.readiness();
+    this.readinessRequiresUpstream = config.readinessRequiresUpstream();
     this.shutdownTimeout = shutdownTimeout;
     this.authorizer = new ManagementAuthorizer(config.tokenFile());
     this.events = events;
@@ -134,13 +138,25 @@ final class ManagementRoutes {
   }
 
   private Readiness readiness() {
-    var readiness = Readiness.of(readinessPolicy, proxy.lifecycles(), clock.instant());
+    var readiness =
+        Readiness.of(
+            readinessPolicy,
+            proxy.lifecycles(),
+            readinessRequiresUpstream ? clustersWithoutUpstream() : Set.of(),
+            clock.instant());
     if (!proxy.isStopping()) {
       return readiness;
     }
     var reasons = new ArrayList<>(readiness.reasons());
     reasons.addFirst("The proxy is shutting down.");
     return new Readiness(false, reasons);
+  }
+
+  private Set<String> clustersWithoutUpstream() {
+    return proxy.virtualClusters().stream()
+        .filter(status -> !status.upstream().isAnyReachable())
+        .map(status -> status.lifecycle().name())
+        .collect(Collectors.toSet());
   }
 
   private ProxyJson snapshot() {

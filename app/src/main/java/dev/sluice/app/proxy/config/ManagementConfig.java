@@ -14,6 +14,7 @@ import java.util.Optional;
  * @param tokenFile a file whose first line is the required bearer token; if empty, only local
  *     callers may make changes
  * @param readiness determines when the proxy is ready
+ * @param readinessRequiresUpstream whether a virtual cluster is ready only if a broker is reachable
  * @param prometheus whether {@code GET /metrics} is enabled
  */
 public record ManagementConfig(
@@ -22,6 +23,7 @@ public record ManagementConfig(
     Optional<TlsConfig> tls,
     Optional<Path> tokenFile,
     Readiness.Policy readiness,
+    boolean readinessRequiresUpstream,
     boolean prometheus) {
 
   public static final String DEFAULT_BIND_ADDRESS = "127.0.0.1";
@@ -35,6 +37,17 @@ public record ManagementConfig(
           Optional.empty(),
           Readiness.Policy.ALL,
           true);
+
+  /** Creates a configuration in which upstream health does not affect readiness. */
+  public ManagementConfig(
+      String bindAddress,
+      int port,
+      Optional<TlsConfig> tls,
+      Optional<Path> tokenFile,
+      Readiness.Policy readiness,
+      boolean prometheus) {
+    this(bindAddress, port, tls, tokenFile, readiness, false, prometheus);
+  }
 
   /** Returns the URL scheme of the API. */
   public String scheme() {

@@ -35,6 +35,7 @@ final class ManagementConfigParser {
             tls,
             tokenFile(section, directory),
             readiness,
+            section.getBoolean("readinessRequiresUpstream").orElse(false),
             prometheus);
     warnIfInsecure(section, config);
     return config;

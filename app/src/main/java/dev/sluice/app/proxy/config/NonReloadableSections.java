@@ -30,6 +30,8 @@ public final class NonReloadableSections {
     sections.put("management.tls", c -> c.management().tls().isPresent());
     sections.put("management.tokenFile", c -> c.management().tokenFile());
     sections.put("management.readiness", c -> c.management().readiness());
+    sections.put(
+        "management.readinessRequiresUpstream", c -> c.management().readinessRequiresUpstream());
     sections.put("management.endpoints.prometheus", c -> c.management().prometheus());
     sections.put("shutdown.closePortsFirst", c -> c.proxy().closePortsFirst());
     sections.put("network.proxy.workerThreadCount", c -> c.proxy().network().workerThreads());

@@ -54,6 +54,31 @@ class StatusTableTest {
   }
 
   @Test
+  void shouldShowUpstreamHealthNextToState() throws Exception {
+    var cluster =
+        """
+        {"name":"orders","state":"serving","since":"2026-01-01T00:00:00Z",
+         "reason":{"message":"Accepting connections."},"upstream":{"status":"degraded","brokers":[
+           {"nodeId":1,"address":"a:1","reachable":false,"lastResponseAt":"2026-01-01T00:00:01Z",
+            "lastError":"connection refused","lastErrorAt":"2026-01-01T00:00:09Z"},
+           {"nodeId":2,"address":"b:1","reachable":true,"lastResponseAt":"2026-01-01T00:00:08Z"},
+           {"address":"c:1"}]}}""";
+
+    var lines = format(cluster);
+    assertThat(lines.get(1)).startsWith("orders  serving  degraded  ");
+    assertThat(lines.subList(2, lines.size()))
+        .containsExactly(
+            "orders: broker 1 at a:1 is unreachable (last response at 2026-01-01T00:00:01Z): connection refused");
+    assertThat(UpstreamTable.format(parse(cluster)))
+        .containsExactly(
+            "",
+            "BROKER     ADDRESS  REACHABLE  LAST RESPONSE         LAST ERROR",
+            "1          a:1      no         2026-01-01T00:00:01Z  2026-01-01T00:00:09Z connection refused",
+            "2          b:1      yes        2026-01-01T00:00:08Z  -",
+            "bootstrap  c:1      unknown    -                     -");
+  }
+
+  @Test
   void shouldListRetiredPortsThatAreStillOpen() throws Exception {
     var cluster =
         """

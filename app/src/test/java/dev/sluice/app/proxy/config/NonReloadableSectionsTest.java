@@ -29,6 +29,7 @@ class NonReloadableSectionsTest {
         "management.bindAddress | management: { bindAddress: '::1' }",
         "management.tls | management: { tls: { key: { storeFile: a.p12 } } }",
         "management.readiness | management: { readiness: any }",
+        "management.readinessRequiresUpstream | management: { readinessRequiresUpstream: true }",
         "management.endpoints.prometheus | management: { endpoints: {} }",
         "shutdown.closePortsFirst | shutdown: { closePortsFirst: true }",
         "network.proxy.workerThreadCount | network: { proxy: { workerThreadCount: 7 } }",
