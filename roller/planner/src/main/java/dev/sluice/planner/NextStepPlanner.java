@@ -338,7 +338,7 @@ final class NextStepPlanner {
     if (!allowed.getFirst().isController()) {
       return allowed.subList(0, Math.min(policy.maxParallel(), allowed.size()));
     }
-    return quorum.isLost() || quorum.isUnknown()
+    return quorum.isLost() || quorum.isUnknown() || quorum.lacksMajority()
         ? selectAllVoters(allowed)
         : List.of(allowed.getFirst());
   }

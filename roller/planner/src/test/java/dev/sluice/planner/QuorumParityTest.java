@@ -157,10 +157,24 @@ class QuorumParityTest {
     RollDecision decision =
         Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT);
     assertThat(((RollDecision.Execute) decision).targets()).containsOnlyKeys(2, 3);
-    RollDecision withLeader =
-        Planner.decide(
-            cluster.activeController(1).snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT);
-    assertThat(((RollDecision.Execute) withLeader).targets()).containsOnlyKeys(2);
+  }
+
+  @Test
+  void shouldStartStoppedVotersTogetherBeforeLeaderWithoutMajorityResigns() {
+    MockCluster cluster =
+        quorum(5).allOutdated().notRunning("bad option", 2, 3, 4, 5).activeController(1);
+    RollDecision decision =
+        Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    assertThat(((RollDecision.Execute) decision).targets()).containsOnlyKeys(2, 3, 4, 5);
+  }
+
+  @Test
+  void shouldStartStoppedVotersOneAtATimeWhileMajorityIsCaughtUp() {
+    MockCluster cluster =
+        quorum(5).allOutdated().notRunning("bad option", 2, 3).activeController(1);
+    RollDecision decision =
+        Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+    assertThat(((RollDecision.Execute) decision).targets()).containsOnlyKeys(2);
   }
 
   /** Running voters are not restarted, because an unknown quorum may be healthy. */

@@ -42,6 +42,15 @@ public final class QuorumSafety {
     return quorum instanceof Missing<QuorumStatus>;
   }
 
+  /**
+   * Returns whether fewer than a majority of the voters are caught up. The leader of such a quorum
+   * stays in office for a few more seconds, but cannot commit anything.
+   */
+  public boolean lacksMajority() {
+    return quorum instanceof Known<QuorumStatus>(QuorumStatus status, _)
+        && caughtUpVoters(status).size() <= status.voters().size() / 2;
+  }
+
   /** Returns whether every controller responded and reported no leader. */
   public boolean isConfirmedLeaderless() {
     return isLost() && quorum instanceof Known<QuorumStatus>;
