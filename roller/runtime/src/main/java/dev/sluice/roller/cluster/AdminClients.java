@@ -46,6 +46,12 @@ public final class AdminClients implements AutoCloseable {
    */
   private static final String REBOOTSTRAP_TRIGGER_MS = "10000";
 
+  /**
+   * In KRaft mode, Metadata responses name a random broker as the controller. The client sends that
+   * broker all controller requests until its next refresh, even if the broker hangs.
+   */
+  private static final String BROKER_METADATA_MAX_AGE_MS = "1000";
+
   private final Set<String> bootstrapServers;
   private volatile ConfiguredClient brokers;
   private volatile Optional<ConfiguredClient> controllers;
@@ -113,6 +119,9 @@ public final class AdminClients implements AutoCloseable {
     config.putIfAbsent(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, REQUEST_TIMEOUT_MS);
     config.putIfAbsent(
         AdminClientConfig.METADATA_RECOVERY_REBOOTSTRAP_TRIGGER_MS_CONFIG, REBOOTSTRAP_TRIGGER_MS);
+    if (bootstrapKey.equals(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG)) {
+      config.putIfAbsent(AdminClientConfig.METADATA_MAX_AGE_CONFIG, BROKER_METADATA_MAX_AGE_MS);
+    }
     config.putIfAbsent(AdminClientConfig.ENABLE_METRICS_PUSH_CONFIG, "false");
     return new ConfiguredClient(Admin.create(config), config);
   }

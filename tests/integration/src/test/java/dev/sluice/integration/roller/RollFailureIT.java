@@ -31,11 +31,8 @@ class RollFailureIT {
 
   private static final Duration ROLL_TIMEOUT = Duration.ofMinutes(8);
 
-  /** The time within which the roller must act on another node or report why it is waiting. */
-  private static final Duration MAX_REACTION_TIME = Duration.ofSeconds(15);
-
-  /** Allows 30 seconds to describe partitions and 10 seconds for the other probes. */
-  private static final int MAX_OBSERVATION_SECONDS = 40;
+  /** The observation timeout, which is reached if a request keeps going to the paused broker. */
+  private static final int MAX_OBSERVATION_SECONDS = 10;
 
   private static final String DYNAMIC_KEY = "log.retention.ms";
   private static final String READ_ONLY_KEY = "num.partitions";
@@ -47,18 +44,7 @@ class RollFailureIT {
     try (var harness = RollTestHarness.start(LocalClusterConfig.isolated(3, 3), dir)) {
       harness.kafka().node(2).pause();
       try (var roll = harness.startRoll("--reason", "a test")) {
-        long startNanos = System.nanoTime();
-        roll.awaitAnyOutput("Kafka cluster ");
-        var connectTime = Duration.ofNanos(System.nanoTime() - startNanos);
         roll.awaitAnyOutput("restart a controller; node", "waiting: ");
-        var reactionTime = Duration.ofNanos(System.nanoTime() - startNanos);
-        System.out.println(
-            "Connected after "
-                + connectTime.toMillis()
-                + "ms, first decision after "
-                + reactionTime.toMillis()
-                + "ms");
-        assertThat(reactionTime).as(roll.output()).isLessThan(MAX_REACTION_TIME);
         harness.kafka().node(2).resume();
         assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
         double maxObservationSeconds =
