@@ -16,6 +16,5 @@ virtualClusters:
       - name: local
         portIdentifiesNode:
           bootstrapAddress: localhost:9192
-          nodeStartPort: 9193
-          nodeIdRanges:
-            - { name: brokers, start: 0, end: 2 }
+          # Brokers get ports from 9193 automatically. For fixed ports, list every broker ID:
+          # nodeIdRanges: [ { name: brokers, start: 0, end: 3 } ]

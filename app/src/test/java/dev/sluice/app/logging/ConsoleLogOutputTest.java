@@ -98,7 +98,7 @@ class ConsoleLogOutputTest {
             targetCluster: { bootstrapServers: "127.0.0.1:1" }
             gateways:
               - name: local
-                portIdentifiesNode: { bootstrapAddress: "localhost:%d", bindAddress: 127.0.0.1 }
+                portIdentifiesNode: { bootstrapAddress: "localhost:%d", bindAddress: 127.0.0.1, nodePortCount: 3 }
         """
             .formatted(LoopbackPorts.consecutive(4));
     var builder =

@@ -110,7 +110,8 @@ public final class StatusCommand implements Callable<Integer> {
   private List<String> formatClusters(JsonNode status) {
     if (name != null) {
       var cluster = Json.fromTree(status, VirtualClusterJson.class);
-      var details = new ArrayList<>(TlsStatusFormatter.format(cluster));
+      var details = new ArrayList<>(StatusTable.brokerAddresses(cluster));
+      details.addAll(TlsStatusFormatter.format(cluster));
       // Every probe changes the table, which would flood a log that --watch appends to.
       if (!watch || terminal.interactive()) {
         details.addAll(UpstreamTable.format(cluster));

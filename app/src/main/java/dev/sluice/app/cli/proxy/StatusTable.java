@@ -8,6 +8,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Help.Ansi;
 
 /** Formats the status of virtual clusters as a table followed by warnings. */
@@ -102,6 +103,20 @@ final class StatusTable {
     return lines;
   }
 
+  /** Lists the advertised broker addresses, with one line for each gateway that has any. */
+  static List<String> brokerAddresses(VirtualClusterJson cluster) {
+    return cluster.gateways().stream()
+        .filter(gateway -> !gateway.brokers().isEmpty())
+        .map(
+            gateway ->
+                gateway.brokers().stream()
+                    .map(broker -> "broker " + broker.nodeId() + " at " + broker.address())
+                    .collect(
+                        Collectors.joining(
+                            ", ", "Gateway " + gateway.name() + " advertises ", ".")))
+        .toList();
+  }
+
   /** Lists the ports that remain open only for clients with stale metadata. */
   private static List<String> retiredPorts(VirtualClusterJson cluster) {
     var ports = cluster.retiredPorts();
@@ -129,7 +144,7 @@ final class StatusTable {
     var warnings = new ArrayList<String>();
     for (int nodeId : cluster.unmappedNodeIds()) {
       warnings.add(
-          "%s: broker %d is not in nodeIdRanges, so clients cannot use the partitions it leads."
+          "%s: broker %d has no port, so clients cannot use the partitions it leads. Add it to nodeIdRanges, or increase nodePortCount."
               .formatted(cluster.name(), nodeId));
     }
     return warnings;

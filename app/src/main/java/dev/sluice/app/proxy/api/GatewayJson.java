@@ -3,16 +3,25 @@ package dev.sluice.app.proxy.api;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import dev.sluice.app.http.Json;
+import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.tls.ServerTlsContext;
 import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
 import java.time.Instant;
 import java.util.List;
+import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/** The address and TLS settings of a gateway, without secrets. */
+/** The advertised addresses and TLS settings of a gateway, without secrets. */
 public record GatewayJson(
-    String name, String bootstrapAddress, String proxyProtocol, @Nullable Tls tls) {
+    String name,
+    String bootstrapAddress,
+    @JsonInclude(Include.NON_EMPTY) List<Broker> brokers,
+    String proxyProtocol,
+    @Nullable Tls tls) {
+
+  /** The address that clients are given for a broker. */
+  public record Broker(int nodeId, String address) {}
 
   /** TLS settings. The protocols and certificate are absent until the keys are loaded. */
   public record Tls(
@@ -36,10 +45,16 @@ public record GatewayJson(
     }
   }
 
-  static GatewayJson of(GatewayConfig gateway, @Nullable ServerTlsContext context) {
+  static GatewayJson of(
+      GatewayConfig gateway,
+      SortedMap<Integer, Endpoint> brokers,
+      @Nullable ServerTlsContext context) {
     return new GatewayJson(
         gateway.name(),
-        gateway.bootstrapAddress().toString(),
+        gateway.advertisedBootstrapAddress().toString(),
+        brokers.entrySet().stream()
+            .map(broker -> new Broker(broker.getKey(), broker.getValue().toString()))
+            .toList(),
         Json.label(gateway.proxyProtocol()),
         gateway.tls().map(tls -> Tls.of(tls.clientAuth(), context)).orElse(null));
   }

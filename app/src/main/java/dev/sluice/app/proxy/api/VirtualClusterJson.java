@@ -13,6 +13,7 @@ import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -115,7 +116,14 @@ public record VirtualClusterJson(
     boolean serving = state instanceof Serving;
     var gateways =
         status.config().gateways().stream()
-            .map(gateway -> GatewayJson.of(gateway, status.gatewayTls().get(gateway.name())))
+            .map(
+                gateway ->
+                    GatewayJson.of(
+                        gateway,
+                        status
+                            .advertisedBrokers()
+                            .getOrDefault(gateway.name(), Collections.emptySortedMap()),
+                        status.gatewayTls().get(gateway.name())))
             .toList();
     return new VirtualClusterJson(
         snapshot.name(),

@@ -72,8 +72,9 @@ final class CertificateChecker {
   /** Warns if the certificate does not cover the bootstrap host or an advertised broker host. */
   void checkHosts(ConfigTreeNode parent, GatewayConfig gateway) {
     var uncovered = new LinkedHashSet<String>();
-    if (!covers(gateway.bootstrapAddress().host())) {
-      uncovered.add(gateway.bootstrapAddress().host());
+    var bootstrapHost = gateway.advertisedBootstrapAddress().host();
+    if (!covers(bootstrapHost)) {
+      uncovered.add(bootstrapHost);
     }
     findUncoveredBrokerHost(gateway).ifPresent(uncovered::add);
     if (!uncovered.isEmpty()) {
@@ -91,26 +92,24 @@ final class CertificateChecker {
   }
 
   private Optional<String> findUncoveredBrokerHost(GatewayConfig gateway) {
-    if (gateway.nodeRouting() instanceof GatewayConfig.NodeRouting.BySniHost) {
+    if (gateway.nodeIdRanges().isEmpty()) {
       // The node IDs are unknown, so a wildcard or the name of any one broker is enough.
+      var pattern = gateway.advertisedBrokerAddressPattern();
       var hosts = SniHostPattern.of(gateway);
       boolean covered =
-          covers(brokerHost(gateway, 0))
-              || dnsNames.stream()
-                  .flatMap(name -> hosts.match(name).stream())
-                  .anyMatch(OptionalInt::isPresent);
-      return covered ? Optional.empty() : Optional.of(gateway.advertisedBrokerAddressPattern());
+          covers(gateway.advertisedBrokerHost(0))
+              || (pattern.contains("$(nodeId)")
+                  && dnsNames.stream()
+                      .flatMap(name -> hosts.match(name).stream())
+                      .anyMatch(OptionalInt::isPresent));
+      return covered ? Optional.empty() : Optional.of(pattern);
     }
     return gateway.nodeIdRanges().stream()
         .flatMapToInt(range -> IntStream.rangeClosed(range.start(), range.end()))
         .limit(PortConflictDetector.MAX_PORT)
-        .mapToObj(nodeId -> brokerHost(gateway, nodeId))
+        .mapToObj(gateway::advertisedBrokerHost)
         .filter(host -> !covers(host))
         .findFirst();
-  }
-
-  private static String brokerHost(GatewayConfig gateway, int nodeId) {
-    return gateway.advertisedBrokerAddressPattern().replace("$(nodeId)", Integer.toString(nodeId));
   }
 
   /** Follows RFC 9525: a wildcard stands for the first label, and the common name is ignored. */

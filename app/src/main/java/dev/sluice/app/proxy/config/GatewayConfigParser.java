@@ -12,6 +12,7 @@ import java.net.InetAddress;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Parses one element of {@code gateways}. */
 final class GatewayConfigParser {
@@ -83,26 +84,53 @@ final class GatewayConfigParser {
     if (bootstrap.isEmpty()) {
       return Optional.empty();
     }
-    var nodes =
-        new NodeRouting.ByPort(
-            section.getInt("nodeStartPort").orElse(bootstrap.get().port() + 1),
-            NodeIdRangeParser.parse(section));
+    var nodes = parseNodePorts(section, bootstrap.get());
+    var advertisedHost = nodes.advertisedBootstrapAddress().orElse(bootstrap.get()).host();
     var config =
         new GatewayConfig(
             name,
             section.getString("bindAddress"),
             bootstrap.get(),
             nodes,
-            section.getString("advertisedBrokerAddressPattern").orElse(bootstrap.get().host()),
+            section.getString("advertisedBrokerAddressPattern").orElse(advertisedHost),
             Optional.empty(),
             proxyProtocol());
     var advertisedKey =
-        section.has("advertisedBrokerAddressPattern")
-            ? "advertisedBrokerAddressPattern"
-            : "bootstrapAddress";
+        Stream.of("advertisedBrokerAddressPattern", "advertisedBootstrapAddress")
+            .filter(section::has)
+            .findFirst()
+            .orElse("bootstrapAddress");
     rejectWildcardAddress(section, advertisedKey, config.advertisedBrokerAddressPattern());
-    ports.claimAll(section, config, owner);
+    ports.claimAll(section, config, nodes, owner);
     return Optional.of(config);
+  }
+
+  private static NodeRouting.ByPort parseNodePorts(ConfigTreeNode section, Endpoint bootstrap) {
+    int startPort = section.getInt("nodeStartPort").orElse(bootstrap.port() + 1);
+    var advertisedBootstrap = section.getEndpoint("advertisedBootstrapAddress");
+    int offset = advertisedBootstrap.orElse(bootstrap).port() - bootstrap.port();
+    int advertisedStartPort = section.getInt("advertisedNodeStartPort").orElse(startPort + offset);
+    var ranges = NodeIdRangeParser.parse(section);
+    var portCount = section.getInt("nodePortCount");
+    if (!ranges.isEmpty() && portCount.isPresent()) {
+      section.error(
+          "nodePortCount",
+          "cannot be combined with nodeIdRanges, which has one port for each node ID");
+    }
+    if (ranges.isEmpty() && portCount.isEmpty() && advertisedStartPort != startPort) {
+      section.warning(
+          section.has("advertisedNodeStartPort")
+              ? "advertisedNodeStartPort"
+              : "advertisedBootstrapAddress",
+          "brokers may be advertised at any of %d ports from %d; if fewer are published, set nodePortCount or nodeIdRanges"
+              .formatted(PortConflictDetector.DEFAULT_NODE_PORTS, advertisedStartPort));
+    }
+    return new NodeRouting.ByPort(
+        startPort,
+        ranges,
+        ranges.isEmpty() ? portCount.orElse(PortConflictDetector.MIN_DEFAULT_NODE_PORTS) : 0,
+        advertisedStartPort,
+        advertisedBootstrap);
   }
 
   private Optional<GatewayConfig> parseSniGateway(String name, String owner) {

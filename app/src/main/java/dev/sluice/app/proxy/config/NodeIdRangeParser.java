@@ -9,15 +9,9 @@ import java.util.List;
 /** Parses a gateway's {@code nodeIdRanges}. */
 final class NodeIdRangeParser {
 
-  private static final List<NodeIdRange> DEFAULT = List.of(new NodeIdRange("default", 0, 2));
-
   private NodeIdRangeParser() {}
 
-  static List<NodeIdRange> parse(ConfigTreeNode gateway) {
-    return gateway.has("nodeIdRanges") ? parseRanges(gateway) : DEFAULT;
-  }
-
-  private static List<NodeIdRange> parseRanges(ConfigTreeNode section) {
+  static List<NodeIdRange> parse(ConfigTreeNode section) {
     var ranges = new ArrayList<NodeIdRange>();
     var names = new DuplicateNameDetector("range", false);
     for (var item : section.children("nodeIdRanges")) {

@@ -3,13 +3,17 @@ package dev.sluice.app.proxy.config;
 import dev.sluice.app.config.ConfigIssues;
 import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.lifecycle.reload.BindAddress;
+import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.GatewayConfig;
+import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.SniHostPattern;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +25,12 @@ import org.jspecify.annotations.Nullable;
 final class PortConflictDetector {
 
   static final int MAX_PORT = 65_535;
+
+  /** The number of automatic ports if {@code nodePortCount} is not set and there is room. */
+  static final int DEFAULT_NODE_PORTS = 64;
+
+  /** With less room than this, the default is a conflict. */
+  static final int MIN_DEFAULT_NODE_PORTS = 3;
 
   /**
    * One use of an address.
@@ -37,6 +47,9 @@ final class PortConflictDetector {
 
   private final ConfigIssues issues;
   private final Map<Integer, List<Claim>> claims = new HashMap<>();
+
+  /** The first node port of each gateway that {@link #extendDefaultPorts} applies to. */
+  private final Set<BindAddress> defaultSized = new HashSet<>();
 
   PortConflictDetector(ConfigIssues issues) {
     this.issues = issues;
@@ -101,7 +114,8 @@ final class PortConflictDetector {
   }
 
   /** Claims the bootstrap and node ports of a {@code portIdentifiesNode} gateway. */
-  void claimAll(ConfigTreeNode section, GatewayConfig config, String owner) {
+  void claimAll(
+      ConfigTreeNode section, GatewayConfig config, NodeRouting.ByPort nodes, String owner) {
     var bindAddress = config.bindAddress();
     var key = section.has("nodeStartPort") ? "nodeStartPort" : "bootstrapAddress";
     claim(
@@ -109,26 +123,76 @@ final class PortConflictDetector {
         bindAddress,
         config.bootstrapAddress().port(),
         owner + " (bootstrap)");
-    var nodeCount =
-        config.nodeIdRanges().stream().mapToLong(r -> r.end() - (long) r.start() + 1).sum();
-    var lastPort = config.nodeStartPort() + nodeCount - 1;
-    if (lastPort > MAX_PORT) {
-      section.error(
-          key,
-          nodeCount
-              + " nodes need ports "
-              + config.nodeStartPort()
-              + " to "
-              + lastPort
-              + ", but the highest valid port is "
-              + MAX_PORT);
+    long nodeCount = config.nodePortCount();
+    if (!checkRange(section, key, nodes.startPort(), nodeCount)) {
       return;
     }
-    var port = config.nodeStartPort();
-    for (var range : config.nodeIdRanges()) {
-      for (int nodeId = range.start(); nodeId <= range.end(); nodeId++) {
+    checkRange(
+        section,
+        section.has("advertisedNodeStartPort")
+            ? "advertisedNodeStartPort"
+            : "advertisedBootstrapAddress",
+        nodes.advertisedStartPort(),
+        nodeCount);
+    var port = nodes.startPort();
+    for (var range : nodes.ranges()) {
+      for (long nodeId = range.start(); nodeId <= range.end(); nodeId++) {
         claim(section.path(key), bindAddress, port++, owner + " (node " + nodeId + ")");
       }
     }
+    for (int i = 0; i < nodes.automaticPorts(); i++) {
+      claim(section.path(key), bindAddress, port++, owner + " (broker port)");
+    }
+    if (config.hasAutomaticPorts() && !section.has("nodePortCount")) {
+      defaultSized.add(BindAddress.of(bindAddress, nodes.startPort()));
+    }
+  }
+
+  private static boolean checkRange(ConfigTreeNode section, String key, int firstPort, long count) {
+    long lastPort = firstPort + count - 1;
+    if (firstPort >= 1 && lastPort <= MAX_PORT) {
+      return true;
+    }
+    section.error(
+        key,
+        "%d nodes need ports %d to %d, but the %s"
+            .formatted(
+                count,
+                firstPort,
+                lastPort,
+                firstPort < 1 ? "lowest valid port is 1" : "highest valid port is " + MAX_PORT));
+    return false;
+  }
+
+  /**
+   * Extends automatic ports without a {@code nodePortCount} to their default number, stopping at
+   * the first port that has another use. Call this after all ports have been claimed.
+   *
+   * @param bootstrapServers the bootstrap servers of all target clusters, which may be local
+   */
+  GatewayConfig extendDefaultPorts(GatewayConfig gateway, List<Endpoint> bootstrapServers) {
+    if (!(gateway.nodeRouting() instanceof NodeRouting.ByPort nodes)
+        || !defaultSized.contains(BindAddress.of(gateway.bindAddress(), nodes.startPort()))) {
+      return gateway;
+    }
+    int limit =
+        Math.min(
+            DEFAULT_NODE_PORTS,
+            MAX_PORT + 1 - Math.max(nodes.startPort(), nodes.advertisedStartPort()));
+    int count = nodes.automaticPorts();
+    while (count < limit && isUnused(gateway, nodes.startPort() + count, bootstrapServers)) {
+      count++;
+    }
+    return gateway.withNodeRouting(nodes.withAutomaticPorts(count));
+  }
+
+  private boolean isUnused(GatewayConfig gateway, int port, List<Endpoint> bootstrapServers) {
+    var address = BindAddress.of(gateway.bindAddress(), port);
+    return claims.getOrDefault(port, List.of()).stream()
+            .noneMatch(claim -> claim.address().conflictsWith(address))
+        && bootstrapServers.stream()
+            .noneMatch(
+                server ->
+                    server.port() == port && TargetLoopDetector.listensOn(gateway, server.host()));
   }
 }

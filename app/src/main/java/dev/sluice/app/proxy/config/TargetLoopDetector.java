@@ -42,15 +42,12 @@ final class TargetLoopDetector {
   }
 
   private static boolean usesPort(GatewayConfig gateway, int port) {
-    long nodeCount =
-        gateway.nodeIdRanges().stream()
-            .mapToLong(range -> range.end() - (long) range.start() + 1)
-            .sum();
+    long nodeCount = gateway.nodePortCount();
     return port == gateway.bootstrapAddress().port()
         || (port >= gateway.nodeStartPort() && port < gateway.nodeStartPort() + nodeCount);
   }
 
-  private static boolean listensOn(GatewayConfig gateway, String host) {
+  static boolean listensOn(GatewayConfig gateway, String host) {
     int port = gateway.bootstrapAddress().port();
     var bound = BindAddress.of(gateway.bindAddress(), port);
     var target = BindAddress.of(Optional.of(host), port);

@@ -46,6 +46,13 @@ final class VirtualClusterConfigParser {
       FilterConflictDetector.check(section, config, configs);
       configs.add(config);
     }
+    var servers = configs.stream().flatMap(config -> config.bootstrapServers().stream()).toList();
+    configs.replaceAll(
+        config ->
+            config.withGateways(
+                config.gateways().stream()
+                    .map(gateway -> ports.extendDefaultPorts(gateway, servers))
+                    .toList()));
     for (int i = 0; i < configs.size(); i++) {
       TargetLoopDetector.check(sections.get(i), configs.get(i), configs);
     }

@@ -50,7 +50,7 @@ class StatusTableTest {
         .hasSize(3)
         .last()
         .isEqualTo(
-            "orders: broker 4 is not in nodeIdRanges, so clients cannot use the partitions it leads.");
+            "orders: broker 4 has no port, so clients cannot use the partitions it leads. Add it to nodeIdRanges, or increase nodePortCount.");
   }
 
   @Test

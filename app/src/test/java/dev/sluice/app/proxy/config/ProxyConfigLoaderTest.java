@@ -64,9 +64,11 @@ class ProxyConfigLoaderTest {
                         "local",
                         Optional.empty(),
                         new Endpoint("localhost", 9192),
-                        9193,
-                        List.of(new NodeIdRange("default", 0, 2)),
-                        "localhost")),
+                        new GatewayConfig.NodeRouting.ByPort(
+                            9193, List.of(), 64, 9193, Optional.empty()),
+                        "localhost",
+                        Optional.empty(),
+                        GatewayConfig.ProxyProtocol.DISABLED)),
                 LimitsConfig.DEFAULT));
   }
 
@@ -264,7 +266,7 @@ class ProxyConfigLoaderTest {
   void shouldNameBothOwnersOfConflictingPort() {
     assertThat(issues(MINIMAL_CONFIG + cluster("payments", 9195)))
         .containsExactly(
-            "f:11:49: virtualClusters[1].gateways[0].portIdentifiesNode.bootstrapAddress: port 9195 is used by both virtual cluster payments, gateway local (bootstrap) and virtual cluster orders, gateway local (node 2) on line 6");
+            "f:11:49: virtualClusters[1].gateways[0].portIdentifiesNode.bootstrapAddress: port 9195 is used by both virtual cluster payments, gateway local (bootstrap) and virtual cluster orders, gateway local (broker port) on line 6");
   }
 
   @Test

@@ -19,8 +19,8 @@ public interface BrokerAddressListener {
   void onBrokerAddress(int nodeId, String host, int port, @Nullable String rack);
 
   /**
-   * Called on the rewriting thread for a Metadata response, which lists all live brokers. Must not
-   * block.
+   * Called on the rewriting thread for a response that lists all live brokers, before {@link
+   * #onBrokerAddress} is called for each of them. Must not block.
    *
    * @param brokers the original addresses by node ID; not empty, and not modified afterwards
    */

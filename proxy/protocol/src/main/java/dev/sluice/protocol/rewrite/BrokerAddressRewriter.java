@@ -7,6 +7,7 @@ import dev.sluice.protocol.MessageCodec;
 import dev.sluice.protocol.MetadataProbeCodec;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import java.util.HashMap;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.MetadataResponseData;
@@ -114,6 +115,15 @@ public final class BrokerAddressRewriter {
       message.brokers().clear();
       return;
     }
+    var liveBrokers = new HashMap<Integer, Endpoint>();
+    for (var broker : message.brokers()) {
+      if (!broker.isFenced() && isValid(broker.brokerId(), broker.host(), broker.port())) {
+        liveBrokers.put(broker.brokerId(), new Endpoint(broker.host(), broker.port()));
+      }
+    }
+    if (!liveBrokers.isEmpty()) {
+      addressListener.onBrokerList(liveBrokers);
+    }
     message
         .brokers()
         .removeIf(
@@ -164,8 +174,12 @@ public final class BrokerAddressRewriter {
     }
   }
 
+  private static boolean isValid(int nodeId, String host, int port) {
+    return nodeId >= 0 && !host.isBlank() && port >= 1 && port <= 65_535;
+  }
+
   private @Nullable Endpoint mapAddress(int nodeId, String host, int port, @Nullable String rack) {
-    if (nodeId >= 0 && port >= 1 && port <= 65_535) {
+    if (isValid(nodeId, host, port)) {
       addressListener.onBrokerAddress(nodeId, host, port, rack);
     }
     return addresses.addressOf(nodeId);

@@ -68,13 +68,14 @@ final class GenerationFactory {
   private GenerationFactory(
       int number,
       VirtualClusterConfig config,
+      List<NodeAddressMapping> gateways,
       ClusterResources cluster,
       Optional<TlsContexts> servingTls,
       ListenerManager listenerManager,
       ProxyContext network) {
     this.number = number;
     this.config = config;
-    this.gateways = config.gateways().stream().map(NodeAddressMapping::new).toList();
+    this.gateways = gateways;
     this.cluster = cluster;
     this.servingTls = servingTls;
     this.listenerManager = listenerManager;
@@ -91,6 +92,7 @@ final class GenerationFactory {
   static GenerationFactory start(
       int number,
       VirtualClusterConfig config,
+      List<NodeAddressMapping> gateways,
       ClusterResources cluster,
       Optional<Generation> serving,
       ListenerManager listenerManager,
@@ -99,6 +101,7 @@ final class GenerationFactory {
         new GenerationFactory(
             number,
             config,
+            gateways,
             cluster,
             serving.map(Generation::tlsContexts),
             listenerManager,

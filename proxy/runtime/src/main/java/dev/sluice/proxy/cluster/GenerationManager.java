@@ -1,5 +1,6 @@
 package dev.sluice.proxy.cluster;
 
+import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ConnectionRegistry;
@@ -56,6 +57,9 @@ public final class GenerationManager {
 
   private final NavigableMap<Integer, Generation> active = new ConcurrentSkipListMap<>();
 
+  /** The gateways whose addresses clients last learned. Kept while the cluster is stopped. */
+  private List<NodeAddressMapping> admittedGateways = List.of();
+
   GenerationManager(
       ProxyContext network,
       VirtualClusterMetrics metrics,
@@ -99,9 +103,14 @@ public final class GenerationManager {
    */
   void prepare(int generation, int attempt, Optional<Generation> serving) {
     var cluster = new GenerationFactory.ClusterResources(metrics, logLimiter, connectionCount);
+    var config = config(generation);
+    var gateways =
+        config.gateways().stream()
+            .map(gateway -> new NodeAddressMapping(gateway, admittedGateways))
+            .toList();
     var factory =
         GenerationFactory.start(
-            generation, config(generation), cluster, serving, listenerManager, network);
+            generation, config, gateways, cluster, serving, listenerManager, network);
     initializing.put(generation, factory);
     factory
         .future()
@@ -126,6 +135,12 @@ public final class GenerationManager {
     } else {
       callbacks.onFailed(generation, attempt, future.cause());
     }
+  }
+
+  /** Sends new connections to a generation. */
+  void admit(Generation generation) {
+    admittedGateways = generation.endpoints().gateways();
+    listenerManager.admit(generation.endpoints(), generation.connections()::tryAccept);
   }
 
   /** Cancels an initialization and releases its resources, including any it acquires later. */
@@ -211,6 +226,12 @@ public final class GenerationManager {
     return instance == null
         ? new TreeSet<>()
         : new TreeSet<>(instance.upstream().unmappedNodeIds());
+  }
+
+  /** Returns the advertised addresses of known brokers by gateway name and ID. Thread-safe. */
+  Map<String, SortedMap<Integer, Endpoint>> advertisedBrokers(int generation) {
+    var instance = active.get(generation);
+    return instance == null ? Map.of() : instance.upstream().brokers().advertisedAddresses();
   }
 
   /** Returns a generation's TLS contexts by gateway name. Thread-safe. */

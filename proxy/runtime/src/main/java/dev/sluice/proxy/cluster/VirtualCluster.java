@@ -143,6 +143,7 @@ public final class VirtualCluster {
         metrics.inFlight(),
         drainManager.progress(),
         drainManager.lastReport(),
+        generations.advertisedBrokers(current.lifecycle.generation()),
         generations.unmappedNodeIds(current.lifecycle.generation()),
         generations.gatewayTls(current.lifecycle.generation()),
         listenerManager.retiredPorts(),
@@ -287,14 +288,14 @@ public final class VirtualCluster {
     drainManager.complete();
     var admitted = generations.get(generation);
     admitted.connections().setDrainListener(null);
-    listenerManager.admit(admitted.endpoints(), admitted.connections()::tryAccept);
+    generations.admit(admitted);
     certificateMetrics.update(admitted.tlsContexts().certificateExpiries());
     healthMonitor.start(admitted.upstream());
   }
 
   private void takeOver(LifecycleAction.TakeOver takeOver) {
     var next = generations.get(takeOver.to());
-    listenerManager.admit(next.endpoints(), next.connections()::tryAccept);
+    generations.admit(next);
     certificateMetrics.update(next.tlsContexts().certificateExpiries());
     healthMonitor.start(next.upstream());
     drainManager.start(

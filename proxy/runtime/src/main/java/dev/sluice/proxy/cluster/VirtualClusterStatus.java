@@ -1,12 +1,14 @@
 package dev.sluice.proxy.cluster;
 
 import dev.sluice.lifecycle.VirtualClusterLifecycle;
+import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.drain.DrainProgress;
 import dev.sluice.proxy.drain.DrainReport;
 import dev.sluice.proxy.tls.ServerTlsContext;
 import dev.sluice.proxy.upstream.UpstreamHealth;
 import java.time.Instant;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -20,6 +22,8 @@ import java.util.SortedSet;
  * @param requestsInFlight the number of requests whose responses have not been written
  * @param drain the progress of the active drain or generation switch
  * @param lastDrain the report of the last completed one
+ * @param advertisedBrokers the addresses that clients are given for the known brokers, by gateway
+ *     name and node ID
  * @param unmappedNodeIds the brokers that at least one gateway does not expose; its clients cannot
  *     reach the partitions they lead
  * @param gatewayTls the TLS contexts by gateway name; plaintext and uninitialized gateways are
@@ -35,6 +39,7 @@ public record VirtualClusterStatus(
     int requestsInFlight,
     Optional<DrainProgress> drain,
     Optional<DrainReport> lastDrain,
+    Map<String, SortedMap<Integer, Endpoint>> advertisedBrokers,
     SortedSet<Integer> unmappedNodeIds,
     SortedMap<String, ServerTlsContext> gatewayTls,
     SortedMap<Integer, Instant> retiredPorts,

@@ -10,7 +10,8 @@ import java.util.Optional;
  *
  * @param name a name that is unique within the virtual cluster
  * @param bindAddress the local address to listen on, or empty for all addresses
- * @param bootstrapAddress the address that clients bootstrap from; the proxy listens on its port
+ * @param bootstrapAddress the address that clients bootstrap from, unless another one is
+ *     advertised; the proxy listens on its port
  * @param nodeRouting how a connection identifies its node
  * @param advertisedBrokerAddressPattern the advertised broker host, in which {@code $(nodeId)} is
  *     substituted
@@ -48,14 +49,35 @@ public record GatewayConfig(
   public sealed interface NodeRouting {
 
     /**
-     * Assigns consecutive ports to the nodes of all ranges, in order.
+     * Gives each node its own port, from a block of consecutive ports.
      *
-     * @param startPort the port of the first node
-     * @param ranges the node IDs that the gateway exposes
+     * @param startPort the first port of the block
+     * @param ranges the node IDs that get the ports in order, or empty to assign them automatically
+     * @param automaticPorts the size of the block if there are no ranges, otherwise 0
+     * @param advertisedStartPort the port at which clients reach {@code startPort}
+     * @param advertisedBootstrapAddress the address at which clients reach the bootstrap port, if
+     *     it is not the gateway's bootstrap address
      */
-    record ByPort(int startPort, List<NodeIdRange> ranges) implements NodeRouting {
+    record ByPort(
+        int startPort,
+        List<NodeIdRange> ranges,
+        int automaticPorts,
+        int advertisedStartPort,
+        Optional<Endpoint> advertisedBootstrapAddress)
+        implements NodeRouting {
+
       public ByPort {
         ranges = List.copyOf(ranges);
+      }
+
+      /** Assigns fixed ports and advertises them unchanged. */
+      public ByPort(int startPort, List<NodeIdRange> ranges) {
+        this(startPort, ranges, 0, startPort, Optional.empty());
+      }
+
+      public ByPort withAutomaticPorts(int count) {
+        return new ByPort(
+            startPort, List.of(), count, advertisedStartPort, advertisedBootstrapAddress);
       }
     }
 
@@ -89,14 +111,50 @@ public record GatewayConfig(
 
   /** Returns the port of the first node, or the shared port with SNI routing. */
   public int nodeStartPort() {
-    return nodeRouting instanceof NodeRouting.ByPort(int startPort, _)
-        ? startPort
+    return nodeRouting instanceof NodeRouting.ByPort routing
+        ? routing.startPort()
         : bootstrapAddress.port();
   }
 
-  /** Returns the exposed node IDs. Empty with SNI routing, which exposes every node. */
+  /** Returns the configured node IDs. Empty with automatic ports and with SNI routing. */
   public List<NodeIdRange> nodeIdRanges() {
-    return nodeRouting instanceof NodeRouting.ByPort(_, var ranges) ? ranges : List.of();
+    return nodeRouting instanceof NodeRouting.ByPort routing ? routing.ranges() : List.of();
+  }
+
+  public boolean hasAutomaticPorts() {
+    return nodeRouting instanceof NodeRouting.ByPort routing && routing.automaticPorts() > 0;
+  }
+
+  /** Returns the number of ports from {@link #nodeStartPort}, which is 0 with SNI routing. */
+  public long nodePortCount() {
+    return nodeRouting instanceof NodeRouting.ByPort routing
+        ? routing.automaticPorts()
+            + routing.ranges().stream().mapToLong(r -> r.end() - (long) r.start() + 1).sum()
+        : 0;
+  }
+
+  /** Returns the address that clients use in {@code bootstrap.servers}. */
+  public Endpoint advertisedBootstrapAddress() {
+    return nodeRouting instanceof NodeRouting.ByPort routing
+        ? routing.advertisedBootstrapAddress().orElse(bootstrapAddress)
+        : bootstrapAddress;
+  }
+
+  public String advertisedBrokerHost(int nodeId) {
+    return advertisedBrokerAddressPattern.replace(
+        SniHostPattern.NODE_ID_PLACEHOLDER, Integer.toString(nodeId));
+  }
+
+  /** Returns a copy with the given routing. */
+  public GatewayConfig withNodeRouting(NodeRouting newRouting) {
+    return new GatewayConfig(
+        name,
+        bindAddress,
+        bootstrapAddress,
+        newRouting,
+        advertisedBrokerAddressPattern,
+        tls,
+        proxyProtocol);
   }
 
   /** Returns a copy with the given TLS settings. */

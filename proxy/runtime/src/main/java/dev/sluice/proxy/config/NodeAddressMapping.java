@@ -1,9 +1,13 @@
 package dev.sluice.proxy.config;
 
+import dev.sluice.lifecycle.reload.BindAddress;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -11,16 +15,32 @@ import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps node IDs to the ports or host names of a gateway. The mapping depends only on the
- * configuration, so clients can reconnect after a restart before the proxy has seen any metadata.
+ * Maps node IDs to the ports or host names of a gateway. With node ID ranges or SNI, the mapping
+ * depends only on the configuration. Otherwise a {@link NodePortAllocator} assigns the ports as
+ * brokers become known.
+ *
+ * <p>Thread-safe.
  */
 public final class NodeAddressMapping {
 
+  /** The node ID of an automatic port that belongs to no broker. */
+  public static final int UNASSIGNED = -1;
+
   private final GatewayConfig config;
-  private final SequencedMap<Integer, Endpoint> addressesByNodeId = new LinkedHashMap<>();
+  private final SequencedMap<Integer, Integer> fixedPortsByNodeId = new LinkedHashMap<>();
+  private final @Nullable NodePortAllocator allocator;
   private final Optional<SniHostPattern> sniHosts;
 
   public NodeAddressMapping(GatewayConfig config) {
+    this(config, List.of());
+  }
+
+  /**
+   * Creates a mapping whose automatic ports lead to the same brokers as before.
+   *
+   * @param previous the gateways that last served the virtual cluster's clients
+   */
+  public NodeAddressMapping(GatewayConfig config, List<NodeAddressMapping> previous) {
     this.config = config;
     this.sniHosts =
         config.nodeRouting() instanceof NodeRouting.BySniHost
@@ -28,31 +48,94 @@ public final class NodeAddressMapping {
             : Optional.empty();
     int port = config.nodeStartPort();
     for (var range : config.nodeIdRanges()) {
-      for (int nodeId = range.start(); nodeId <= range.end(); nodeId++) {
-        var host =
-            config
-                .advertisedBrokerAddressPattern()
-                .replace(SniHostPattern.NODE_ID_PLACEHOLDER, Integer.toString(nodeId));
-        addressesByNodeId.put(nodeId, new Endpoint(host, port++));
+      for (long nodeId = range.start(); nodeId <= range.end(); nodeId++) {
+        fixedPortsByNodeId.put((int) nodeId, port++);
       }
     }
+    this.allocator = config.hasAutomaticPorts() ? inheritAllocator(config, previous) : null;
+  }
+
+  /** Shares the allocator if possible, because both generations serve clients during a reload. */
+  private static NodePortAllocator inheritAllocator(
+      GatewayConfig config, List<NodeAddressMapping> previous) {
+    int firstPort = config.nodeStartPort();
+    int portCount = (int) config.nodePortCount();
+    var address = BindAddress.of(config.bindAddress(), firstPort);
+    var nodeIdsByPort = new HashMap<Integer, Integer>();
+    for (var gateway : previous) {
+      if (address.conflictsWith(BindAddress.of(gateway.bindAddress(), firstPort))
+          || gateway.name().equals(config.name())) {
+        if (gateway.allocator != null && gateway.allocator.hasRange(firstPort, portCount)) {
+          return gateway.allocator;
+        }
+        gateway.portsByNodeId().forEach((nodeId, port) -> nodeIdsByPort.put(port, nodeId));
+      }
+    }
+    return new NodePortAllocator(firstPort, portCount, nodeIdsByPort);
+  }
+
+  private Map<Integer, Integer> portsByNodeId() {
+    return allocator == null ? fixedPortsByNodeId : allocator.portsByNodeId();
+  }
+
+  /**
+   * Assigns automatic ports to the brokers that have none, as far as ports are available.
+   *
+   * @param nodeIds non-negative broker IDs
+   * @param complete whether these are all live brokers of the cluster
+   * @return the new assignments
+   */
+  public List<NodePortAllocator.Assignment> assignPorts(
+      Collection<Integer> nodeIds, boolean complete, long nowNanos) {
+    return allocator == null ? List.of() : allocator.assign(nodeIds, complete, nowNanos);
+  }
+
+  /** Returns whether the gateway has an address for the node. */
+  public boolean exposes(int nodeId) {
+    return sniHosts.isPresent() ? nodeId >= 0 : portsByNodeId().containsKey(nodeId);
   }
 
   /** Returns the address advertised for a node, or null if the gateway does not expose it. */
   public @Nullable Endpoint advertisedAddress(int nodeId) {
-    return config.nodeRouting() instanceof NodeRouting.BySniHost(int port) && nodeId >= 0
-        ? new Endpoint(sniHosts.orElseThrow().of(nodeId), port)
-        : addressesByNodeId.get(nodeId);
+    return switch (config.nodeRouting()) {
+      case NodeRouting.BySniHost(int port) ->
+          nodeId < 0 ? null : new Endpoint(sniHosts.orElseThrow().of(nodeId), port);
+      case NodeRouting.ByPort routing -> {
+        var port = portsByNodeId().get(nodeId);
+        yield port == null
+            ? null
+            : new Endpoint(
+                config.advertisedBrokerHost(nodeId),
+                port - routing.startPort() + routing.advertisedStartPort());
+      }
+    };
   }
 
-  /** Returns the node ID of each port to listen on. The bootstrap port maps to empty. */
+  /** Returns the node that a local port currently belongs to, or {@link #UNASSIGNED}. */
+  public int nodeIdAt(int port) {
+    return portsByNodeId().entrySet().stream()
+        .filter(entry -> entry.getValue() == port)
+        .mapToInt(Map.Entry::getKey)
+        .findFirst()
+        .orElse(UNASSIGNED);
+  }
+
+  /**
+   * Returns the node ID of each port to listen on. The bootstrap port maps to empty, and automatic
+   * ports map to {@link #UNASSIGNED}; use {@link #nodeIdAt} for their current nodes.
+   */
   public SequencedMap<Integer, OptionalInt> ports() {
     var ports = new LinkedHashMap<Integer, OptionalInt>();
     ports.put(config.bootstrapAddress().port(), OptionalInt.empty());
-    for (Map.Entry<Integer, Endpoint> entry : addressesByNodeId.entrySet()) {
-      ports.put(entry.getValue().port(), OptionalInt.of(entry.getKey()));
+    fixedPortsByNodeId.forEach((nodeId, port) -> ports.put(port, OptionalInt.of(nodeId)));
+    if (allocator != null) {
+      allocator.ports().forEach(port -> ports.put(port, OptionalInt.of(UNASSIGNED)));
     }
     return ports;
+  }
+
+  public GatewayConfig config() {
+    return config;
   }
 
   /** Returns the SNI host names, or empty for port-based routing. */

@@ -18,7 +18,7 @@ public record SniHostPattern(String bootstrap, String pattern) {
   /** Overlaps between two patterns are searched for among node IDs below this value. */
   private static final int OVERLAP_CHECK_NODE_IDS = 200;
 
-  private static final Pattern DIGITS = Pattern.compile("0|[1-9][0-9]{0,8}");
+  private static final Pattern DIGITS = Pattern.compile("0|[1-9][0-9]{0,9}");
 
   public SniHostPattern {
     bootstrap = bootstrap.toLowerCase(Locale.ROOT);
@@ -53,7 +53,7 @@ public record SniHostPattern(String bootstrap, String pattern) {
       return Optional.empty();
     }
     var id = normalized.substring(prefix.length(), normalized.length() - suffix.length());
-    return DIGITS.matcher(id).matches()
+    return DIGITS.matcher(id).matches() && Long.parseLong(id) <= Integer.MAX_VALUE
         ? Optional.of(OptionalInt.of(Integer.parseInt(id)))
         : Optional.empty();
   }

@@ -63,6 +63,12 @@ public record VirtualClusterConfig(
     filters = List.copyOf(filters);
   }
 
+  /** Returns a copy with the given gateways. */
+  public VirtualClusterConfig withGateways(List<GatewayConfig> newGateways) {
+    return new VirtualClusterConfig(
+        name, drain, bootstrapServers, newGateways, limits, filters, upstreamTls);
+  }
+
   /** Returns the maximum duration of a drain. */
   public Duration drainTimeout() {
     return drain.timeout();

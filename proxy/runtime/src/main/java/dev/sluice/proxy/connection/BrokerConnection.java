@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.protocol.MetadataProbeCodec.ClusterMetadata;
+import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.connection.ReadController.PauseReason;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.net.GracefulChannelCloser;
@@ -132,18 +133,20 @@ final class BrokerConnection {
         current.route().onVerificationStarted();
         reads.pause(PauseReason.CONNECTING);
         // Deferred so that preceding bytes of the current chunk are forwarded first.
-        current.channel().eventLoop().execute(() -> verifyRoute(current, nodeId));
+        current.channel().eventLoop().execute(() -> verifyRoute(current));
       }
       case RECONNECT -> reconnect(current, nodeId);
       case REJECT ->
           listener.onCloseRequired(
               DisconnectCause.UPSTREAM_UNREACHABLE,
-              "broker " + nodeId + " is offline, does not exist, or is outside nodeIdRanges");
+              nodeId == NodeAddressMapping.UNASSIGNED
+                  ? "port " + state.localPort() + " does not belong to a live broker"
+                  : target() + " is offline, does not exist, or is not exposed by any gateway");
     }
     return action == BrokerRouteVerifier.Action.FORWARD;
   }
 
-  private void verifyRoute(BrokerChannel current, int nodeId) {
+  private void verifyRoute(BrokerChannel current) {
     reads.forceBrokerReads();
     Future<ClusterMetadata> lookup =
         inFlight.awaitsBrokerResponse()
@@ -158,27 +161,30 @@ final class BrokerConnection {
         _ -> {
           // A reload may have replaced the upstream connection in the meantime.
           if (current.equals(upstream)) {
-            onLookupComplete(current.route(), nodeId, lookup);
+            onLookupComplete(current.route(), lookup);
           }
           reads.resume(PauseReason.CONNECTING);
           listener.onBrokerOutputChanged();
         });
   }
 
-  private void onLookupComplete(
-      BrokerRouteVerifier route, int nodeId, Future<ClusterMetadata> lookup) {
+  private void onLookupComplete(BrokerRouteVerifier route, Future<ClusterMetadata> lookup) {
     if (!lookup.isSuccess()) {
       route.onVerified(null);
       listener.onCloseRequired(
           DisconnectCause.UPSTREAM_UNREACHABLE,
-          "cannot look up the address of broker %d at %s: %s"
-              .formatted(nodeId, route.endpoint(), lookup.cause().getMessage()));
+          "cannot look up the address of %s at %s: %s"
+              .formatted(target(), route.endpoint(), lookup.cause().getMessage()));
       return;
     }
     var liveBrokers = lookup.getNow().brokers();
     var brokers = state.context().upstream().brokers();
     brokers.update(liveBrokers);
     state.context().upstream().addressListener().onBrokerList(liveBrokers);
+    if (state.nodeId().getAsInt() == NodeAddressMapping.UNASSIGNED) {
+      state.setNodeId(state.gateway().nodeIdAt(state.localPort()));
+    }
+    int nodeId = state.nodeId().getAsInt();
     // No address is kept for a broker that no gateway exposes, so reconnecting would not reach it.
     route.onVerified(brokers.addresses().containsKey(nodeId) ? liveBrokers.get(nodeId) : null);
   }
@@ -214,12 +220,7 @@ final class BrokerConnection {
     if (!attempt.isSuccess()) {
       listener.onCloseRequired(
           DisconnectCause.UPSTREAM_UNREACHABLE,
-          "cannot connect to %s: %s"
-              .formatted(
-                  state.nodeId().isPresent()
-                      ? "broker " + state.nodeId().getAsInt()
-                      : "any bootstrap server",
-                  attempt.cause().getMessage()));
+          "cannot connect to %s: %s".formatted(target(), attempt.cause().getMessage()));
     } else if (state.isClosing()) {
       discard(attempt);
     } else {
@@ -227,6 +228,17 @@ final class BrokerConnection {
       reads.resume(PauseReason.CONNECTING);
     }
     listener.onBrokerOutputChanged();
+  }
+
+  /** Describes what the client asked to connect to. */
+  private String target() {
+    if (state.nodeId().isEmpty()) {
+      return "any bootstrap server";
+    }
+    int nodeId = state.nodeId().getAsInt();
+    return nodeId == NodeAddressMapping.UNASSIGNED
+        ? "the broker for port " + state.localPort()
+        : "broker " + nodeId;
   }
 
   /** Closes the channel of a connection attempt that is no longer needed. */

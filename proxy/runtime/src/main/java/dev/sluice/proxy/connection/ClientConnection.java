@@ -63,7 +63,7 @@ public final class ClientConnection {
       ConnectionRegistry registry, GatewayEndpoint endpoint, AcceptedConnection accepted) {
     this.registry = registry;
     state = new ConnectionState(registry.context(), endpoint, accepted);
-    clientInfo = new ClientInfo(state.nodeId());
+    clientInfo = new ClientInfo();
     timeouts = new ConnectionTimeouts(state);
     reads = new ReadController(state, timeouts, events::onReadResumed);
 
@@ -145,7 +145,7 @@ public final class ClientConnection {
 
   /** Identifies the client and the requested node for drain scheduling. Thread-safe. */
   public ConnectionDrainKey key(long connectionId) {
-    return clientInfo.connectionKey(connectionId, state.remoteAddress());
+    return clientInfo.connectionKey(connectionId, state.nodeId(), state.remoteAddress());
   }
 
   /**

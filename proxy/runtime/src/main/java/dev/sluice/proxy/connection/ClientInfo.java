@@ -23,23 +23,12 @@ final class ClientInfo {
   /** Parts of the software names of librdkafka and its bindings. */
   private static final List<String> LIBRDKAFKA = List.of("rdkafka", "confluent-kafka");
 
-  private final OptionalInt nodeId;
-
   private volatile String clientId = "";
   private ThrottleBehavior throttleSupport = ThrottleBehavior.UNKNOWN;
   private volatile boolean shareConsumer;
   private boolean authenticated;
   private boolean librdkafka;
   private boolean acksZeroProducer;
-
-  /**
-   * Creates the state of a client that has not sent a request yet.
-   *
-   * @param nodeId the requested node, or empty for a bootstrap connection
-   */
-  ClientInfo(OptionalInt nodeId) {
-    this.nodeId = nodeId;
-  }
 
   /** Records the identity from the client's first request. */
   void setIdentity(String clientId, @Nullable String softwareName) {
@@ -85,7 +74,8 @@ final class ClientInfo {
     return authenticated;
   }
 
-  ConnectionDrainKey connectionKey(long connectionId, @Nullable InetSocketAddress remoteAddress) {
+  ConnectionDrainKey connectionKey(
+      long connectionId, OptionalInt nodeId, @Nullable InetSocketAddress remoteAddress) {
     var address = remoteAddress == null ? "" : remoteAddress.getAddress().getHostAddress();
     return new ConnectionDrainKey(
         connectionId,

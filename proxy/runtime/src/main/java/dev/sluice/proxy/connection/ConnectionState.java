@@ -18,7 +18,8 @@ import java.util.OptionalInt;
 final class ConnectionState {
 
   private final SocketChannel clientChannel;
-  private final OptionalInt nodeId;
+  private final int localPort;
+  private volatile OptionalInt nodeId;
   private volatile SharedConnectionContext context;
   private NodeAddressMapping gateway;
   private volatile InetSocketAddress remoteAddress;
@@ -31,6 +32,7 @@ final class ConnectionState {
   ConnectionState(
       SharedConnectionContext context, GatewayEndpoint endpoint, AcceptedConnection accepted) {
     this.clientChannel = accepted.channel();
+    this.localPort = endpoint.localAddress().getPort();
     this.nodeId = endpoint.nodeIdFor(accepted);
     this.context = context;
     this.gateway = endpoint.gateway();
@@ -45,9 +47,21 @@ final class ConnectionState {
     return clientChannel.eventLoop();
   }
 
-  /** Returns the requested node, or empty for a bootstrap connection. */
+  /**
+   * Returns the requested node, or empty for a bootstrap connection. It is {@link
+   * NodeAddressMapping#UNASSIGNED} on an automatic port whose broker is not known.
+   */
   OptionalInt nodeId() {
     return nodeId;
+  }
+
+  void setNodeId(int nodeId) {
+    this.nodeId = OptionalInt.of(nodeId);
+  }
+
+  /** Returns the port that the client connected to. */
+  int localPort() {
+    return localPort;
   }
 
   SharedConnectionContext context() {

@@ -15,7 +15,8 @@ import java.util.OptionalInt;
  * @param localAddress the address to bind; generations that use the same address share its socket
  * @param sniHosts the SNI host names served here, or empty for port-based routing
  * @param gateway the mapping whose addresses are advertised to these clients
- * @param nodeId the node of this port; empty for a bootstrap port and for SNI routing
+ * @param nodeId the node of this port; empty for a bootstrap port and for SNI routing, and {@link
+ *     NodeAddressMapping#UNASSIGNED} for an automatic port
  */
 public record GatewayEndpoint(
     InetSocketAddress localAddress,
@@ -42,11 +43,23 @@ public record GatewayEndpoint(
 
   /** Returns the node that a client requested, or empty for bootstrap. */
   public OptionalInt nodeIdFor(AcceptedConnection client) {
-    return sniHosts.isPresent() ? client.nodeId() : nodeId;
+    return sniHosts.isPresent() ? client.nodeId() : currentNodeId();
+  }
+
+  /** Returns the node of this port, taking automatic assignments into account. */
+  OptionalInt currentNodeId() {
+    return isAutomatic() ? OptionalInt.of(gateway.nodeIdAt(localAddress.getPort())) : nodeId;
+  }
+
+  private boolean isAutomatic() {
+    return nodeId.isPresent() && nodeId.getAsInt() == NodeAddressMapping.UNASSIGNED;
   }
 
   /** Returns a description such as {@code node 1 of gateway local}. */
   String description() {
+    if (isAutomatic()) {
+      return "a broker port of " + gateway;
+    }
     return (nodeId.isPresent() ? "node " + nodeId.getAsInt() : "bootstrap") + " of " + gateway;
   }
 }

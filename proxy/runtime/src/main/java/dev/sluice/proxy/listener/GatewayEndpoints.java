@@ -94,6 +94,10 @@ public final class GatewayEndpoints {
         "Cannot resolve bindAddress " + bindAddress + " of " + gateway + ". Use a local address.");
   }
 
+  public List<NodeAddressMapping> gateways() {
+    return gateways;
+  }
+
   public Collection<GatewayEndpoint> all() {
     return byKey.values();
   }
@@ -124,6 +128,7 @@ public final class GatewayEndpoints {
             .filter(candidate -> candidate.hasSameName(other.gateway()))
             .findFirst()
             .orElse(gateways.getFirst());
-    return new GatewayEndpoint(other.localAddress(), other.sniHosts(), gateway, other.nodeId());
+    return new GatewayEndpoint(
+        other.localAddress(), other.sniHosts(), gateway, other.currentNodeId());
   }
 }

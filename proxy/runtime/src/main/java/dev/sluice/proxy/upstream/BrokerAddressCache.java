@@ -2,18 +2,21 @@ package dev.sluice.proxy.upstream;
 
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.NodeAddressMapping;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Caches the addresses of upstream brokers, as learned from responses. Holds at most one address
- * for each node that a gateway exposes.
+ * for each node that a gateway exposes, and has the gateways assign automatic ports to new nodes.
  *
  * <p>Thread-safe.
  */
@@ -47,13 +50,42 @@ public final class BrokerAddressCache {
     this.unmappedNodes = new UnmappedNodeTracker(gateways);
   }
 
+  /** Assigns ports to all live brokers together, so that their order does not matter. */
+  void onBrokerList(Collection<Integer> nodeIds) {
+    // An empty list comes from a broker that has not loaded its metadata yet.
+    if (!nodeIds.isEmpty()) {
+      gateways.forEach(gateway -> assignPorts(gateway, nodeIds, true));
+    }
+  }
+
+  private void assignPorts(
+      NodeAddressMapping gateway, Collection<Integer> nodeIds, boolean complete) {
+    for (var assignment : gateway.assignPorts(nodeIds, complete, System.nanoTime())) {
+      (assignment.stable() ? LOG.atInfo() : LOG.atWarn())
+          .addKeyValue("virtualCluster", virtualCluster)
+          .addKeyValue("gateway", gateway.name())
+          .log(
+              "Assigned port {} to broker {}{}",
+              assignment.port(),
+              assignment.nodeId(),
+              assignment.stable()
+                  ? ""
+                  : ". The port may lead to another broker after the proxy restarts; set nodeIdRanges or increase nodePortCount.");
+    }
+  }
+
   void onBrokerAddress(int nodeId, String host, int port) {
+    for (var gateway : gateways) {
+      if (!gateway.exposes(nodeId)) {
+        assignPorts(gateway, List.of(nodeId), false);
+      }
+    }
     unmappedNodes
         .maybeReport(nodeId)
         .ifPresent(
             warning ->
                 LOG.atWarn().addKeyValue("virtualCluster", virtualCluster).log("{}", warning));
-    if (gateways.stream().allMatch(gateway -> gateway.advertisedAddress(nodeId) == null)) {
+    if (!isExposed(nodeId)) {
       return;
     }
     firstFailureNanos = OptionalLong.empty();
@@ -63,7 +95,13 @@ public final class BrokerAddressCache {
     }
   }
 
+  private boolean isExposed(int nodeId) {
+    return gateways.stream().anyMatch(gateway -> gateway.exposes(nodeId));
+  }
+
+  /** Records the addresses of all live brokers. */
   public void update(Map<Integer, Endpoint> discovered) {
+    onBrokerList(discovered.keySet());
     discovered.forEach(
         (nodeId, address) -> onBrokerAddress(nodeId, address.host(), address.port()));
   }
@@ -71,6 +109,7 @@ public final class BrokerAddressCache {
   private synchronized void put(int nodeId, Endpoint address) {
     var updated = new HashMap<>(addresses);
     updated.put(nodeId, address);
+    updated.keySet().removeIf(other -> !isExposed(other)); // Its port may have been reused.
     addresses = Map.copyOf(updated);
   }
 
@@ -91,6 +130,22 @@ public final class BrokerAddressCache {
   /** Returns the IDs of brokers that at least one gateway does not expose. */
   SortedSet<Integer> unmappedNodeIds() {
     return unmappedNodes.nodeIds();
+  }
+
+  /** Returns the advertised addresses of the known brokers, by gateway name and node ID. */
+  public Map<String, SortedMap<Integer, Endpoint>> advertisedAddresses() {
+    var byGateway = new HashMap<String, SortedMap<Integer, Endpoint>>();
+    for (var gateway : gateways) {
+      var advertised = new TreeMap<Integer, Endpoint>();
+      for (int nodeId : addresses.keySet()) {
+        var address = gateway.advertisedAddress(nodeId);
+        if (address != null) {
+          advertised.put(nodeId, address);
+        }
+      }
+      byGateway.put(gateway.name(), advertised);
+    }
+    return byGateway;
   }
 
   /** Returns at least one address, in order of preference. */

@@ -1,6 +1,7 @@
 package dev.sluice.proxy.upstream;
 
 import dev.sluice.proxy.config.NodeAddressMapping;
+import dev.sluice.proxy.config.NodePortAllocator;
 import dev.sluice.proxy.config.TruncatedListFormat;
 import java.util.List;
 import java.util.Optional;
@@ -33,16 +34,30 @@ final class UnmappedNodeTracker {
    * brokers.
    */
   Optional<String> maybeReport(int nodeId) {
-    var affectedGateways =
-        gateways.stream().filter(gateway -> gateway.advertisedAddress(nodeId) == null).toList();
-    if (affectedGateways.isEmpty() || reported.size() >= MAX_REPORTED || !reported.add(nodeId)) {
+    var affected = gateways.stream().filter(gateway -> !gateway.exposes(nodeId)).toList();
+    if (affected.isEmpty()) {
+      reported.remove(nodeId); // An automatic port has become available.
       return Optional.empty();
     }
-    return Optional.of(
-        "Clients cannot reach partitions led by broker "
-            + nodeId
-            + ". Add its ID to nodeIdRanges of "
-            + TruncatedListFormat.format(affectedGateways)
-            + ".");
+    if (reported.size() >= MAX_REPORTED || !reported.add(nodeId)) {
+      return Optional.empty();
+    }
+    var warning =
+        new StringBuilder("Clients cannot reach partitions led by broker " + nodeId + ".");
+    var fixed = affected.stream().filter(gateway -> !gateway.config().hasAutomaticPorts()).toList();
+    if (!fixed.isEmpty()) {
+      warning.append(" Add its ID to nodeIdRanges of " + TruncatedListFormat.format(fixed) + ".");
+    }
+    for (var gateway : affected) {
+      if (gateway.config().hasAutomaticPorts()) {
+        warning.append(
+            " All %d broker ports of %s are assigned; increase nodePortCount. The port of a broker that has left the cluster is reused after %d minutes."
+                .formatted(
+                    gateway.config().nodePortCount(),
+                    gateway,
+                    NodePortAllocator.REUSE_DELAY.toMinutes()));
+      }
+    }
+    return Optional.of(warning.toString());
   }
 }

@@ -139,6 +139,7 @@ public final class UpstreamCluster {
 
       @Override
       public void onBrokerList(Map<Integer, Endpoint> listed) {
+        brokers.onBrokerList(listed.keySet());
         discovery.onBrokerList(listed);
       }
     };

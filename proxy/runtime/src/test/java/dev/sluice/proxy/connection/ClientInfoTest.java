@@ -16,14 +16,13 @@ import io.netty.channel.epoll.Epoll;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.util.concurrent.Future;
 import java.time.Duration;
-import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Test;
 
 class ClientInfoTest {
 
-  private final ClientInfo clientInfo = new ClientInfo(OptionalInt.empty());
+  private final ClientInfo clientInfo = new ClientInfo();
 
   @Test
   void shouldReadRoundTripTimeFromKernel() throws Exception {
