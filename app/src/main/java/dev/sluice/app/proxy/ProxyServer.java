@@ -179,19 +179,17 @@ public final class ProxyServer implements AutoCloseable {
   }
 
   /**
-   * Makes the first signal shut down gracefully and the second exit immediately. SIGHUP reloads
-   * instead if there is a configuration file.
+   * Makes the first signal shut down gracefully and the second exit immediately. SIGHUP reloads the
+   * configuration.
    */
   public void installSignalHandlers() {
     Signals.onTermination(name -> proxy.stop("the process received " + name));
-    if (reloader.path().isPresent()) {
-      boolean installed = Signals.onHangUp(() -> reloader.reloadFile("SIGHUP"));
-      if (!installed) {
-        LOG.atWarn()
-            .log(
-                "SIGHUP is ignored in this process (for example, under nohup) and cannot reload"
-                    + " the configuration. Use 'sluice reload' instead.");
-      }
+    boolean installed = Signals.onHangUp(() -> reloader.reloadFile("SIGHUP"));
+    if (!installed) {
+      LOG.atWarn()
+          .log(
+              "SIGHUP is ignored in this process (for example, under nohup) and cannot reload"
+                  + " the configuration. Use 'sluice reload' instead.");
     }
   }
 

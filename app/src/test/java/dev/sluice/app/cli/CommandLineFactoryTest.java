@@ -106,6 +106,36 @@ class CommandLineFactoryTest {
     assertThat(err.toString()).contains(message);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "--print-config, --bootstrap-server or --config",
+    "-c f --bootstrap-server k:1, --bootstrap-server cannot be combined with --config",
+    "-c f --print-config, --print-config cannot be combined with --config",
+    "--bootstrap-server kafka, --bootstrap-server must be HOST:PORT",
+    "--bootstrap-server k:1 --listen 0.0.0.0:9192, not a wildcard address",
+    "--bootstrap-server k:1 --listen localhost:9190, --listen: port 9190 is used by both",
+    "--bootstrap-server k:1 --management-port 70000, --management-port: must be",
+    "--bootstrap-server localhost:9192, --bootstrap-server: bootstrapServers points to this proxy",
+    "--bootstrap-server k:1 --upstream-ca missing, Cannot read the --upstream-ca"
+  })
+  void shouldRejectInvalidProxyOptions(String arguments, String message) {
+    assertThat(run(("proxy " + arguments).split(" ", -1))).isEqualTo(ExitStatus.USAGE_ERROR);
+    assertThat(err.toString()).contains(message);
+  }
+
+  @Test
+  void shouldPrintValidConfigForProxyOptions() throws IOException {
+    var ca = directory.resolve("it's: #1");
+    TestCertificateAuthority.create("ca").root().writeCertificateChain(ca);
+    assertThat(
+            run("proxy", "--bootstrap-server=a:1,[::1]:2", "--upstream-ca=" + ca, "--print-config"))
+        .isEqualTo(ExitStatus.SUCCESS);
+    var printed = out.toString();
+    assertThat(printed).contains("\"a:1,[::1]:2\"", "bindAddress: \"127.0.0.1\"", ca.toString());
+    assertThat(run("validate", "-c", writeConfig(printed))).isEqualTo(ExitStatus.SUCCESS);
+    assertThat(out.toString()).doesNotContain("warning");
+  }
+
   @Test
   void shouldRequireRollSubcommand() {
     assertThat(run("roll")).isEqualTo(ExitStatus.USAGE_ERROR);
@@ -245,6 +275,8 @@ class CommandLineFactoryTest {
     "port, [::1], 127.0.0.1, ip:::1 ip:127.0.0.1,",
     "port, 127.0.0.1, 127.0.0.1, dns:127.0.0.1, 127.0.0.1",
     "port, k, b$(nodeId), dns:b0 dns:b1, k or b2",
+    "automatic, k, b$(nodeId), dns:k dns:b7,",
+    "automatic, k, b, dns:k dns:b7, b",
     "sniHost, k.example, b$(nodeId).example, dns:*.example,",
     "sniHost, k, b$(nodeId), dns:k dns:b7,",
     "sniHost, k.example, b$(nodeId).k.example, dns:*.example, b$(nodeId).k.example"
@@ -252,12 +284,14 @@ class CommandLineFactoryTest {
   void shouldWarnAboutHostsThatCertificateDoesNotCover(
       String routing, String bootstrap, String brokers, String names, @Nullable String uncovered)
       throws IOException {
+    var ranges = routing.equals("port") ? ", nodeIdRanges: [ { name: a, start: 0, end: 2 } ]" : "";
     var config =
         VALID_CONFIG
-            .replace("portIdentifies", routing + "Identifies")
+            .replace("portIdentifies", routing.replace("automatic", "port") + "Identifies")
             .replace(
                 "\"localhost:9192\"",
-                "'%s:9192', advertisedBrokerAddressPattern: '%s'".formatted(bootstrap, brokers));
+                "'%s:9192', advertisedBrokerAddressPattern: '%s'%s"
+                    .formatted(bootstrap, brokers, ranges));
 
     validateWithCertificate(
         config, TestCertificateAuthority.create("ca").issue("proxy", names.split(" ", -1)));

@@ -1,22 +1,28 @@
 package dev.sluice.app.cli.proxy;
 
+import dev.sluice.app.config.ConfigIssue;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.proxy.PortInUseException;
 import dev.sluice.app.proxy.ProxyServer;
 import dev.sluice.app.proxy.api.ManagementTlsException;
-import dev.sluice.app.proxy.config.ProxyConfigLoader.Result;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
-import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Rejected;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.reload.FileWatcher;
 import dev.sluice.app.proxy.reload.ReloadableConfigFile;
+import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
 /** Implements {@code sluice proxy}. */
 @Command(
@@ -24,14 +30,28 @@ import picocli.CommandLine.Mixin;
     description = {
       "Run the proxy in the foreground until Ctrl-C or 'sluice stop'.",
       "The first SIGINT or SIGTERM starts a graceful shutdown (exit status 0); a second one exits immediately. The exit status is 1 if a failed virtual cluster causes the shutdown (see proxy.onVirtualClusterFailure).",
-      "SIGHUP reloads the configuration, like 'sluice reload'."
+      "SIGHUP reloads the configuration, like 'sluice reload'. Without a file, a reload applies the options again and rereads the --upstream-ca file."
     },
-    footer = {"", "Example:", "  sluice proxy -c proxy.yaml"})
+    footer = {
+      "",
+      "Examples:",
+      "  sluice proxy --bootstrap-server kafka-1:9092",
+      "  sluice proxy --bootstrap-server kafka-1:9093 --upstream-ca ca.pem --print-config",
+      "  sluice proxy -c proxy.yaml"
+    })
 public final class ProxyCommand implements Callable<Integer> {
 
   private final Terminal terminal;
   private final ProxyConfigOption.LoaderFactory loaderFactory;
-  @Mixin private final ProxyConfigOption configOption = new ProxyConfigOption();
+  @Spec private @Nullable CommandSpec spec;
+
+  @Option(
+      names = {"-c", "--config"},
+      paramLabel = "FILE",
+      description = "The proxy configuration file.")
+  private @Nullable Path file;
+
+  @Mixin private final BootstrapServerOptions options = new BootstrapServerOptions();
 
   public ProxyCommand(Terminal terminal, ProxyConfigOption.LoaderFactory loaderFactory) {
     this.terminal = terminal;
@@ -40,23 +60,54 @@ public final class ProxyCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    var file = configOption.file();
-    // Take the digest before loading, so that the watcher detects a change in between.
-    var initialDigests = FileWatcher.digests(List.of(file));
-    var result = loaderFactory.load(file);
-    result.issues().forEach(issue -> terminal.err().println(issue.format(file.toString())));
-    return run(
-        requireValid(result),
-        new ReloadableConfigFile(loaderFactory.create(), Optional.of(file), initialDigests));
+    var source = file == null ? fromOptions() : fromFile(file);
+    var result = source.load();
+    result.issues().forEach(issue -> terminal.err().println(format(issue)));
+    if (!(result instanceof Accepted(var config, _))) {
+      throw file == null
+          ? usageError("Cannot start the proxy with these options.")
+          : new CommandFailedException("Cannot load the configuration from " + file + ".");
+    }
+    if (options.printConfig()) {
+      terminal.out().print(source.generatedText());
+      terminal.out().flush();
+      return ExitStatus.SUCCESS;
+    }
+    return run(config, source);
   }
 
-  private ProxyServerConfig requireValid(Result result) {
-    return switch (result) {
-      case Accepted(var config, _) -> config;
-      case Rejected(_) ->
-          throw new CommandFailedException(
-              "Cannot load the configuration from " + configOption.file() + ".");
-    };
+  private ReloadableConfigFile fromOptions() {
+    if (!options.hasBootstrapServers()) {
+      throw usageError("Missing required option: --bootstrap-server or --config.");
+    }
+    return ReloadableConfigFile.generated(loaderFactory.create(), options.toYaml(commandLine()));
+  }
+
+  private ReloadableConfigFile fromFile(Path path) {
+    for (var option : CommandSpec.forAnnotatedObject(new BootstrapServerOptions()).options()) {
+      if (commandLine().getParseResult().hasMatchedOption(option.longestName())) {
+        throw usageError(
+            option.longestName()
+                + " cannot be combined with --config. Use either the options or a configuration file.");
+      }
+    }
+    // Take the digest before loading, so that the watcher detects a change in between.
+    return new ReloadableConfigFile(
+        loaderFactory.create(), path, FileWatcher.digests(List.of(path)));
+  }
+
+  private String format(ConfigIssue issue) {
+    return file == null
+        ? BootstrapServerOptions.optionFor(issue.path()) + ": " + issue.message()
+        : issue.format(file.toString());
+  }
+
+  private CommandLine commandLine() {
+    return Objects.requireNonNull(spec).commandLine();
+  }
+
+  private ParameterException usageError(String message) {
+    return new ParameterException(commandLine(), message);
   }
 
   private static int run(ProxyServerConfig config, ReloadableConfigFile configFile)

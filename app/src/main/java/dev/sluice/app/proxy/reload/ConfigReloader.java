@@ -85,11 +85,6 @@ public final class ConfigReloader {
     this.activeSource = new ConfigSource(configFile.source(), clock.instant(), 0, true);
   }
 
-  /** Returns the file that {@link #reloadFile} reads. */
-  public Optional<Path> path() {
-    return configFile.path();
-  }
-
   /** Returns whether file changes trigger a reload. */
   public boolean isWatchEnabled() {
     return requestedConfig.reload().watch();
@@ -123,7 +118,7 @@ public final class ConfigReloader {
   /** A submitted reload and its future result. The number is 0 for a dry run. */
   public record Submission(long number, CompletionStage<ReloadResult> result) {}
 
-  /** Reloads the configuration file. */
+  /** Reloads the configuration file, or the command line options if there is none. */
   public Submission reloadFile(String trigger) {
     synchronized (lock) {
       var pending = startReload(trigger, configFile.source());

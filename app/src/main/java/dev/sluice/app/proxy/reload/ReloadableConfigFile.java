@@ -1,51 +1,55 @@
 package dev.sluice.app.proxy.reload;
 
-import dev.sluice.app.config.ConfigIssue;
-import dev.sluice.app.config.ConfigIssue.Severity;
 import dev.sluice.app.proxy.config.ProxyConfigLoader;
-import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Rejected;
 import java.nio.file.Path;
 import java.util.Collections;
-import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The configuration file that the proxy started with, and the loader for reloading it.
+ * The configuration that the proxy started with, and the loader for reloading it.
  *
  * @param path the file, or empty if the proxy started without one
  * @param initialDigests the file's digest, taken before it was first loaded
+ * @param generatedText the configuration that the command line stands for, if there is no file
  */
 public record ReloadableConfigFile(
-    ProxyConfigLoader loader, Optional<Path> path, SortedMap<Path, String> initialDigests) {
+    ProxyConfigLoader loader,
+    Optional<Path> path,
+    SortedMap<Path, String> initialDigests,
+    String generatedText) {
 
-  private static final String BUILT_IN = "built in";
-  private static final ConfigIssue NO_FILE =
-      new ConfigIssue(
-          Severity.ERROR,
-          "",
-          1,
-          1,
-          "this proxy has no configuration file to reload; start it with 'sluice proxy -c FILE'");
+  private static final String COMMAND_LINE = "the command line";
 
   public ReloadableConfigFile {
     initialDigests = Collections.unmodifiableSortedMap(new TreeMap<>(initialDigests));
   }
 
+  /** Creates an instance for a watched file. */
+  public ReloadableConfigFile(
+      ProxyConfigLoader loader, Path file, SortedMap<Path, String> initialDigests) {
+    this(loader, Optional.of(file), initialDigests, "");
+  }
+
   /** Creates an instance without an initial digest, for a file that is absent or not watched. */
   public ReloadableConfigFile(ProxyConfigLoader loader, Optional<Path> path) {
-    this(loader, path, Collections.emptySortedMap());
+    this(loader, path, Collections.emptySortedMap(), "");
+  }
+
+  /** Creates an instance for a configuration that was generated from the command line. */
+  public static ReloadableConfigFile generated(ProxyConfigLoader loader, String text) {
+    return new ReloadableConfigFile(loader, Optional.empty(), Collections.emptySortedMap(), text);
   }
 
   /** Returns the name of the source for logs and API responses. */
-  String source() {
-    return path.map(Path::toString).orElse(BUILT_IN);
+  public String source() {
+    return path.map(Path::toString).orElse(COMMAND_LINE);
   }
 
-  /** Loads the file. Blocks on file I/O. */
-  ProxyConfigLoader.Result load() {
-    return path.map(loader::load).orElseGet(() -> new Rejected(List.of(NO_FILE)));
+  /** Loads the configuration. Blocks on file I/O. */
+  public ProxyConfigLoader.Result load() {
+    return path.map(loader::load).orElseGet(() -> loader.load(generatedText, Path.of("")));
   }
 
   /** Loads a posted configuration, resolving relative paths against the file's directory. */
