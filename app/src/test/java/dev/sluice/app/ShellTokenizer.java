@@ -3,7 +3,10 @@ package dev.sluice.app;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Tokenizes the shell syntax used in the documentation: quotes, comments and pipes. */
+/**
+ * Tokenizes the shell syntax used in the documentation: quotes, comments, pipes and a final
+ * redirection.
+ */
 public final class ShellTokenizer {
 
   private ShellTokenizer() {}
@@ -25,7 +28,7 @@ public final class ShellTokenizer {
       } else if (c == '\'' || c == '"') {
         quote = c;
         inWord = true;
-      } else if (c == '#' && !inWord) {
+      } else if ((c == '#' || c == '>') && !inWord) {
         break;
       } else if (Character.isWhitespace(c) || c == '|' || c == ')') {
         if (inWord) {

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,17 +36,17 @@ class GuideCommandsIT {
   private static final int PAYMENTS_PORT_OFFSET = 100;
 
   /** The management and gateway ports of the proxy that the reader configures. */
-  private static final int TUTORIAL_PROXY_PORTS = 8;
+  private static final int TUTORIAL_PROXY_PORTS = 66;
 
   private static final int RELOAD_PORTS = 5;
-
-  private static final String PROXY_COMMAND = "./sluice proxy -c sluice.yaml";
 
   /** Maps commands that cannot run here to the place where they are tested. */
   private static final Map<String, String> SKIPPED_COMMANDS =
       Map.of(
-          PROXY_COMMAND,
+          "./sluice proxy --bootstrap-server kafka-1:9092",
           "getting-started.md, in the background; elsewhere it would take the port 9190",
+          "./sluice proxy -c sluice.yaml",
+          "getting-started.md, in the background",
           "./sluice up",
           "the setup of this test",
           "./sluice demo",
@@ -75,11 +76,12 @@ class GuideCommandsIT {
       var localShell =
           shell
               .withManagementUrl(up.managementUrl())
+              .withReplacement("localhost:9092", bootstrapServers)
               .withReplacement("9192", port)
               .withReplacement("9292", port + PAYMENTS_PORT_OFFSET)
               .withReplacement("9290", port + UP_PORTS)
+              .withReplacement("-port 9290", "-port " + (port + UP_PORTS))
               .withReplacement("9392", port + UP_PORTS + 1);
-      writeTutorialConfig();
       verifyPage(localShell, "README.md");
       try (var _ = new KcatConsumers()) {
         verifyPage(localShell, "docs/proxy/getting-started.md");
@@ -147,9 +149,20 @@ class GuideCommandsIT {
     var proxies = new ArrayList<SluiceProcess>();
     try {
       for (var example : GuidePage.read(name).examples()) {
-        if (example.command().equals(PROXY_COMMAND) && name.endsWith("getting-started.md")) {
-          var file = dir.resolve("sluice.yaml").toString();
-          proxies.add(SluiceProcess.start("proxy", "-c", file));
+        if (name.endsWith("getting-started.md")
+            && example.command().startsWith("./sluice proxy")
+            && !example.command().contains("--print-config")) {
+          // Each proxy replaces the previous one on the same ports.
+          if (!proxies.isEmpty()) {
+            proxies.getLast().signal("TERM");
+            proxies.getLast().awaitExit();
+          }
+          writeTutorialConfig();
+          var arguments =
+              Stream.of(shell.applyReplacements(example.command()).split(" ", -1))
+                  .skip(1)
+                  .map(word -> word.endsWith(".yaml") ? dir.resolve(word).toString() : word);
+          proxies.add(SluiceProcess.start(arguments.toArray(String[]::new)));
           proxies.getLast().awaitAnyOutput("to=\"serving\"");
           proxies.getLast().awaitAnyOutput("Management API is listening");
         } else {

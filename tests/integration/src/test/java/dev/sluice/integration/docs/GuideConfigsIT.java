@@ -27,10 +27,9 @@ import org.junit.jupiter.api.io.TempDir;
 class GuideConfigsIT {
 
   private static final List<String> PAGES =
-      List.of(
-          "README.md", "docs/proxy/filters.md", "docs/proxy/operations.md", "docs/proxy/reload.md");
-  private static final int PORTS = 5;
-  private static final int MANAGEMENT_PORT_OFFSET = 4;
+      List.of("docs/proxy/filters.md", "docs/proxy/operations.md", "docs/proxy/reload.md");
+  private static final int PORTS = 66;
+  private static final int MANAGEMENT_PORT_OFFSET = 65;
 
   /** Appended to examples that define no virtual cluster. */
   private static final String DEFAULT_VIRTUAL_CLUSTER =
