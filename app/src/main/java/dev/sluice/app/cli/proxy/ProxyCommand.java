@@ -41,6 +41,10 @@ import picocli.CommandLine.Spec;
     })
 public final class ProxyCommand implements Callable<Integer> {
 
+  /** The log names configuration keys, which mean little to someone who has no file. */
+  private static final String FAILURE_HINT =
+      "The proxy has failed; the log above has the cause. Check --bootstrap-server and --upstream-ca, or choose other ports with --listen.";
+
   private final Terminal terminal;
   private final ProxyConfigOption.LoaderFactory loaderFactory;
   @Spec private @Nullable CommandSpec spec;
@@ -73,7 +77,11 @@ public final class ProxyCommand implements Callable<Integer> {
       terminal.out().flush();
       return ExitStatus.SUCCESS;
     }
-    return run(config, source);
+    int status = run(config, source);
+    if (file == null && status != ExitStatus.SUCCESS) {
+      terminal.err().println(FAILURE_HINT);
+    }
+    return status;
   }
 
   private ReloadableConfigFile fromOptions() {

@@ -7,7 +7,6 @@ import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.SocketChannels;
 import dev.sluice.proxy.net.TlsContexts;
 import io.netty.channel.Channel;
-import io.netty.handler.codec.TooLongFrameException;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import java.net.SocketTimeoutException;
@@ -164,13 +163,6 @@ final class BrokerDiscovery {
     }
     if (SocketChannels.isNegotiationFailure(response.cause())) {
       tlsFailure = UpstreamTlsException.rejectedAfterHandshake(response.cause()).getMessage();
-    }
-    if (response.cause() instanceof TooLongFrameException) {
-      // The first bytes of a TLS alert read as a frame length of over 300 MB.
-      LOG.atWarn()
-          .addKeyValue("virtualCluster", virtualCluster)
-          .log(
-              "A bootstrap server did not respond with the Kafka protocol. If its listener requires TLS, use --upstream-tls or configure targetCluster.tls.");
     }
     LOG.atDebug()
         .addKeyValue("virtualCluster", virtualCluster)

@@ -183,7 +183,8 @@ final class BrokerProber {
       return UpstreamTlsException.rejectedAfterHandshake(cause);
     }
     return cause instanceof DecoderException
-        ? new ConnectException("received a non-Kafka response; the listener may require TLS")
+        ? new ConnectException(
+            "received a non-Kafka response; the listener may require TLS (--upstream-tls or targetCluster.tls)")
         : cause;
   }
 
