@@ -50,8 +50,7 @@ final class DrainingTransitions {
           completeDrain(
               state,
               reason(
-                  Code.DEADLINE_PASSED,
-                  "Drain timed out; the remaining connections were force-closed."),
+                  Code.DEADLINE_PASSED, "Drain timed out; the remaining connections were closed."),
               List.of(new LifecycleAction.ForceCloseConnections(state.generation())));
       case DrainRequested(Instant deadline) -> onDrainRequested(state, deadline);
       case RemovalRequested(Instant deadline) ->

@@ -194,7 +194,7 @@ final class ServingTransitions {
             Code.OLD_CONNECTIONS_FORCE_CLOSED,
             "Drain of generation "
                 + previous
-                + " timed out; its remaining connections were force-closed."),
+                + " timed out; its remaining connections were closed."),
         new LifecycleAction.ForceCloseConnections(previous),
         new LifecycleAction.ReleaseGeneration(previous));
   }
