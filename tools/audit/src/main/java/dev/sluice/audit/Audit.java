@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -28,6 +29,11 @@ import java.util.function.Consumer;
 public final class Audit implements AutoCloseable {
 
   private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(40);
+
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
+
+  /** Allows for a proxy that is still starting. */
+  private static final Duration CONNECT_RETRY_TIME = Duration.ofSeconds(2);
 
   private final AuditConfig config;
   private final AuditRunId runId;
@@ -54,12 +60,13 @@ public final class Audit implements AutoCloseable {
    * Creates the topics. Clients are started by {@link #warmUp}.
    *
    * @param logSource the source of the Java clients' log output
-   * @throws IllegalStateException if the topics cannot be created
+   * @throws IllegalStateException if the cluster is unreachable or the topics cannot be created
    */
   public static Audit start(AuditConfig config, ClientLogSource logSource)
       throws InterruptedException {
     AuditRunId randomId = AuditRunId.random();
     AuditRunId runId = config.namespace().map(randomId::withNamespace).orElse(randomId);
+    checkConnectivity(config, runId);
     var audit = new Audit(config, runId, logSource);
     try {
       audit.auditClients.createTopics();
@@ -67,6 +74,20 @@ public final class Audit implements AutoCloseable {
     } catch (IllegalStateException | InterruptedException e) {
       audit.close();
       throw e;
+    }
+  }
+
+  private static void checkConnectivity(AuditConfig config, AuditRunId runId)
+      throws InterruptedException {
+    var check = new ConnectivityCheck(runId.clientId("witness-connectivity"), CONNECT_TIMEOUT);
+    long deadlineNanos = System.nanoTime() + CONNECT_RETRY_TIME.toNanos();
+    for (Optional<String> problem = check.findProblem(config);
+        problem.isPresent();
+        problem = check.findProblem(config)) {
+      if (System.nanoTime() - deadlineNanos >= 0) {
+        throw new IllegalStateException(problem.get());
+      }
+      Thread.sleep(CONNECT_RETRY_TIME.dividedBy(2));
     }
   }
 
@@ -80,6 +101,7 @@ public final class Audit implements AutoCloseable {
    *
    * @param progressListener receives a message for each step
    * @return the clients that made no progress within {@link AuditConfig#warmUpTimeout}
+   * @throws IllegalStateException if no record is acknowledged, or a producer cannot succeed
    */
   public List<String> warmUp(Consumer<String> progressListener) throws InterruptedException {
     List<String> stalledClients =

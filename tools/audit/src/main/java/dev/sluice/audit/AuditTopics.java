@@ -83,7 +83,13 @@ final class AuditTopics implements AutoCloseable {
         await(admin.listOffsets(offsetSpecs).all());
         return;
       } catch (IllegalStateException e) {
-        if (!isRetriable(e) || Instant.now().isAfter(deadline)) {
+        if (Instant.now().isAfter(deadline)) {
+          throw new IllegalStateException(
+              "Some partition leaders are unreachable. Check that %s advertises every broker."
+                  .formatted(bootstrapServers),
+              e);
+        }
+        if (!isRetriable(e)) {
           throw e;
         }
         Thread.sleep(RETRY_BACKOFF);

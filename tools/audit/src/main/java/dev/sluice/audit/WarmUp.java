@@ -1,7 +1,9 @@
 package dev.sluice.audit;
 
+import dev.sluice.audit.config.JavaClientProfile;
 import dev.sluice.audit.config.LoadProfile;
 import dev.sluice.audit.ledger.ClientLedger;
+import dev.sluice.audit.ledger.ProducerLedger;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -60,7 +62,11 @@ public final class WarmUp {
     deadlineNanos = System.nanoTime() + timeouts.total().toNanos();
   }
 
-  /** Runs the warm-up and returns the clients that made no progress. */
+  /**
+   * Runs the warm-up and returns the clients that made no progress.
+   *
+   * @throws IllegalStateException if no record is acknowledged, or a producer cannot succeed
+   */
   List<String> run() throws InterruptedException {
     startClients();
     await(timeouts.step(), () -> stalledClients().isEmpty());
@@ -101,7 +107,32 @@ public final class WarmUp {
                   pendingClients.size(),
                   pendingClient.ledger().client(),
                   progressed ? "" : ", no progress yet"));
+      if (!progressed && pendingClient.ledger() instanceof ProducerLedger producer) {
+        checkStalledProducer(producer);
+      }
     }
+  }
+
+  /** Fails if the cause is known, or if after one more wait no broker has acknowledged a record. */
+  private void checkStalledProducer(ProducerLedger producer) throws InterruptedException {
+    BooleanSupplier working = () -> producer.incidents().hasProgressed() || isAnyAcknowledged();
+    await(timeouts.step(), () -> working.getAsBoolean() || StallCause.find(producer).isPresent());
+    var cause = StallCause.find(producer);
+    if (!producer.incidents().hasProgressed() && (cause.isPresent() || !working.getAsBoolean())) {
+      throw new IllegalStateException(
+          "No record of %s was acknowledged: %s."
+              .formatted(producer.client(), cause.orElse(StallCause.describeUnknown(producer))));
+    }
+  }
+
+  /** Ignores the {@code acks=0} producer, whose records count as soon as they are written. */
+  private boolean isAnyAcknowledged() {
+    return !clientNames(
+            ledger ->
+                ledger instanceof ProducerLedger
+                    && ledger.incidents().hasProgressed()
+                    && !ledger.client().equals(JavaClientProfile.ACKS0.clientName()))
+        .isEmpty();
   }
 
   /** Sets the rate and returns whether all clients sustained it. */
@@ -143,8 +174,9 @@ public final class WarmUp {
     return clientNames(ledger -> ledger.incidents().hasProgressed() && ledger.lag() > rate);
   }
 
+  /** Includes clients without progress, which have little lag if they are blocked from sending. */
   private List<String> laggingClients(int maxLag) {
-    return clientNames(ledger -> ledger.lag() > maxLag);
+    return clientNames(ledger -> !ledger.incidents().hasProgressed() || ledger.lag() > maxLag);
   }
 
   private List<String> clientNames(Predicate<ClientLedger> filter) {

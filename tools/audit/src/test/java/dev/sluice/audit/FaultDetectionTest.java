@@ -1,6 +1,7 @@
 package dev.sluice.audit;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.audit.client.LogbackSource;
@@ -14,11 +15,16 @@ import dev.sluice.audit.ledger.AuditVerdict;
 import dev.sluice.audit.ledger.ClientPauseLimit;
 import dev.sluice.audit.ledger.ClientReport;
 import dev.sluice.audit.report.ReportTable;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.LocalClusterConfig;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.function.Supplier;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -167,6 +173,72 @@ class FaultDetectionTest {
                 () -> Audit.start(config(relay, "java-plain"), new LogbackSource())))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining(relay.bootstrapServers());
+  }
+
+  @Test
+  @Tag("acceptance")
+  @Execution(ExecutionMode.CONCURRENT)
+  void shouldFailWarmUpWhenThereAreNotEnoughReplicas() throws Exception {
+    RelayFault rejectProduce =
+        (frame, connection) -> {
+          if (FaultRelayConnection.isProduce(frame)) {
+            RelayFault.Drop.respond(frame, connection, Errors.NOT_ENOUGH_REPLICAS);
+          } else {
+            connection.forward(frame);
+          }
+          return false;
+        };
+    try (var relay = FaultInjectingRelay.start(kafka.bootstrapServers());
+        var audit =
+            Audit.start(
+                config(relay.withFault(() -> rejectProduce), "java-plain"), new LogbackSource())) {
+      assertThatIllegalStateException()
+          .isThrownBy(() -> audit.warmUp(_ -> {}))
+          .withMessageContaining("not enough in-sync replicas");
+    }
+  }
+
+  @Test
+  @Execution(ExecutionMode.CONCURRENT)
+  void shouldReportUnreachableBrokerPort() {
+    int closedPort = FreePorts.allocate();
+    var metadata = new MetadataResponseData();
+    metadata
+        .brokers()
+        .add(new MetadataResponseBroker().setNodeId(7).setHost("127.0.0.1").setPort(closedPort));
+    try (var relay = FaultInjectingRelay.start(kafka.bootstrapServers())) {
+      var config = config(relay.withFault(() -> advertising(metadata)), "java-plain");
+
+      assertThatIllegalStateException()
+          .isThrownBy(() -> Audit.start(config, new LogbackSource()))
+          .withMessageContaining("unreachable: broker 7 at 127.0.0.1:" + closedPort);
+    }
+  }
+
+  @Test
+  @Execution(ExecutionMode.CONCURRENT)
+  void shouldReportBrokerThatIsNotAdvertised() {
+    try (var relay = FaultInjectingRelay.start(kafka.bootstrapServers())) {
+      var config =
+          config(relay.withFault(() -> advertising(new MetadataResponseData())), "java-plain")
+              .withDirectBootstrapServers(kafka.bootstrapServers());
+
+      assertThatIllegalStateException()
+          .isThrownBy(() -> Audit.start(config, new LogbackSource()))
+          .withMessageContaining(relay.bootstrapServers() + " does not advertise");
+    }
+  }
+
+  private static RelayFault advertising(MetadataResponseData metadata) {
+    return (frame, connection) -> {
+      var header = FaultRelayConnection.header(frame);
+      if (header.apiKey() == ApiKeys.METADATA) {
+        connection.respond(FaultRelayConnection.response(header, metadata));
+      } else {
+        connection.forward(frame);
+      }
+      return false;
+    };
   }
 
   private AuditReport runAudit(String clients, Supplier<RelayFault> fault)

@@ -9,6 +9,7 @@ import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.RequestHeader;
 
 /** A fault that the relay injects into requests. Use one instance per connection. */
@@ -53,6 +54,11 @@ interface RelayFault {
   final class Drop extends Periodic {
     @Override
     void inject(byte[] frame, FaultRelayConnection connection) throws IOException {
+      respond(frame, connection, Errors.NONE);
+    }
+
+    static void respond(byte[] frame, FaultRelayConnection connection, Errors error)
+        throws IOException {
       ByteBuffer body = ByteBuffer.wrap(frame);
       RequestHeader header = RequestHeader.parse(body);
       var request = new ProduceRequestData(new ByteBufferAccessor(body), header.apiVersion());
@@ -61,7 +67,10 @@ interface RelayFault {
         var partitions = new ArrayList<PartitionProduceResponse>();
         for (var partition : topic.partitionData()) {
           partitions.add(
-              new PartitionProduceResponse().setIndex(partition.index()).setBaseOffset(0));
+              new PartitionProduceResponse()
+                  .setIndex(partition.index())
+                  .setBaseOffset(0)
+                  .setErrorCode(error.code()));
         }
         response
             .responses()

@@ -1,14 +1,18 @@
 package dev.sluice.audit;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import dev.sluice.audit.client.AuditedClient;
 import dev.sluice.audit.config.LoadProfile;
+import dev.sluice.audit.ledger.AuditMetric;
 import dev.sluice.audit.ledger.ProducerLedger;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class WarmUpTest {
 
@@ -84,14 +88,58 @@ class WarmUpTest {
 
   @Test
   void shouldReportStalledClientAndContinue() throws Exception {
-    assertThat(warmUp(SHORT_TIMEOUT, pendingClient("silent", false), pendingClient("two", true)))
+    assertThat(warmUp(SHORT_TIMEOUT, pendingClient("one", true), pendingClient("silent", false)))
         .containsExactly("silent");
 
     assertThat(events)
         .contains(
-            "1 of 2 started: silent, no progress yet",
-            "two starts",
-            "200 records/s per producer: lagging: silent");
+            "2 of 2 started: silent, no progress yet",
+            "200 records/s per producer: lagging: silent")
+        .noneMatch(event -> event.endsWith(": stable"));
+  }
+
+  @Test
+  void shouldNotReportStableWhileClientIsBlockedWithoutLag() throws Exception {
+    var blocked = ProducerLedger.of("topic", "blocked");
+    var other = ProducerLedger.of("topic", "other");
+
+    warmUp(
+        new WarmUp.Timeouts(SHORT_TIMEOUT, SHORT_TIMEOUT, STABLE_PERIOD, LONG_TIMEOUT),
+        pendingClient("one", true),
+        new ClientDefinition(blocked, () -> new FakeProducer(other, NO_CAPACITY)));
+
+    assertThat(events).noneMatch(event -> event.endsWith(": stable"));
+  }
+
+  @Test
+  void shouldFailWhenOnlyAcksZeroProducerMakesProgress() {
+    assertThatIllegalStateException()
+        .isThrownBy(
+            () ->
+                warmUp(
+                    SHORT_TIMEOUT,
+                    pendingClient("java-acks0", true),
+                    pendingClient("silent", false),
+                    pendingClient("three", true)))
+        .withMessageStartingWith("No record of silent was acknowledged");
+
+    assertThat(events).doesNotContain("three starts");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "SaslAuthenticationException: Invalid username or password, authentication failed",
+    "TopicAuthorizationException: Not authorized to access topics, authorization failed",
+    "Got error produce response. Error: NOT_ENOUGH_REPLICAS, not enough in-sync replicas",
+    "Connection to node # could not be established, a broker is unreachable"
+  })
+  void shouldFailWithCauseWhenProducerCannotSucceed(String incident, String cause) {
+    var rejected = pendingClient("rejected", false);
+    rejected.ledger().incidents().record(AuditMetric.WARNINGS, incident);
+
+    assertThatIllegalStateException()
+        .isThrownBy(() -> warmUp(SHORT_TIMEOUT, pendingClient("one", true), rejected))
+        .withMessageContainingAll("rejected", cause, incident);
   }
 
   @Test

@@ -31,4 +31,12 @@ public final class ClientThread {
       thread.interrupt();
     }
   }
+
+  /** Like {@link #stop}, but first interrupts a task that may be waiting for acknowledgements. */
+  public void abort() throws InterruptedException {
+    stopping = true;
+    thread.setUncaughtExceptionHandler((_, _) -> {});
+    thread.interrupt();
+    stop();
+  }
 }

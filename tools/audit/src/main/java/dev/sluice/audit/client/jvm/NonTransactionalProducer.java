@@ -52,7 +52,7 @@ final class NonTransactionalProducer implements AuditedClient {
 
   @Override
   public void close() throws InterruptedException {
-    thread.stop(); // Still running if the audit was aborted.
+    thread.abort(); // Still running if the audit was aborted.
     producer.close(Duration.ZERO);
   }
 

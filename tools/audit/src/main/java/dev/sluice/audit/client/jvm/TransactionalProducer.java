@@ -55,7 +55,7 @@ final class TransactionalProducer implements AuditedClient {
 
   @Override
   public void close() throws InterruptedException {
-    thread.stop(); // Still running if the audit was aborted.
+    thread.abort(); // Still running if the audit was aborted.
   }
 
   /** Records fatal errors and replaces the producer, as an application would. */
