@@ -16,7 +16,8 @@ import org.apache.kafka.common.message.ApiVersionsRequestData;
  *
  * @param sockets the open sockets, excluding retired listeners
  * @param threads the proxy's threads
- * @param series the metric series, excluding the per-API series, which are registered lazily
+ * @param series the metric series, excluding the per-API and per-broker series, which are
+ *     registered lazily
  * @param buffers the unreleased Netty buffers
  */
 record ResourceUsage(long sockets, long threads, long series, long buffers) {
@@ -37,6 +38,7 @@ record ResourceUsage(long sockets, long threads, long series, long buffers) {
     long series =
         proxy.registry().getMeters().stream()
             .filter(meter -> meter.getId().getTag("api") == null)
+            .filter(meter -> meter.getId().getTag("node_id") == null)
             .count();
     long retiredListeners =
         proxy.proxy().virtualClusters().stream()
