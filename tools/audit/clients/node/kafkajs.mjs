@@ -1,5 +1,7 @@
 // The audit client for KafkaJS, which honors KIP-219 throttling and retries cancelled requests.
 
+import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { Kafka, Partitioners, logLevel } from "kafkajs";
 import { emit, readTask, createRecord } from "./harness.mjs";
 
@@ -12,13 +14,38 @@ const eventLogger = () => ({ namespace, level, log }) => {
   }
 };
 
+function securityOptions(security) {
+  if (!security) return {};
+  const read = (path) => path && readFileSync(path);
+  return {
+    ssl: { ca: read(security.ca), cert: read(security.certificate), key: read(security.key) },
+    sasl: security.mechanism && {
+      mechanism: security.mechanism.toLowerCase(),
+      username: security.user,
+      password: security.password,
+    },
+  };
+}
+
 function createClient(task) {
   return new Kafka({
     clientId: task.client,
     brokers: task.bootstrap.split(","),
     logLevel: logLevel.WARN,
     logCreator: eventLogger,
+    ...securityOptions(task.security),
   });
+}
+
+async function createTopic(task) {
+  const admin = createClient(task).admin();
+  await admin.connect();
+  // Waiting for leaders fails on KRaft clusters if the broker has not seen the topic yet.
+  await admin.createTopics({
+    topics: [{ topic: task.topic, numPartitions: 3, replicationFactor: 3 }],
+    waitForLeaders: false,
+  });
+  await admin.disconnect();
 }
 
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
@@ -74,6 +101,7 @@ async function consume(task) {
 }
 
 const task = await readTask();
-await (task.role === "producer" ? produce(task) : consume(task));
+emit("started", { version: createRequire(import.meta.url)("kafkajs/package.json").version });
+await { admin: createTopic, producer: produce, consumer: consume }[task.role](task);
 emit("done");
 process.exit(0);

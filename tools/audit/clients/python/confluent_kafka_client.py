@@ -1,8 +1,9 @@
-"""The audit client for confluent-kafka, which bundles a recent librdkafka."""
+"""The audit client for confluent-kafka, which bundles librdkafka."""
 
 import time
 
-from confluent_kafka import Consumer, KafkaException, Producer
+from confluent_kafka import Consumer, KafkaException, Producer, libversion
+from confluent_kafka.admin import AdminClient, NewTopic
 
 from harness import Task, RateLimiter, RebalanceReporter, emit, librdkafka_security_config, forward_logs
 
@@ -16,6 +17,14 @@ def common_config(task):
         # librdkafka recovers from these errors itself, so they count as warnings.
         "error_cb": lambda error: emit("log", level="WARN", text="error_cb: %s" % error),
     }
+
+
+def create_topic(task):
+    admin = AdminClient(common_config(task))
+    created = admin.create_topics([NewTopic(task.topic, 3, 3)])[task.topic]
+    while not created.done():
+        admin.poll(0.1)
+    created.result()
 
 
 def produce(task):
@@ -68,5 +77,6 @@ def consume(task):
 
 
 task = Task()
-(produce if task.role == "producer" else consume)(task)
+emit("started", version=libversion()[0])
+{"admin": create_topic, "producer": produce, "consumer": consume}[task.role](task)
 emit("done")

@@ -57,17 +57,25 @@ class Task:
         return (prefix + padding * max(0, self.size - len(prefix))).encode()
 
 
+def security_config(security, protocol_setting, settings):
+    """Translates the fields of the start command's security object to a library's settings."""
+    if security is None:
+        return {}
+    config = {settings[field]: value for field, value in security.items()}
+    config[protocol_setting] = "SASL_SSL" if "mechanism" in security else "SSL"
+    return config
+
+
 def librdkafka_security_config(security):
     """Returns the librdkafka properties for TLS and SASL."""
-    return {} if security is None else {
-        "security.protocol": "SASL_SSL",
-        "ssl.ca.location": security["ca"],
-        "ssl.certificate.location": security["certificate"],
-        "ssl.key.location": security["key"],
-        "sasl.mechanisms": security["mechanism"],
-        "sasl.username": security["user"],
-        "sasl.password": security["password"],
-    }
+    return security_config(security, "security.protocol", {
+        "ca": "ssl.ca.location",
+        "certificate": "ssl.certificate.location",
+        "key": "ssl.key.location",
+        "mechanism": "sasl.mechanisms",
+        "user": "sasl.username",
+        "password": "sasl.password",
+    })
 
 
 class RateLimiter:

@@ -1,26 +1,38 @@
 """The audit client for kafka-python."""
 
+import importlib.util
+import sys
 import time
 
-from kafka import ConsumerRebalanceListener, KafkaConsumer, KafkaProducer
+# kafka-python 2.0 bundles a release of six that Python 3.12 and later cannot import.
+if importlib.util.find_spec("six"):
+    import six
+
+    sys.modules["kafka.vendor.six.moves"] = six.moves
+
+from kafka import ConsumerRebalanceListener, KafkaConsumer, KafkaProducer, __version__
+from kafka.admin import KafkaAdminClient, NewTopic
 from kafka.errors import KafkaError
 
-from harness import Task, RateLimiter, RebalanceReporter, emit, forward_logs
+from harness import Task, RateLimiter, RebalanceReporter, emit, forward_logs, security_config
 
 
 def common_config(task):
-    security = task.security
-    settings = {"bootstrap_servers": task.bootstrap, "client_id": task.client}
-    return settings if security is None else {
-        **settings,
-        "security_protocol": "SASL_SSL",
-        "ssl_cafile": security["ca"],
-        "ssl_certfile": security["certificate"],
-        "ssl_keyfile": security["key"],
-        "sasl_mechanism": security["mechanism"],
-        "sasl_plain_username": security["user"],
-        "sasl_plain_password": security["password"],
-    }
+    security = security_config(task.security, "security_protocol", {
+        "ca": "ssl_cafile",
+        "certificate": "ssl_certfile",
+        "key": "ssl_keyfile",
+        "mechanism": "sasl_mechanism",
+        "user": "sasl_plain_username",
+        "password": "sasl_plain_password",
+    })
+    return {"bootstrap_servers": task.bootstrap, "client_id": task.client, **security}
+
+
+def create_topic(task):
+    admin = KafkaAdminClient(**common_config(task))
+    admin.create_topics([NewTopic(task.topic, 3, 3)])
+    admin.close()
 
 
 def produce(task):
@@ -60,10 +72,10 @@ def consume(task):
         group_id=task.client,
         auto_offset_reset="earliest",
     )
-    # Fetch metadata first. If version 3.0.12 joins the group before it knows the topic, it never
-    # gets an assignment. This affected 5 to 8% of starts, even without a proxy.
-    consumer.partitions_for_topic(task.topic)
     consumer.subscribe([task.topic], listener=RebalanceListener())
+    # Fetch the subscription's metadata before joining. Otherwise version 3.0.12 rejoins when it arrives,
+    # and never applies the assignment if that takes longer than one poll, even without a proxy.
+    consumer.topics()
     while not task.stopped.is_set():
         try:
             for partition, records in consumer.poll(timeout_ms=100).items():
@@ -80,5 +92,6 @@ def consume(task):
 
 task = Task()
 forward_logs("kafka")
-(produce if task.role == "producer" else consume)(task)
+emit("started", version=__version__)
+{"admin": create_topic, "producer": produce, "consumer": consume}[task.role](task)
 emit("done")

@@ -7,7 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"sluice/audit/clients/harness"
@@ -29,11 +31,12 @@ func securityOptions(security *harness.Security) []kgo.Opt {
 	if security == nil {
 		return nil
 	}
-	if security.Mechanism != "SCRAM-SHA-256" {
-		panic("unsupported SASL mechanism: " + security.Mechanism)
+	options := []kgo.Opt{kgo.DialTLSConfig(security.TLS())}
+	if security.UsesScram() {
+		auth := scram.Auth{User: security.User, Pass: security.Password}
+		options = append(options, kgo.SASL(auth.AsSha256Mechanism()))
 	}
-	auth := scram.Auth{User: security.User, Pass: security.Password}
-	return []kgo.Opt{kgo.DialTLSConfig(security.TLS()), kgo.SASL(auth.AsSha256Mechanism())}
+	return options
 }
 
 func newClient(task *harness.Task, options ...kgo.Opt) *kgo.Client {
@@ -46,6 +49,22 @@ func newClient(task *harness.Task, options ...kgo.Opt) *kgo.Client {
 		panic(err)
 	}
 	return client
+}
+
+func createTopic(task *harness.Task) {
+	client := newClient(task)
+	defer client.Close()
+	topic := kmsg.NewCreateTopicsRequestTopic()
+	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = task.Topic, 3, 3
+	request := kmsg.NewPtrCreateTopicsRequest()
+	request.Topics = append(request.Topics, topic)
+	response, err := request.RequestWith(context.Background(), client)
+	if err == nil {
+		err = kerr.ErrorForCode(response.Topics[0].ErrorCode)
+	}
+	if err != nil {
+		panic(err)
+	}
 }
 
 func produce(task *harness.Task) {
@@ -100,11 +119,6 @@ func consume(task *harness.Task) {
 }
 
 func main() {
-	task := harness.ReadTask()
-	if task.Role == "producer" {
-		produce(task)
-	} else {
-		consume(task)
-	}
-	harness.Emit("done", nil)
+	harness.Run("github.com/twmb/franz-go",
+		map[string]func(*harness.Task){"admin": createTopic, "producer": produce, "consumer": consume})
 }

@@ -8,11 +8,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"runtime/debug"
+	"strings"
 	"sync"
 	"time"
 )
 
-// Security holds the TLS and SASL settings. The files are in PEM format.
+// Security holds the TLS and SASL settings. The files are in PEM format. Only CA is required.
 type Security struct {
 	CA          string `json:"ca"`
 	Certificate string `json:"certificate"`
@@ -32,11 +34,23 @@ func (security *Security) TLS() *tls.Config {
 	if !rootCAs.AppendCertsFromPEM(caPEM) {
 		panic("no certificate in " + security.CA)
 	}
-	certificate, err := tls.LoadX509KeyPair(security.Certificate, security.Key)
-	if err != nil {
-		panic(err)
+	config := &tls.Config{RootCAs: rootCAs}
+	if security.Certificate != "" {
+		certificate, err := tls.LoadX509KeyPair(security.Certificate, security.Key)
+		if err != nil {
+			panic(err)
+		}
+		config.Certificates = []tls.Certificate{certificate}
 	}
-	return &tls.Config{RootCAs: rootCAs, Certificates: []tls.Certificate{certificate}}
+	return config
+}
+
+// UsesScram reports whether to authenticate with SCRAM-SHA-256, the only supported mechanism.
+func (security *Security) UsesScram() bool {
+	if security.Mechanism != "" && security.Mechanism != "SCRAM-SHA-256" {
+		panic("unsupported SASL mechanism: " + security.Mechanism)
+	}
+	return security.Mechanism != ""
 }
 
 // Task holds the parameters of the start command. Stopped is closed by the stop command.
@@ -80,8 +94,29 @@ func EmitConsumed(partition int32, value []byte) {
 	Emit("consumed", map[string]any{"partition": partition, "value": string(value)})
 }
 
-// ReadTask waits for the start command and handles later commands in the background.
-func ReadTask() *Task {
+// Run waits for the start command and runs the function for its role. The module is the client library.
+func Run(module string, roles map[string]func(*Task)) {
+	task := readTask()
+	Emit("started", map[string]any{"version": moduleVersion(module)})
+	roles[task.Role](task)
+	Emit("done", nil)
+}
+
+func moduleVersion(path string) string {
+	build, _ := debug.ReadBuildInfo()
+	for _, module := range build.Deps {
+		if module.Path == path {
+			if module.Replace != nil {
+				module = module.Replace
+			}
+			return strings.TrimPrefix(module.Version, "v")
+		}
+	}
+	panic("not built with " + path)
+}
+
+// readTask waits for the start command and handles later commands in the background.
+func readTask() *Task {
 	scanner := bufio.NewScanner(os.Stdin)
 	if !scanner.Scan() {
 		os.Exit(0)

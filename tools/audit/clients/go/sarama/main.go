@@ -8,19 +8,49 @@ import (
 	"sync"
 
 	"github.com/IBM/sarama"
+	"github.com/xdg-go/scram"
 
 	"sluice/audit/clients/harness"
 )
 
+type scramClient struct{ *scram.ClientConversation }
+
+func (client *scramClient) Begin(user, password, authorizationID string) error {
+	credentials, err := scram.SHA256.NewClient(user, password, authorizationID)
+	if err == nil {
+		client.ClientConversation = credentials.NewConversation()
+	}
+	return err
+}
+
 func newConfig(task *harness.Task) *sarama.Config {
 	config := sarama.NewConfig()
 	config.ClientID = task.Client
-	config.Version = sarama.V2_8_0_0
 	config.Producer.RequiredAcks = sarama.WaitForAll
 	config.Producer.Return.Successes = true
 	config.Consumer.Return.Errors = true
 	config.Consumer.Offsets.Initial = sarama.OffsetOldest
+	if security := task.Security; security != nil {
+		config.Net.TLS.Enable = true
+		config.Net.TLS.Config = security.TLS()
+		config.Net.SASL.Enable = security.UsesScram()
+		config.Net.SASL.Mechanism = sarama.SASLMechanism(security.Mechanism)
+		config.Net.SASL.User = security.User
+		config.Net.SASL.Password = security.Password
+		config.Net.SASL.SCRAMClientGeneratorFunc = func() sarama.SCRAMClient { return &scramClient{} }
+	}
 	return config
+}
+
+func createTopic(task *harness.Task) {
+	admin, err := sarama.NewClusterAdmin(strings.Split(task.Bootstrap, ","), newConfig(task))
+	if err != nil {
+		panic(err)
+	}
+	defer admin.Close()
+	if err := admin.CreateTopic(task.Topic, &sarama.TopicDetail{NumPartitions: 3, ReplicationFactor: 3}, false); err != nil {
+		panic(err)
+	}
 }
 
 func produce(task *harness.Task) {
@@ -95,11 +125,6 @@ func consume(task *harness.Task) {
 }
 
 func main() {
-	task := harness.ReadTask()
-	if task.Role == "producer" {
-		produce(task)
-	} else {
-		consume(task)
-	}
-	harness.Emit("done", nil)
+	harness.Run("github.com/IBM/sarama",
+		map[string]func(*harness.Task){"admin": createTopic, "producer": produce, "consumer": consume})
 }

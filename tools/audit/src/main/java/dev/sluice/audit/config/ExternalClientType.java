@@ -12,9 +12,9 @@ public enum ExternalClientType {
   CONFLUENT_KAFKA("confluent-kafka", true),
   KAFKA_PYTHON("kafka-python", true),
   AIOKAFKA("aiokafka"),
-  KAFKAJS("kafkajs"),
+  KAFKAJS("kafkajs", true),
   FRANZ_GO("franz-go", true),
-  SARAMA("sarama"),
+  SARAMA("sarama", true),
   KCAT("kcat", true);
 
   private final String clientName;

@@ -156,7 +156,7 @@ public final class ExternalClient implements AuditedClient {
       case ExternalClientEvent.Logged logged -> handleLog(logged);
       case ExternalClientEvent.Rebalanced _ ->
           incidents().record(AuditMetric.REBALANCES, "partitions reassigned");
-      case ExternalClientEvent.Done _ -> {}
+      case ExternalClientEvent.Started _, ExternalClientEvent.Done _ -> {}
       default -> throw new IllegalArgumentException("Unexpected client event: " + event);
     }
   }

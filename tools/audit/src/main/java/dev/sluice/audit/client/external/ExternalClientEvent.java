@@ -5,6 +5,9 @@ import dev.sluice.audit.ledger.LogLine;
 /** An event reported by an external client on one line of its standard output. */
 sealed interface ExternalClientEvent {
 
+  /** The client received the start command. */
+  record Started() implements ExternalClientEvent {}
+
   /** A record was passed to the producer. */
   record Sent(long sequence) implements ExternalClientEvent {}
 

@@ -85,6 +85,7 @@ public final class ExternalClientProtocol {
     JsonNode node = parseJson(line);
     String event = node.path("event").asText();
     return switch (event) {
+      case "started" -> new ExternalClientEvent.Started();
       case "sent" -> new ExternalClientEvent.Sent(requireLong(node, "seq"));
       case "acked" -> new ExternalClientEvent.Acknowledged(requireLong(node, "seq"));
       case "consumed" ->
