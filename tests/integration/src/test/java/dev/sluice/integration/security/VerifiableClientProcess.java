@@ -6,17 +6,15 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.SecuredCluster;
-import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.UUID;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
 
 /**
@@ -39,24 +37,14 @@ final class VerifiableClientProcess implements AutoCloseable {
     cluster.allow("app", SecuredCluster.group(topic), AclOperation.READ);
     var config = new HashMap<>(cluster.clientConfig("app"));
     config.put("bootstrap.servers", bootstrapServers);
-    var classpath =
-        Stream.concat(
-                Stream.of(Path.of("target", "test-classes")),
-                version.classpath().entries().stream())
-            .map(Path::toString)
-            .collect(Collectors.joining(File.pathSeparator));
+    var command = new ArrayList<>(version.javaCommand("-Xmx128m"));
+    command.addAll(
+        List.of(
+            VerifiableClient.class.getName(), cluster.writeProperties(config).toString(), topic));
     this.version = version;
     this.output = directory.resolve(topic + ".out");
     this.process =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx128m",
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                classpath,
-                VerifiableClient.class.getName(),
-                cluster.writeProperties(config).toString(),
-                topic)
+        new ProcessBuilder(command)
             .redirectErrorStream(true)
             .redirectOutput(output.toFile())
             .start();
