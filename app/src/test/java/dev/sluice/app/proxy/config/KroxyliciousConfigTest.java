@@ -117,7 +117,8 @@ class KroxyliciousConfigTest {
     "root, management:",
     "root, network:",
     "cluster, filters:",
-    "ports, nodeIdRanges:"
+    "ports, nodeIdRanges:",
+    "ports, nodeIdRanges: []"
   })
   void shouldTreatKeyWithoutValueAsOmitted(String place, String yaml) {
     var result = load(place, yaml);
