@@ -150,7 +150,10 @@
             <configuration>
               <includes>
                 <include>dev/sluice/proxy/ConfigOverrides*.class</include>
+                <include>dev/sluice/proxy/KafkaFrames*.class</include>
+                <include>dev/sluice/proxy/ProxyOperations*.class</include>
                 <include>dev/sluice/proxy/ReloadSteps*.class</include>
+                <include>dev/sluice/proxy/TestSocket*.class</include>
               </includes>
             </configuration>
           </execution>
