@@ -181,7 +181,7 @@ final class BrokerDiscovery {
       return;
     }
     var plaintext = new BrokerConnector(network, TlsContexts.PLAINTEXT, _ -> {});
-    new BrokerProber(brokers.bootstrapServers(), plaintext, network)
+    new BrokerProber(brokers, plaintext, network)
         .connectToBootstrapServer(network.workerGroup().next())
         .addListener(
             (Future<Channel> attempt) -> {

@@ -15,8 +15,11 @@ import io.netty.util.concurrent.Promise;
 import io.netty.util.concurrent.PromiseNotifier;
 import java.net.ConnectException;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -41,21 +44,28 @@ final class BrokerProber {
   private final BrokerConnector connector;
   private final EventLoop probeLoop;
   private final List<Server> bootstrapServers;
+  private final BrokerAddressCache brokers;
 
-  BrokerProber(List<Endpoint> bootstrapServers, BrokerConnector connector, ProxyContext network) {
+  /** The known brokers that are not bootstrap servers. Used only on the probe loop. */
+  private final Map<Endpoint, Server> fallbacks = new HashMap<>();
+
+  BrokerProber(BrokerAddressCache brokers, BrokerConnector connector, ProxyContext network) {
+    this.brokers = brokers;
     this.connector = connector;
     this.probeLoop = network.workerGroup().next();
-    this.bootstrapServers = bootstrapServers.stream().distinct().map(Server::new).toList();
+    this.bootstrapServers =
+        brokers.bootstrapServers().stream().distinct().map(Server::new).toList();
   }
 
   /**
    * Connects to the first bootstrap server that responds to a probe now. Servers that have stopped
-   * responding are probed last. If there is only one IP address to choose from, it is not probed.
+   * responding are probed last. If none responds, any other known broker is used. If there is only
+   * one IP address to choose from, it is not probed.
    *
    * @return see {@link BrokerConnector#connect}; the error message lists every server
    */
   Future<Channel> connectToBootstrapServer(EventLoop eventLoop) {
-    if (bootstrapServers.size() > 1) {
+    if (bootstrapServers.size() > 1 || !otherBrokers().isEmpty()) {
       return connectToResponder(eventLoop);
     }
     var endpoint = bootstrapServers.getFirst().endpoint;
@@ -92,10 +102,39 @@ final class BrokerProber {
     return result;
   }
 
+  private List<Endpoint> otherBrokers() {
+    return brokers.addresses().values().stream()
+        .filter(address -> !brokers.bootstrapServers().contains(address))
+        .distinct()
+        .toList();
+  }
+
+  /**
+   * Uses other brokers only after every bootstrap server has failed a probe. A server that is
+   * merely slow takes precedence, because its name may have been moved to another cluster.
+   */
   private Future<Responder> findResponder() {
+    var others = otherBrokers();
+    fallbacks.keySet().retainAll(others);
+    if (others.isEmpty()) {
+      return probeAny(bootstrapServers);
+    }
+    var all = new ArrayList<>(bootstrapServers);
+    others.forEach(address -> all.add(fallbacks.computeIfAbsent(address, Server::new)));
+    if (bootstrapServers.stream().allMatch(server -> server.lastFailure != null)) {
+      return probeAny(all);
+    }
+    Promise<Responder> result = probeLoop.newPromise();
+    var attempt = probeAny(bootstrapServers);
+    attempt.addListener(
+        _ -> PromiseNotifier.cascade(attempt.isSuccess() ? attempt : probeAny(all), result));
+    return result;
+  }
+
+  private Future<Responder> probeAny(List<Server> servers) {
     long nowNanos = System.nanoTime();
     var attempts =
-        bootstrapServers.stream()
+        servers.stream()
             .sorted(Comparator.comparing(server -> server.isUnresponsive(nowNanos)))
             .map(server -> new Attempt<>(server.endpoint.toString(), server::probe))
             .toList();

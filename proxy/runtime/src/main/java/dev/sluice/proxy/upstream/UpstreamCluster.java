@@ -43,7 +43,7 @@ public final class UpstreamCluster {
     this.network = network;
     this.brokers = new BrokerAddressCache(config.name(), config.bootstrapServers(), gateways);
     this.connector = new BrokerConnector(network, tlsContexts, onLimitReached);
-    this.prober = new BrokerProber(config.bootstrapServers(), connector, network);
+    this.prober = new BrokerProber(brokers, connector, network);
     this.discovery =
         new BrokerDiscovery(config.name(), network, brokers, prober, connector.usesTls());
   }

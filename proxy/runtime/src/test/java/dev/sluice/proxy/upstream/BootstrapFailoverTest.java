@@ -90,6 +90,22 @@ class BootstrapFailoverTest {
   }
 
   @Test
+  void shouldUseKnownBrokerOnlyWhileBootstrapServerIsDown() throws Exception {
+    try (var bootstrap =
+            new StubBroker(StubBroker::echo, peer -> peer.write(metadata(0, second.endpoint())));
+        var proxy = serving(config(bootstrap.endpoint()))) {
+      assertEchoedAt(proxy.node(1));
+      assertEchoedAt(proxy.bootstrap());
+      assertThat(bootstrap.connectionCount()).isEqualTo(1);
+
+      bootstrap.stopAccepting();
+
+      assertEchoedAt(proxy.bootstrap());
+      assertThat(second.connectionCount()).isEqualTo(2);
+    }
+  }
+
+  @Test
   void shouldSkipBlackholedServer() throws Exception {
     try (var blackhole = new BlackholeServer();
         var proxy = serving(config(blackhole.endpoint(), second.endpoint()))) {
