@@ -27,8 +27,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("integration")
 class CompatibilityMatrixIT {
 
-  /** Cells mostly wait for their clients' timers, so two cores can run several. */
-  private static final int CONCURRENT_CELLS = 6;
+  /** Must not overload two cores: kafka-python 2.0 allows two seconds for its first connection. */
+  private static final int CONCURRENT_CELLS = 4;
 
   @TempDir private Path directory;
 
