@@ -12,6 +12,7 @@ import dev.sluice.lifecycle.VirtualClusterState.Setup;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.drain.DrainManager;
 import dev.sluice.proxy.drain.DrainOperation;
 import dev.sluice.proxy.listener.ListenerManager;
@@ -327,8 +328,17 @@ public final class VirtualCluster {
     listenerManager.rejectPending();
   }
 
+  /**
+   * Connections that are opened during a drain wait unread, and only a reload serves them later. If
+   * a client would write records to such a connection, it must be refused instead.
+   */
   private void maybeClosePortsFirst(DrainPurpose purpose) {
-    if (network.closePortsFirst() && purpose instanceof DrainPurpose.Shutdown) {
+    boolean wouldLoseRecords =
+        !(purpose instanceof DrainPurpose.Reload)
+            && generations.connectionsUpTo(Integer.MAX_VALUE).stream()
+                .anyMatch(ConnectionRegistry::hasSeenAcksZeroWithoutHandshake);
+    if (wouldLoseRecords
+        || (network.closePortsFirst() && purpose instanceof DrainPurpose.Shutdown)) {
       listenerManager.closeAll();
     }
   }

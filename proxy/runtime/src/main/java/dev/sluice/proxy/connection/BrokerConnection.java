@@ -38,6 +38,8 @@ final class BrokerConnection {
      */
     void onBrokerConnected(SocketChannel channel, FilterOriginatedRequestHandler filterRequests);
 
+    void onFirstAcksZeroRequest();
+
     /** Called when an {@code acks=0} request has completed. */
     void onServed();
 
@@ -322,7 +324,10 @@ final class BrokerConnection {
   void onAcksZeroRead() {
     pendingAcksZero++;
     sentAcksZero = true;
-    clientInfo.onAcksZeroRequest();
+    if (!clientInfo.isAcksZeroProducer()) {
+      clientInfo.onAcksZeroRequest();
+      listener.onFirstAcksZeroRequest();
+    }
   }
 
   /**

@@ -63,6 +63,7 @@ public final class ConnectionRegistry {
   /** Set on the control thread. */
   private volatile boolean released;
 
+  private volatile boolean acksZeroWithoutHandshake;
   private volatile @Nullable DrainListener drainListener;
   private volatile @Nullable ReconnectListener reconnectListener;
 
@@ -165,6 +166,18 @@ public final class ConnectionRegistry {
   /** Removes a connection switched to another generation. Called on its event loop. */
   void onSwitchedAway(ClientConnection connection) {
     remove(connection);
+  }
+
+  void onAcksZeroWithoutHandshake() {
+    acksZeroWithoutHandshake = true;
+  }
+
+  /**
+   * Returns whether any client has sent an {@code acks=0} request without ApiVersions or SASL. Such
+   * a client considers its records sent even if nothing ever reads its connection. Thread-safe.
+   */
+  public boolean hasSeenAcksZeroWithoutHandshake() {
+    return acksZeroWithoutHandshake;
   }
 
   void onFirstResponse(ClientConnection connection) {

@@ -30,12 +30,14 @@ import dev.sluice.proxy.tls.TlsConfig;
 import io.netty.channel.epoll.Epoll;
 import java.io.IOException;
 import java.net.Socket;
+import java.net.SocketException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -44,6 +46,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests drains of clients that do not close their connections after the proxy's EOF. */
@@ -84,6 +87,44 @@ class IdleClientDrainTest {
   @Test
   void shouldDrainIdleConnectionsWithoutWaitingForClient() throws Exception {
     shouldCloseIdleConnectionsInEveryOperation(Operation.DRAIN, true);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"DRAIN", "SHUTDOWN"})
+  void shouldRefuseConnectionsDuringDrainIfProducerWouldWriteWithoutHandshake(Operation operation)
+      throws Exception {
+    var forwarded = new CountDownLatch(1);
+    try (var broker =
+            new StubBroker(
+                peer -> {
+                  peer.readFrame();
+                  forwarded.countDown();
+                  peer.readToEnd();
+                });
+        var proxy = start(broker, false, DRAIN_TIMEOUT)) {
+      var producer = connect(proxy.node(1), false).write(KafkaFrames.produce(1, 0, 0));
+      forwarded.await();
+      // The incomplete request keeps the drain from finishing.
+      producer.write(KafkaFrames.produce(2, 0, 100), 0, 50);
+
+      if (operation == Operation.DRAIN) {
+        ProxyOperations.awaitResult(proxy.proxy().drain(ProxyFixture.NAME));
+      } else {
+        var _ = proxy.proxy().stop("test");
+      }
+
+      await()
+          .ignoreException(SocketException.class)
+          .untilAsserted(() -> ProxyFixture.assertRefusedAt(proxy.node(1)));
+      assertThat(proxy.status().drain()).as("drain in progress").isPresent();
+      producer.disconnect();
+      if (operation == Operation.DRAIN) {
+        proxy.awaitState(ProxyFixture.NAME, VirtualClusterState.Stopped.class);
+        ProxyOperations.awaitResult(proxy.proxy().start(ProxyFixture.NAME));
+        proxy.awaitState(ProxyFixture.NAME, VirtualClusterState.Serving.class);
+        proxy.connect().close();
+      }
+    }
   }
 
   @ParameterizedTest
