@@ -41,6 +41,9 @@ final class BrokerProber {
   /** An IP address at which a server has just responded. */
   private record Responder(Endpoint endpoint, InetAddress address) {}
 
+  /** Less than the two seconds after which kafka-python 2.0 gives up on its bootstrap server. */
+  private static final long FALLBACK_DELAY_MS = 1_000;
+
   private final BrokerConnector connector;
   private final EventLoop probeLoop;
   private final List<Server> bootstrapServers;
@@ -110,8 +113,8 @@ final class BrokerProber {
   }
 
   /**
-   * Uses other brokers only after every bootstrap server has failed a probe. A server that is
-   * merely slow takes precedence, because its name may have been moved to another cluster.
+   * Uses other brokers only if every bootstrap server has failed or is overdue. The bootstrap
+   * servers take precedence, because their names may have been moved to another cluster.
    */
   private Future<Responder> findResponder() {
     var others = otherBrokers();
@@ -126,8 +129,17 @@ final class BrokerProber {
     }
     Promise<Responder> result = probeLoop.newPromise();
     var attempt = probeAny(bootstrapServers);
+    Runnable fallBack = () -> PromiseNotifier.cascade(false, probeAny(all), result);
+    var timer = probeLoop.schedule(fallBack, FALLBACK_DELAY_MS, TimeUnit.MILLISECONDS);
     attempt.addListener(
-        _ -> PromiseNotifier.cascade(attempt.isSuccess() ? attempt : probeAny(all), result));
+        _ -> {
+          boolean fallbackPending = timer.cancel(false);
+          if (attempt.isSuccess()) {
+            result.trySuccess(attempt.getNow());
+          } else if (fallbackPending) {
+            fallBack.run();
+          }
+        });
     return result;
   }
 

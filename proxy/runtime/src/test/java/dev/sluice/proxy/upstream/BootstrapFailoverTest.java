@@ -42,6 +42,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Nothing waits for a bootstrap server that does not respond while another one does. */
 @Timeout(20)
@@ -89,8 +91,9 @@ class BootstrapFailoverTest {
     }
   }
 
-  @Test
-  void shouldUseKnownBrokerOnlyWhileBootstrapServerIsDown() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldUseKnownBrokerWhileBootstrapServerIsDown(boolean hung) throws Exception {
     try (var bootstrap =
             new StubBroker(StubBroker::echo, peer -> peer.write(metadata(0, second.endpoint())));
         var proxy = serving(config(bootstrap.endpoint()))) {
@@ -98,7 +101,11 @@ class BootstrapFailoverTest {
       assertEchoedAt(proxy.bootstrap());
       assertThat(bootstrap.connectionCount()).isEqualTo(1);
 
-      bootstrap.stopAccepting();
+      if (hung) {
+        bootstrap.setHung(true);
+      } else {
+        bootstrap.stopAccepting();
+      }
 
       assertEchoedAt(proxy.bootstrap());
       assertThat(second.connectionCount()).isEqualTo(2);
