@@ -172,7 +172,7 @@ public final class FrameValidator {
 
   private static String describeInvalidHeader(short key, short version) {
     if (!ApiKeys.hasId(key) || version < 0 || version > MAX_PLAUSIBLE_VERSION) {
-      return "an unknown API key or version. Check which client is connecting to this port, and that it sends SaslHandshake before its SASL credentials.";
+      return "an unknown API key or version. The values are not logged, because they may be SASL credentials sent without a handshake. Check which client is connecting to this port.";
     }
     if (!ApiRegistry.isApiSupported(key)) {
       return "unsupported API key " + key + ". Check which client is connecting to this port.";

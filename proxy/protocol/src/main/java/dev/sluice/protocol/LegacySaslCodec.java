@@ -120,7 +120,7 @@ public final class LegacySaslCodec {
     // The error code is the first field of both responses.
     var error = Errors.forCode(frame.getShort(frame.readerIndex() + KEY_INDEX + Integer.BYTES));
     if (error != Errors.NONE) {
-      throw new IOException("SASL authentication failed with " + error.name());
+      throw new IOException("the client could not authenticate: " + error.name());
     }
     if (!(response.body() instanceof SaslAuthenticateResponseData body)) {
       return Unpooled.EMPTY_BUFFER;
