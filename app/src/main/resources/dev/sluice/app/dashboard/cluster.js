@@ -117,7 +117,7 @@ function renderBroker({ nodeId, address, reachable, lastResponseAt, lastError, l
 /** Warns about brokers that are not advertised to clients. */
 const renderUnmappedNodes = ({ unmappedNodeIds = [] }) =>
   unmappedNodeIds.length > 0 &&
-  element("p", { class: "warning" }, `Clients cannot reach these brokers: ${unmappedNodeIds.join(", ")}. Add their IDs to nodeIdRanges, or increase nodePortCount.`);
+  element("p", { class: "warning" }, `Clients cannot reach these brokers: ${unmappedNodeIds.join(", ")}. Increase nodePortCount or, if the gateway already has nodeIdRanges, add the IDs at their end.`);
 
 /** Renders the progress of draining the virtual cluster or its previous generation. */
 function renderDrain(cluster, limit = Infinity) {

@@ -114,13 +114,23 @@ class CommandLineFactoryTest {
     "--bootstrap-server kafka, --bootstrap-server must be HOST:PORT",
     "--bootstrap-server k:1 --listen 0.0.0.0:9192, not a wildcard address",
     "--bootstrap-server k:1 --listen localhost:9190, --listen: port 9190 is used by both",
+    "--bootstrap-server k:1 --listen localhost:65535, up to 64 ports from 65536 and need at least 3",
+    "--bootstrap-server SASL_SSL://k:1, Add --upstream-tls",
     "--bootstrap-server k:1 --management-port 70000, --management-port: must be",
     "--bootstrap-server localhost:9192, --bootstrap-server: bootstrapServers points to this proxy",
     "--bootstrap-server k:1 --upstream-ca missing, Cannot read the --upstream-ca"
   })
   void shouldRejectInvalidProxyOptions(String arguments, String message) {
     assertThat(run(("proxy " + arguments).split(" ", -1))).isEqualTo(ExitStatus.USAGE_ERROR);
-    assertThat(err.toString()).contains(message);
+    assertThat(err.toString()).contains(message).doesNotContain("on line");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"PLAINTEXT://a:1, a:1", "SASL_SSL://[::1]:2 --upstream-tls, [::1]:2"})
+  void shouldIgnoreListenerNameOfBootstrapServer(String arguments, String expected) {
+    assertThat(run(("proxy --print-config --bootstrap-server " + arguments).split(" ", -1)))
+        .isEqualTo(ExitStatus.SUCCESS);
+    assertThat(out.toString()).contains("bootstrapServers: \"" + expected + "\"");
   }
 
   @Test

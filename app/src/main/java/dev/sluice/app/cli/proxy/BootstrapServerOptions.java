@@ -81,7 +81,7 @@ final class BootstrapServerOptions {
   String toYaml(CommandLine command) {
     var servers =
         bootstrapServers.stream()
-            .map(server -> parseAddress(command, "--bootstrap-server", server).toString())
+            .map(server -> parseBootstrapServer(command, server).toString())
             .collect(Collectors.joining(","));
     var address = parseAddress(command, "--listen", listen);
     if (ConfigValueParser.parseIpAddress(address.host())
@@ -89,7 +89,7 @@ final class BootstrapServerOptions {
         .isPresent()) {
       throw new ParameterException(
           command,
-          "--listen needs a host that clients can connect to, not a wildcard address. To listen on all interfaces, save the output of --print-config and remove bindAddress.");
+          "--listen needs a host that clients can connect to, not a wildcard address. To listen on all interfaces, give --listen this host's name, add --print-config, remove bindAddress from the output and use it with --config.");
     }
     return """
         management:
@@ -124,6 +124,19 @@ final class BootstrapServerOptions {
     // Absolute, because a relative path would depend on where the printed file is saved.
     return "\n      tls:\n        trust: { storeFile: %s, storeType: PEM }"
         .formatted(quote(upstreamCa.toAbsolutePath().toString()));
+  }
+
+  /** Like Kafka's tools, accepts a listener name such as {@code PLAINTEXT://} and ignores it. */
+  private Endpoint parseBootstrapServer(CommandLine command, String text) {
+    var server = text.strip();
+    if (server.matches("(?i)(SASL_)?SSL://.*") && !upstreamTls && upstreamCa == null) {
+      throw new ParameterException(
+          command,
+          "--bootstrap-server "
+              + server
+              + " is a TLS listener. Add --upstream-tls or --upstream-ca.");
+    }
+    return parseAddress(command, "--bootstrap-server", server.replaceFirst("^[\\w.-]+://", ""));
   }
 
   private static Endpoint parseAddress(CommandLine command, String option, String text) {

@@ -43,7 +43,7 @@ public final class ProxyCommand implements Callable<Integer> {
 
   /** The log names configuration keys, which mean little to someone who has no file. */
   private static final String FAILURE_HINT =
-      "The proxy has failed; the log above has the cause. Check --bootstrap-server and --upstream-ca, or choose other ports with --listen.";
+      "The proxy has failed; the log above has the cause. Check --bootstrap-server and --upstream-ca. --listen needs an address of this host and a free port, followed by 64 free ports for the brokers.";
 
   private final Terminal terminal;
   private final ProxyConfigOption.LoaderFactory loaderFactory;
@@ -105,9 +105,13 @@ public final class ProxyCommand implements Callable<Integer> {
   }
 
   private String format(ConfigIssue issue) {
-    return file == null
-        ? BootstrapServerOptions.optionFor(issue.path()) + ": " + issue.message()
-        : issue.format(file.toString());
+    if (file != null) {
+      return issue.format(file.toString());
+    }
+    // A line number would refer to the generated configuration, which the user has not seen.
+    return BootstrapServerOptions.optionFor(issue.path())
+        + ": "
+        + issue.message().replaceFirst(" on line \\d+$", "");
   }
 
   private CommandLine commandLine() {

@@ -144,7 +144,7 @@ final class StatusTable {
     var warnings = new ArrayList<String>();
     for (int nodeId : cluster.unmappedNodeIds()) {
       warnings.add(
-          "%s: broker %d has no port, so clients cannot use the partitions it leads. Add it to nodeIdRanges, or increase nodePortCount."
+          "%s: broker %d has no port, so clients cannot use the partitions it leads. Increase nodePortCount or, if the gateway already has nodeIdRanges, add the ID at their end."
               .formatted(cluster.name(), nodeId));
     }
     return warnings;

@@ -61,6 +61,7 @@ public final class ManagementServer implements AutoCloseable {
         .addKeyValue("bindAddress", config.bindAddress())
         .addKeyValue("port", javalin.port())
         .addKeyValue("scheme", config.scheme())
+        .addKeyValue("dashboard", config.localUrl(javalin.port()))
         .log("Management API is listening");
     if (config.isExposedWithoutTls()) {
       LOG.atWarn()

@@ -1,6 +1,8 @@
 package dev.sluice.app.proxy.config;
 
+import dev.sluice.app.config.ConfigValueParser;
 import dev.sluice.lifecycle.Readiness;
+import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.tls.TlsConfig;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -52,6 +54,15 @@ public record ManagementConfig(
   /** Returns the URL scheme of the API. */
   public String scheme() {
     return tls.isPresent() ? "https" : "http";
+  }
+
+  /** Returns the URL at which a browser on this host reaches the API and the dashboard. */
+  public String localUrl(int boundPort) {
+    boolean wildcard =
+        ConfigValueParser.parseIpAddress(bindAddress)
+            .filter(InetAddress::isAnyLocalAddress)
+            .isPresent();
+    return scheme() + "://" + new Endpoint(wildcard ? "localhost" : bindAddress, boundPort);
   }
 
   /**

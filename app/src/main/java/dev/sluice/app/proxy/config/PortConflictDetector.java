@@ -124,7 +124,8 @@ final class PortConflictDetector {
         config.bootstrapAddress().port(),
         owner + " (bootstrap)");
     long nodeCount = config.nodePortCount();
-    if (!checkRange(section, key, nodes.startPort(), nodeCount)) {
+    boolean hasDefaultSize = config.hasAutomaticPorts() && !section.has("nodePortCount");
+    if (!checkRange(section, key, nodes.startPort(), nodeCount, hasDefaultSize)) {
       return;
     }
     checkRange(
@@ -133,7 +134,8 @@ final class PortConflictDetector {
             ? "advertisedNodeStartPort"
             : "advertisedBootstrapAddress",
         nodes.advertisedStartPort(),
-        nodeCount);
+        nodeCount,
+        hasDefaultSize);
     var port = nodes.startPort();
     for (var range : nodes.ranges()) {
       for (long nodeId = range.start(); nodeId <= range.end(); nodeId++) {
@@ -143,23 +145,27 @@ final class PortConflictDetector {
     for (int i = 0; i < nodes.automaticPorts(); i++) {
       claim(section.path(key), bindAddress, port++, owner + " (broker port)");
     }
-    if (config.hasAutomaticPorts() && !section.has("nodePortCount")) {
+    if (hasDefaultSize) {
       defaultSized.add(BindAddress.of(bindAddress, nodes.startPort()));
     }
   }
 
-  private static boolean checkRange(ConfigTreeNode section, String key, int firstPort, long count) {
+  private static boolean checkRange(
+      ConfigTreeNode section, String key, int firstPort, long count, boolean hasDefaultSize) {
     long lastPort = firstPort + count - 1;
     if (firstPort >= 1 && lastPort <= MAX_PORT) {
       return true;
     }
+    var need =
+        hasDefaultSize
+            ? "brokers use up to %d ports from %d and need at least %d"
+                .formatted(DEFAULT_NODE_PORTS, firstPort, count)
+            : "%d nodes need ports %d to %d".formatted(count, firstPort, lastPort);
     section.error(
         key,
-        "%d nodes need ports %d to %d, but the %s"
+        "%s, but the %s"
             .formatted(
-                count,
-                firstPort,
-                lastPort,
+                need,
                 firstPort < 1 ? "lowest valid port is 1" : "highest valid port is " + MAX_PORT));
     return false;
   }

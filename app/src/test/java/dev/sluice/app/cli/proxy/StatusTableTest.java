@@ -50,7 +50,7 @@ class StatusTableTest {
         .hasSize(3)
         .last()
         .isEqualTo(
-            "orders: broker 4 has no port, so clients cannot use the partitions it leads. Add it to nodeIdRanges, or increase nodePortCount.");
+            "orders: broker 4 has no port, so clients cannot use the partitions it leads. Increase nodePortCount or, if the gateway already has nodeIdRanges, add the ID at their end.");
   }
 
   @Test

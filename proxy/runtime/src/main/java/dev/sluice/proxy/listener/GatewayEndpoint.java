@@ -51,14 +51,14 @@ public record GatewayEndpoint(
     return isAutomatic() ? OptionalInt.of(gateway.nodeIdAt(localAddress.getPort())) : nodeId;
   }
 
-  private boolean isAutomatic() {
+  boolean isAutomatic() {
     return nodeId.isPresent() && nodeId.getAsInt() == NodeAddressMapping.UNASSIGNED;
   }
 
   /** Returns a description such as {@code node 1 of gateway local}. */
   String description() {
     if (isAutomatic()) {
-      return "a broker port of " + gateway;
+      return "one of the " + gateway.config().nodePortCount() + " broker ports of " + gateway;
     }
     return (nodeId.isPresent() ? "node " + nodeId.getAsInt() : "bootstrap") + " of " + gateway;
   }

@@ -131,7 +131,7 @@ public final class ListenerManager {
               .addListener(
                   future -> {
                     if (!future.isSuccess()) {
-                      failures.add(PortBindException.Failure.of(endpoint, future.cause()));
+                      failures.add(new PortBindException.Failure(endpoint, future.cause()));
                     }
                     attempt.setSuccess(null);
                   });

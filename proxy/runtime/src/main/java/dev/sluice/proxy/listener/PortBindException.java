@@ -2,24 +2,26 @@ package dev.sluice.proxy.listener;
 
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.TruncatedListFormat;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /** Indicates that at least one of a generation's ports could not be bound. */
 public final class PortBindException extends Exception {
 
   private static final long serialVersionUID = 1L;
 
-  /**
-   * The failure of one port.
-   *
-   * @param description the port's role, such as {@code node 1 of gateway local}
-   */
-  record Failure(int port, String description, Throwable cause) {
+  private static final Comparator<Failure> BOOTSTRAP_FIRST =
+      Comparator.comparing((Failure failure) -> failure.endpoint().nodeId().isPresent())
+          .thenComparingInt(Failure::port);
 
-    static Failure of(GatewayEndpoint endpoint, Throwable cause) {
-      return new Failure(endpoint.localAddress().getPort(), endpoint.description(), cause);
+  /** The failure of one port. */
+  record Failure(GatewayEndpoint endpoint, Throwable cause) {
+
+    int port() {
+      return endpoint.localAddress().getPort();
     }
 
     /** Checks the message, which unlike the exception type is the same for all transports. */
@@ -28,14 +30,15 @@ public final class PortBindException extends Exception {
       return message != null && message.contains("already in use");
     }
 
-    private String format(Map<Integer, String> owners) {
-      var reason =
-          isAddressInUse()
-              ? Optional.ofNullable(owners.get(port))
-                  .map(owner -> "is already in use by " + owner)
-                  .orElse("is already in use")
-              : "cannot be bound: " + cause.getMessage();
-      return "port " + port + " (" + description + ") " + reason;
+    private String reason(Map<Integer, String> owners) {
+      if (isAddressInUse()) {
+        var owner = owners.get(port());
+        return owner == null ? "is already in use" : "is already in use by " + owner;
+      }
+      return "cannot be bound on "
+          + endpoint.localAddress().getHostString()
+          + ": "
+          + cause.getMessage();
     }
   }
 
@@ -43,7 +46,7 @@ public final class PortBindException extends Exception {
 
   PortBindException(List<Failure> failures) {
     super("Cannot bind " + failures);
-    this.failures = List.copyOf(failures);
+    this.failures = failures.stream().sorted(BOOTSTRAP_FIRST).toList();
   }
 
   public List<Integer> portsInUse() {
@@ -56,15 +59,27 @@ public final class PortBindException extends Exception {
    * @param owners descriptions of the known port owners, by port
    */
   public InitializationException toInitializationException(Map<Integer, String> owners) {
-    var ports = TruncatedListFormat.format(failures, failure -> failure.format(owners));
-    return failures.stream().allMatch(Failure::isAddressInUse)
-        ? new InitializationException(
-            "port_busy",
-            "Cannot listen: " + ports + ". Free the ports or configure different ones.")
-        : new InitializationException(
-            "bind_failed",
-            "Cannot listen: "
-                + ports
-                + ". Check that bindAddress is a local address and that this process may bind the ports.");
+    // Other errors usually affect all ports of an address, so each is reported only once.
+    var reported = new HashSet<String>();
+    var ports = new ArrayList<String>();
+    for (var failure : failures) {
+      var reason = failure.reason(owners);
+      if (failure.isAddressInUse() || reported.add(reason)) {
+        ports.add(
+            "port " + failure.port() + " (" + failure.endpoint().description() + ") " + reason);
+      }
+    }
+    var problem = "Cannot listen: " + TruncatedListFormat.format(ports) + ". ";
+    if (!failures.stream().allMatch(Failure::isAddressInUse)) {
+      return new InitializationException(
+          "bind_failed",
+          problem
+              + "Check that bindAddress is a local address and that this process may bind the ports.");
+    }
+    var remedy =
+        failures.stream().anyMatch(failure -> failure.endpoint().isAutomatic())
+            ? "Free the ports, move the block of broker ports, or shorten it with nodePortCount."
+            : "Free the ports or configure different ones.";
+    return new InitializationException("port_busy", problem + remedy);
   }
 }
