@@ -59,6 +59,12 @@ class ApiReferencePageTest {
                     .append(": ")
                     .append(exemption.getValue())
                     .append(".\n"));
+    page.append(
+        """
+
+        DescribeConfigs also returns the brokers' `listeners` and `advertised.listeners` unchanged, in every version, to principals with the
+        DescribeConfigs permission.
+        """);
     page.append("\n## Unsupported APIs\n\n");
     page.append("The proxy does not advertise these inter-broker APIs: ");
     page.append(

@@ -85,7 +85,7 @@ public final class ProxyMetricDefinitions {
       MetricDefinition.counter(
           "sluice.disconnects",
           "Closed client connections, by cause.",
-          "Clients reconnect often. `upstream_…` indicates a broker problem, `filtered` a filter, and `bad_request` a non-Kafka client.",
+          "Clients reconnect often. `upstream_…` indicates a broker problem, `filtered` a filter, and `bad_request` a non-Kafka client or an API version that a filter withholds.",
           CLUSTER_LABEL,
           CAUSE_LABEL);
   static final MetricDefinition LIMIT =
