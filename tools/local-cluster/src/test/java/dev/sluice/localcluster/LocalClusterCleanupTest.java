@@ -67,6 +67,7 @@ class LocalClusterCleanupTest {
   }
 
   @Test
+  @Tag("acceptance")
   void shouldCleanUpWhenOwnerExitsWithoutClosing() throws Exception {
     owner.getOutputStream().close();
 
@@ -74,6 +75,7 @@ class LocalClusterCleanupTest {
   }
 
   @Test
+  @Tag("acceptance")
   void shouldKillPausedNodeWhenOwnerIsKilled() {
     cluster.node(1).pause();
     owner.destroyForcibly();
@@ -89,6 +91,7 @@ class LocalClusterCleanupTest {
   }
 
   @Test
+  @Tag("acceptance")
   void shouldKillPausedNodeWhenSupervisorIsKilled() {
     cluster.node(1).pause();
     supervisor.destroyForcibly();
@@ -97,6 +100,7 @@ class LocalClusterCleanupTest {
   }
 
   @Test
+  @Tag("acceptance")
   void shouldCleanUpWhenSupervisorIsTerminated() {
     supervisor.destroy();
 
@@ -104,6 +108,7 @@ class LocalClusterCleanupTest {
   }
 
   @Test
+  @Tag("acceptance")
   void shouldStopNodesWhenSupervisorAndReaperAreKilled() {
     reaper().destroyForcibly();
     supervisor.destroyForcibly();
@@ -112,6 +117,7 @@ class LocalClusterCleanupTest {
   }
 
   @Test
+  @Tag("acceptance")
   void shouldReplaceKilledReaper() {
     long killedPid = reaper().pid();
     reaper().destroyForcibly();
