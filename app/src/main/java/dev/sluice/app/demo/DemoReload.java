@@ -71,7 +71,7 @@ final class DemoReload {
             .toList();
     return new ProxyServerConfig(
         current.management(),
-        new ProxyConfig(proxy.network(), proxy.onFailure(), proxy.closePortsFirst(), clusters),
+        new ProxyConfig(proxy.network(), proxy.onFailure(), proxy.shutdown(), clusters),
         current.escalation(),
         current.reload());
   }

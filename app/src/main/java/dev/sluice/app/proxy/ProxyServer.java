@@ -102,11 +102,7 @@ public final class ProxyServer implements AutoCloseable {
     }
     this.management =
         ManagementServer.start(
-            connector,
-            config.proxy().network().shutdownTimeout(),
-            proxy,
-            reloader,
-            registry::scrape);
+            connector, config.proxy().maxShutdownDuration(), proxy, reloader, registry::scrape);
     configFile.path().ifPresent(file -> watchers.add(watchConfigFile(file, configFile, reloader)));
     watchers.add(watchReferencedFiles(reloader));
     watchers.forEach(FileWatcher::start);
@@ -200,7 +196,7 @@ public final class ProxyServer implements AutoCloseable {
    */
   public Optional<ShutdownResult> awaitShutdown() throws InterruptedException {
     var shutdownFuture = proxy.terminationFuture().toCompletableFuture();
-    var timeout = config.proxy().network().shutdownTimeout().plus(SHUTDOWN_MARGIN);
+    var timeout = config.proxy().maxShutdownDuration().plus(SHUTDOWN_MARGIN);
     while (true) {
       var stopping = proxy.isStopping();
       try {

@@ -52,6 +52,7 @@ public final class Proxy {
   private final ControlExecutor controlExecutor;
   private final VirtualClusterManager clusterManager;
   private final ReloadCoordinator reloadCoordinator;
+  private final Duration shutdownDelay;
   private final CompletableFuture<ShutdownResult> terminationFuture = new CompletableFuture<>();
 
   private boolean terminating;
@@ -72,7 +73,7 @@ public final class Proxy {
             task -> Thread.ofVirtual().name("tls-task").start(task),
             controlExecutor,
             config.network(),
-            config.closePortsFirst(),
+            config.shutdown().closePortsFirst(),
             registry,
             new ProxyMetrics(registry, config.network()),
             clock);
@@ -80,6 +81,7 @@ public final class Proxy {
     this.clusterManager =
         new VirtualClusterManager(config, network, listenerContext, listener, this::terminate);
     this.reloadCoordinator = new ReloadCoordinator(clusterManager, network);
+    this.shutdownDelay = config.shutdown().delay();
     clusterManager.registerReloadHooks(reloadCoordinator);
     LOG.atDebug().addKeyValue("transport", transport.name()).log("Proxy created");
   }
@@ -233,13 +235,23 @@ public final class Proxy {
   }
 
   /**
-   * Shuts down gracefully, waiting for in-flight requests up to the shutdown timeout. Idempotent.
+   * Shuts down gracefully. The proxy keeps serving for the configured shutdown delay, and then
+   * waits for in-flight requests up to the shutdown timeout. Idempotent.
    *
    * @param reason the reason to log
    */
   public CompletionStage<ShutdownResult> stop(String reason) {
+    return stop(reason, shutdownDelay);
+  }
+
+  /**
+   * Like {@link #stop(String)}, but with the given delay. A delay of zero also ends the delay of an
+   * earlier request.
+   */
+  public CompletionStage<ShutdownResult> stop(String reason, Duration delay) {
     try {
-      controlExecutor.execute(() -> clusterManager.shutdown(new ShutdownResult(false, reason)));
+      controlExecutor.execute(
+          () -> clusterManager.requestShutdown(new ShutdownResult(false, reason), delay));
     } catch (RejectedExecutionException _) {
       // The proxy has already shut down.
     }
@@ -254,7 +266,7 @@ public final class Proxy {
     return terminationFuture;
   }
 
-  /** Returns whether shutdown has started or completed. */
+  /** Returns whether a shutdown has been requested, even if its delay has not passed yet. */
   public boolean isStopping() {
     return clusterManager.shutdownResult().isPresent();
   }

@@ -18,6 +18,7 @@ import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.ProxyConfig;
+import dev.sluice.proxy.config.ShutdownConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ClientConnection;
 import dev.sluice.proxy.connection.ConnectionChannels;
@@ -136,13 +137,16 @@ public final class ProxyFixture implements AutoCloseable {
     return new ProxyFixture(new ProxyConfig(network, policy, clusters), listener);
   }
 
-  /** Starts a proxy that closes its ports before it drains on shutdown. */
-  public static ProxyFixture servingWithClosePortsFirst(StubBroker broker) {
+  /** Starts a proxy with the given shutdown settings and waits until it is serving. */
+  public static ProxyFixture servingWithShutdown(StubBroker broker, ShutdownConfig shutdown) {
     var cluster = clusterConfig(NAME, broker.endpoint(), FreePorts.allocateRange(NODES + 1));
     var fixture =
         new ProxyFixture(
             new ProxyConfig(
-                NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, true, List.of(cluster)),
+                NetworkConfig.DEFAULT,
+                VirtualClusterFailurePolicy.DEFAULT,
+                shutdown,
+                List.of(cluster)),
             (_, _, _) -> {});
     fixture.awaitState(NAME, VirtualClusterState.Serving.class);
     return fixture;

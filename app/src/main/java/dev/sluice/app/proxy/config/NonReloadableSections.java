@@ -33,7 +33,8 @@ public final class NonReloadableSections {
     sections.put(
         "management.readinessRequiresUpstream", c -> c.management().readinessRequiresUpstream());
     sections.put("management.endpoints.prometheus", c -> c.management().prometheus());
-    sections.put("shutdown.closePortsFirst", c -> c.proxy().closePortsFirst());
+    sections.put("shutdown.delay", c -> c.proxy().shutdown().delay());
+    sections.put("shutdown.closePortsFirst", c -> c.proxy().shutdown().closePortsFirst());
     sections.put("network.proxy.workerThreadCount", c -> c.proxy().network().workerThreads());
     sections.put("network.proxy.shutdownTimeout", c -> c.proxy().network().shutdownTimeout());
     sections.put("network.proxy.idleTimeout", c -> c.proxy().network().idleTimeout());

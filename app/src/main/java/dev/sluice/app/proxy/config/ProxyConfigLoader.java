@@ -7,7 +7,9 @@ import dev.sluice.app.config.FileReadResult;
 import dev.sluice.app.config.TlsConfigParser;
 import dev.sluice.app.config.YamlDocument;
 import dev.sluice.proxy.config.ProxyConfig;
+import dev.sluice.proxy.config.ShutdownConfig;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -106,10 +108,13 @@ public final class ProxyConfigLoader {
         new VirtualClusterConfigParser(targets, network, ports, filters, tls).parse(root);
     targets.warnAboutUnused();
     filters.warnAboutUnused();
-    boolean closePortsFirst = root.child("shutdown").getBoolean("closePortsFirst").orElse(false);
+    var shutdownNode = root.child("shutdown");
+    var shutdown =
+        new ShutdownConfig(
+            shutdownNode.getDuration("delay").orElse(Duration.ZERO),
+            shutdownNode.getBoolean("closePortsFirst").orElse(false));
     var proxy =
-        new ProxyConfig(
-            network, FailurePolicyConfigParser.parsePolicy(root), closePortsFirst, clusters);
+        new ProxyConfig(network, FailurePolicyConfigParser.parsePolicy(root), shutdown, clusters);
     return new ProxyServerConfig(
         management,
         proxy,

@@ -31,6 +31,7 @@ class NonReloadableSectionsTest {
         "management.readiness | management: { readiness: any }",
         "management.readinessRequiresUpstream | management: { readinessRequiresUpstream: true }",
         "management.endpoints.prometheus | management: { endpoints: {} }",
+        "shutdown.delay | shutdown: { delay: 5s }",
         "shutdown.closePortsFirst | shutdown: { closePortsFirst: true }",
         "network.proxy.workerThreadCount | network: { proxy: { workerThreadCount: 7 } }",
         "network.proxy.shutdownTimeout | network: { proxy: { shutdownTimeout: 7s } }",

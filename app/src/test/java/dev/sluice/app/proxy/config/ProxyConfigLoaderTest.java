@@ -324,11 +324,19 @@ class ProxyConfigLoaderTest {
   }
 
   @Test
+  void shouldAddShutdownDelayToShutdownDuration() {
+    var delayed = loadValid("shutdown: { delay: 10s }\n" + MINIMAL_CONFIG).proxy();
+    assertThat(delayed.shutdown().delay()).hasSeconds(10);
+    assertThat(delayed.maxShutdownDuration()).hasSeconds(25);
+    assertThat(loadValid(MINIMAL_CONFIG).proxy().shutdown().delay()).isZero();
+  }
+
+  @Test
   void shouldClosePortsFirstOnlyWhenConfigured() {
     var yaml = "shutdown: { closePortsFirst: true }\n" + MINIMAL_CONFIG;
 
-    assertThat(loadValid(MINIMAL_CONFIG).proxy().closePortsFirst()).isFalse();
-    assertThat(loadValid(yaml).proxy().closePortsFirst()).isTrue();
+    assertThat(loadValid(MINIMAL_CONFIG).proxy().shutdown().closePortsFirst()).isFalse();
+    assertThat(loadValid(yaml).proxy().shutdown().closePortsFirst()).isTrue();
   }
 
   @Test

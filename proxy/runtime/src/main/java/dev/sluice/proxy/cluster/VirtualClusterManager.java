@@ -9,12 +9,17 @@ import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
+import dev.sluice.lifecycle.VirtualClusterState.Draining;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
+import dev.sluice.lifecycle.VirtualClusterState.Initializing;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.Setup;
 import dev.sluice.lifecycle.VirtualClusterState.StopReason;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.listener.ListenerRegistries;
+import dev.sluice.proxy.net.ControlExecutor;
 import dev.sluice.proxy.net.ProxyContext;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
@@ -30,6 +35,7 @@ import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -63,7 +69,11 @@ public final class VirtualClusterManager {
 
   private @Nullable ReloadHooks reloadHooks;
   private boolean barrierOpened;
+
+  /** Set when a shutdown is requested, which precedes its start by the shutdown delay. */
   private volatile @Nullable ShutdownResult shutdownResult;
+
+  private boolean shuttingDown;
 
   /**
    * Creates the virtual clusters without starting them.
@@ -114,9 +124,14 @@ public final class VirtualClusterManager {
     return Objects.requireNonNull(reloadHooks, "reloadHooks");
   }
 
-  /** Returns the cause of the shutdown, if one has started. */
+  /** Returns the cause of the shutdown, if one has been requested. */
   public Optional<ShutdownResult> shutdownResult() {
     return Optional.ofNullable(shutdownResult);
+  }
+
+  /** Returns whether the shutdown delay has passed. Use only on the control thread. */
+  public boolean isShuttingDown() {
+    return shuttingDown;
   }
 
   public void start() {
@@ -152,7 +167,7 @@ public final class VirtualClusterManager {
 
   /** Adds or starts a virtual cluster with the given barrier, which {@link #admit} opens. */
   public TransitionResult add(VirtualClusterConfig clusterConfig, Barrier barrier) {
-    if (shutdownResult != null) {
+    if (shuttingDown) {
       return CommandRejections.shuttingDown();
     }
     var existing = clusters.get(clusterConfig.name());
@@ -274,14 +289,15 @@ public final class VirtualClusterManager {
           "Virtual cluster "
               + after.name()
               + " has failed, which stops the proxy because proxy.onVirtualClusterFailure.serve is 'none' (use 'remaining' to keep it running): ";
-      shutdown(new ShutdownResult(true, reason + decision.cause()));
+      requestShutdown(
+          new ShutdownResult(true, reason + decision.cause()), config.shutdown().delay());
     }
     maybeCompleteStartupOrShutdown();
   }
 
   private void maybeCompleteStartupOrShutdown() {
     var states = clusters.values().stream().map(VirtualCluster::state).toList();
-    if (shutdownResult != null) {
+    if (shuttingDown) {
       if (states.stream().allMatch(VirtualClusterState.Stopped.class::isInstance)) {
         completeShutdownWhenReleased();
       }
@@ -291,13 +307,51 @@ public final class VirtualClusterManager {
     }
   }
 
-  public void shutdown(ShutdownResult result) {
-    if (shutdownResult != null) {
+  /**
+   * Shuts down after a delay, during which all virtual clusters work as usual. The delay is skipped
+   * if none of them could have clients. The first request determines the result.
+   */
+  public void requestShutdown(ShutdownResult result, Duration delay) {
+    boolean first = shutdownResult == null;
+    if (first) {
+      shutdownResult = result;
+    }
+    if (delay.isZero() || !mayHaveClients()) {
+      shutdown();
+    } else if (first) {
+      LOG.atInfo()
+          .addKeyValue("reason", result.reason())
+          .log(
+              "Reporting unready and serving for another {} (shutdown.delay) before shutting down",
+              DurationFormat.format(delay));
+      var _ =
+          network
+              .controlExecutor()
+              .schedule(
+                  () -> ControlExecutor.runGuarded(this::shutdown),
+                  delay.toMillis(),
+                  TimeUnit.MILLISECONDS);
+    }
+  }
+
+  private boolean mayHaveClients() {
+    return clusters.values().stream()
+        .anyMatch(
+            cluster ->
+                switch (cluster.state()) {
+                  case Serving _, Draining _ -> true;
+                  case Initializing initializing -> !(initializing.setup() instanceof Setup.Fresh);
+                  case Failed _, Stopped _ -> false;
+                });
+  }
+
+  private void shutdown() {
+    if (shuttingDown) {
       return;
     }
-    shutdownResult = result;
+    shuttingDown = true;
     LOG.atInfo()
-        .addKeyValue("reason", result.reason())
+        .addKeyValue("reason", shutdownResult().orElseThrow().reason())
         .addKeyValue("shutdownTimeout", DurationFormat.format(config.network().shutdownTimeout()))
         .log("Shutting down");
     reloadHooks().onShutdown();

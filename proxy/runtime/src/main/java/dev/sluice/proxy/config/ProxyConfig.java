@@ -1,6 +1,7 @@
 package dev.sluice.proxy.config;
 
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
+import java.time.Duration;
 import java.util.List;
 
 /**
@@ -9,25 +10,29 @@ import java.util.List;
  *
  * @param network the thread and timeout settings
  * @param onFailure the policy for failed virtual clusters
- * @param closePortsFirst whether a shutdown closes ports before draining; suits load balancers with
- *     TCP health checks, but causes more client warnings
+ * @param shutdown the settings for a graceful shutdown
  * @param virtualClusters the virtual clusters in configuration order
  */
 public record ProxyConfig(
     NetworkConfig network,
     VirtualClusterFailurePolicy onFailure,
-    boolean closePortsFirst,
+    ShutdownConfig shutdown,
     List<VirtualClusterConfig> virtualClusters) {
 
   public ProxyConfig {
     virtualClusters = List.copyOf(virtualClusters);
   }
 
-  /** Creates a configuration that closes ports after draining on shutdown. */
+  /** Creates a configuration with the default shutdown settings. */
   public ProxyConfig(
       NetworkConfig network,
       VirtualClusterFailurePolicy onFailure,
       List<VirtualClusterConfig> virtualClusters) {
-    this(network, onFailure, false, virtualClusters);
+    this(network, onFailure, ShutdownConfig.DEFAULT, virtualClusters);
+  }
+
+  /** Returns the longest time that a graceful shutdown takes: the delay plus the drain. */
+  public Duration maxShutdownDuration() {
+    return shutdown.delay().plus(network.shutdownTimeout());
   }
 }

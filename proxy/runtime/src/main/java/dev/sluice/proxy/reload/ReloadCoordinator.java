@@ -105,7 +105,7 @@ public final class ReloadCoordinator implements ReloadHooks {
   }
 
   private void start(long reloadId) {
-    if (clusterManager.shutdownResult().isPresent()) {
+    if (clusterManager.isShuttingDown()) {
       completeWithoutRunning(reloadId, Outcome.ABORTED);
       apply(queue.complete());
       return;
@@ -126,7 +126,7 @@ public final class ReloadCoordinator implements ReloadHooks {
   private void onReloadComplete(QueuedReload queued, ReloadReport report) {
     activeReload = null;
     queued.future().complete(report);
-    if (clusterManager.shutdownResult().isPresent()) {
+    if (clusterManager.isShuttingDown()) {
       apply(queue.complete());
     } else {
       // Deferred so that the actions of the current transition run first.

@@ -121,7 +121,7 @@ final class ReloadExecution {
     if (transition.state().isDone() && !done) {
       done = true;
       clusterManager.reorder(List.copyOf(desiredConfigs.keySet()));
-      if (clusterManager.shutdownResult().isPresent()) {
+      if (clusterManager.isShuttingDown()) {
         // Cannot wait: the control thread stops once everything is released.
         onComplete.accept(report());
       } else {

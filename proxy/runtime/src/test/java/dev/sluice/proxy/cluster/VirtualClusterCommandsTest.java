@@ -17,6 +17,8 @@ import dev.sluice.proxy.ReloadSteps;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.config.ShutdownConfig;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -119,7 +121,8 @@ class VirtualClusterCommandsTest {
                   mayRespond.await();
                   client.write(KafkaFrames.echoResponse(first));
                 });
-        var proxy = ProxyFixture.servingWithClosePortsFirst(broker);
+        var proxy =
+            ProxyFixture.servingWithShutdown(broker, new ShutdownConfig(Duration.ZERO, true));
         var client = proxy.connect()) {
       client.write(KafkaFrames.heartbeat(1));
       await().until(broker::connectionCount, count -> count == 1);
