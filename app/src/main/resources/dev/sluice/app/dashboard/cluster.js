@@ -121,7 +121,7 @@ const renderUnmappedNodes = ({ unmappedNodeIds = [] }) =>
 
 /** Renders the progress of draining the virtual cluster or its previous generation. */
 function renderDrain(cluster, limit = Infinity) {
-  const { purpose, mode, deadline, initialConnections = 0, remainingConnections = cluster.connections, blockedBy = [] } =
+  const { purpose, mode, deadline, initialConnections = 0, lateConnections = 0, remainingConnections = cluster.connections, blockedBy = [] } =
     cluster.drain;
   const seconds = Math.max(0, Math.round((Date.parse(deadline) - Date.now()) / 1000));
   const label = purpose ? DRAIN_PURPOSE_LABELS[purpose] : `Draining the previous generation (${mode})`;
@@ -131,8 +131,8 @@ function renderDrain(cluster, limit = Infinity) {
     element("p", {}, `${label}: ${pluralize(remainingConnections, "connection")} left, timeout in ${seconds}s.`),
     initialConnections > 0 &&
       element("progress", {
-        max: initialConnections,
-        value: Math.max(0, initialConnections - remainingConnections),
+        max: initialConnections + lateConnections,
+        value: Math.max(0, initialConnections + lateConnections - remainingConnections),
         "aria-label": "drained connections",
       }),
     blockedBy.length > 0 && renderBlockers(blockedBy.map(({ message }) => message), limit),

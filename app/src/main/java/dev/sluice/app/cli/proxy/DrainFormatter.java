@@ -32,7 +32,10 @@ final class DrainFormatter {
     return "%d of %s remaining"
         .formatted(
             drain.remainingConnections(),
-            Plurals.count(Objects.requireNonNull(drain.initialConnections()), "connection"));
+            Plurals.count(
+                Objects.requireNonNull(drain.initialConnections())
+                    + Objects.requireNonNullElse(drain.lateConnections(), 0),
+                "connection"));
   }
 
   /** Formats a drain report. Returns no lines if the report is missing. */
@@ -44,7 +47,7 @@ final class DrainFormatter {
     lines.add(
         "  %s in %ss%s"
             .formatted(
-                Plurals.count(report.connections(), "connection"),
+                Plurals.count(report.connections() + report.lateConnections(), "connection"),
                 String.format(Locale.ROOT, "%.1f", report.durationMs() / MILLIS_PER_SECOND),
                 formatCounts(": ", report.totals().outcomes())));
     lines.add(
@@ -54,6 +57,14 @@ final class DrainFormatter {
                 formatTotal(report.totals().rejected()),
                 formatTotal(report.totals().notForwarded()),
                 formatTotal(report.totals().unanswered())));
+    if (report.lateConnections() > 0) {
+      lines.add(
+          "  %s opened during the drain and served until the ports closed."
+              .formatted(
+                  report.lateConnections() == 1
+                      ? "1 of the connections was"
+                      : report.lateConnections() + " of the connections were"));
+    }
     if (report.totals().outcomes().containsKey("closed_unread")) {
       lines.add(
           "  closed_unread: closed without reading further requests, so those never reached Kafka.");

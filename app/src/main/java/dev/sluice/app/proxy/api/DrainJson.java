@@ -28,6 +28,7 @@ public record DrainJson(
     @Nullable String mode,
     @Nullable Instant since,
     @Nullable Integer initialConnections,
+    @Nullable Integer lateConnections,
     @Nullable Integer remainingConnections,
     @Nullable Integer drainedConnections,
     @JsonInclude(Include.NON_EMPTY) List<Blocker> blockedBy,
@@ -61,6 +62,7 @@ public record DrainJson(
       Instant since,
       long durationMs,
       int connections,
+      int lateConnections,
       @JsonUnwrapped Totals totals) {
     static Report of(DrainReport report) {
       return new Report(
@@ -69,6 +71,7 @@ public record DrainJson(
           report.startedAt(),
           report.duration().toMillis(),
           report.connections(),
+          report.lateConnections(),
           Totals.of(report.totals()));
     }
   }
@@ -106,7 +109,8 @@ public record DrainJson(
     }
     var purpose = draining.purpose().label();
     var pending =
-        new DrainJson(purpose, draining.deadline(), null, null, null, null, null, List.of(), null);
+        new DrainJson(
+            purpose, draining.deadline(), null, null, null, null, null, null, List.of(), null);
     return Optional.of(status.drain().map(progress -> of(purpose, progress)).orElse(pending));
   }
 
@@ -121,6 +125,7 @@ public record DrainJson(
         progress.mode().label(),
         progress.startedAt(),
         progress.initialConnections(),
+        progress.lateConnections(),
         progress.remainingConnections(),
         progress.drainedConnections(),
         progress.blockedBy().stream().map(Blocker::of).toList(),

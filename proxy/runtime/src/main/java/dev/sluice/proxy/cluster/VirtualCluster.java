@@ -12,7 +12,6 @@ import dev.sluice.lifecycle.VirtualClusterState.Setup;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
-import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.drain.DrainManager;
 import dev.sluice.proxy.drain.DrainOperation;
 import dev.sluice.proxy.listener.ListenerManager;
@@ -249,7 +248,7 @@ public final class VirtualCluster {
       case LifecycleAction.AdmitClients(int generation) -> admit(generation);
       case LifecycleAction.TakeOver takeOver -> takeOver(takeOver);
       case LifecycleAction.Quiesce quiesce -> quiesce(quiesce);
-      case LifecycleAction.ChangePurpose(DrainPurpose purpose) -> changePurpose(purpose);
+      case LifecycleAction.ChangePurpose(DrainPurpose purpose) -> drainToStop(purpose);
       case LifecycleAction.TightenDeadline(Instant deadline) -> {
         drainManager.tightenDeadline(deadline);
         scheduleDeadline(deadline);
@@ -314,32 +313,27 @@ public final class VirtualCluster {
 
   private void quiesce(LifecycleAction.Quiesce quiesce) {
     listenerManager.pauseAccepting();
-    maybeClosePortsFirst(quiesce.purpose());
     drainManager.start(
         new DrainOperation.Scope(
             SwitchMode.DRAIN, generations.connectionsUpTo(quiesce.generation()), null),
         quiesce.deadline(),
         () -> handle(new LifecycleEvent.Quiesced(quiesce.generation())));
     scheduleDeadline(quiesce.deadline());
-  }
-
-  private void changePurpose(DrainPurpose purpose) {
-    maybeClosePortsFirst(purpose);
-    listenerManager.rejectPending();
+    if (!(quiesce.purpose() instanceof DrainPurpose.Reload)) {
+      drainToStop(quiesce.purpose());
+    }
   }
 
   /**
-   * Connections that are opened during a drain wait unread, and only a reload serves them later. If
-   * a client would write records to such a connection, it must be refused instead.
+   * Continues the active drain as one that stops the virtual cluster. No later generation will
+   * serve queued connections, so the draining one does.
    */
-  private void maybeClosePortsFirst(DrainPurpose purpose) {
-    boolean wouldLoseRecords =
-        !(purpose instanceof DrainPurpose.Reload)
-            && generations.connectionsUpTo(Integer.MAX_VALUE).stream()
-                .anyMatch(ConnectionRegistry::hasSeenAcksZeroWithoutHandshake);
-    if (wouldLoseRecords
-        || (network.closePortsFirst() && purpose instanceof DrainPurpose.Shutdown)) {
-      listenerManager.closeAll();
+  private void drainToStop(DrainPurpose purpose) {
+    if (drainManager.serveLateConnections(listenerManager::closeAll)) {
+      generations.admit(generations.get(lifecycle().generation()));
+    }
+    if (network.closePortsFirst() && purpose instanceof DrainPurpose.Shutdown) {
+      drainManager.closePorts();
     }
   }
 

@@ -38,8 +38,6 @@ final class BrokerConnection {
      */
     void onBrokerConnected(SocketChannel channel, FilterOriginatedRequestHandler filterRequests);
 
-    void onFirstAcksZeroRequest();
-
     /** Called when an {@code acks=0} request has completed. */
     void onServed();
 
@@ -324,10 +322,7 @@ final class BrokerConnection {
   void onAcksZeroRead() {
     pendingAcksZero++;
     sentAcksZero = true;
-    if (!clientInfo.isAcksZeroProducer()) {
-      clientInfo.onAcksZeroRequest();
-      listener.onFirstAcksZeroRequest();
-    }
+    clientInfo.onAcksZeroRequest();
   }
 
   /**

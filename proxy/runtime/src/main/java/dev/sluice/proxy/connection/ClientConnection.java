@@ -294,13 +294,6 @@ public final class ClientConnection {
     }
 
     @Override
-    public void onFirstAcksZeroRequest() {
-      if (clientInfo.skipsHandshake()) {
-        registry.onAcksZeroWithoutHandshake();
-      }
-    }
-
-    @Override
     public void onServed() {
       if (!state.wasServed()) {
         state.markServed();
@@ -404,9 +397,6 @@ public final class ClientConnection {
       previousRegistry = registry;
       registry = next;
       next.onSwitchedIn(ClientConnection.this);
-      if (clientInfo.isAcksZeroProducer()) {
-        onFirstAcksZeroRequest();
-      }
       requestHandler.setLimits(state.limits());
       if (responseHandler != null) {
         responseHandler.onContextSwitched();

@@ -4,7 +4,6 @@ import dev.sluice.lifecycle.quiesce.ClientTraits;
 import dev.sluice.lifecycle.quiesce.ClientTraits.ThrottleBehavior;
 import dev.sluice.lifecycle.quiesce.ConnectionDrainKey;
 import dev.sluice.protocol.ApiRegistry;
-import dev.sluice.protocol.rewrite.ApiVersionsRewriter;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.SocketChannel;
 import java.net.InetSocketAddress;
@@ -30,7 +29,6 @@ final class ClientInfo {
   private boolean authenticated;
   private boolean librdkafka;
   private boolean acksZeroProducer;
-  private boolean sentApiVersions;
 
   /** Records the identity from the client's first request. */
   void setIdentity(String clientId, @Nullable String softwareName) {
@@ -49,7 +47,6 @@ final class ClientInfo {
   }
 
   void onRequest(short apiKey) {
-    sentApiVersions |= apiKey == ApiVersionsRewriter.API_KEY;
     if (QuiesceRequestClassifier.usesShareSession(apiKey)) {
       shareConsumer = true;
     } else if (ApiRegistry.isAuthentication(apiKey)) {
@@ -59,11 +56,6 @@ final class ClientInfo {
 
   void onAcksZeroRequest() {
     acksZeroProducer = true;
-  }
-
-  /** Returns whether the client has sent neither ApiVersions nor a SASL request. */
-  boolean skipsHandshake() {
-    return !sentApiVersions && !authenticated;
   }
 
   boolean isAcksZeroProducer() {

@@ -29,6 +29,9 @@ public final class ConnectionRegistry {
     /** A new connection was accepted, redirected or failed. Called on any event loop. */
     void onAcceptCompleted();
 
+    /** Returns whether the generation accepts new connections although it is draining. */
+    boolean acceptsLateConnections();
+
     /** Called for a connection that was added while or after the drain started. */
     void onLateConnection(ClientConnection connection);
 
@@ -63,7 +66,6 @@ public final class ConnectionRegistry {
   /** Set on the control thread. */
   private volatile boolean released;
 
-  private volatile boolean acksZeroWithoutHandshake;
   private volatile @Nullable DrainListener drainListener;
   private volatile @Nullable ReconnectListener reconnectListener;
 
@@ -88,12 +90,13 @@ public final class ConnectionRegistry {
   /**
    * Accepts a new connection. Must be called on its event loop.
    *
-   * @return false if this generation is draining or released
+   * @return false if this generation is released, or its drain accepts no connections
    */
   public boolean tryAccept(AcceptedConnection client, GatewayEndpoint endpoint) {
     acceptsInProgress.incrementAndGet();
     try {
-      boolean accepted = drainListener == null && !released;
+      var listener = drainListener;
+      boolean accepted = (listener == null || listener.acceptsLateConnections()) && !released;
       if (accepted) {
         register(client, endpoint);
       }
@@ -168,18 +171,6 @@ public final class ConnectionRegistry {
     remove(connection);
   }
 
-  void onAcksZeroWithoutHandshake() {
-    acksZeroWithoutHandshake = true;
-  }
-
-  /**
-   * Returns whether any client has sent an {@code acks=0} request without ApiVersions or SASL. Such
-   * a client considers its records sent even if nothing ever reads its connection. Thread-safe.
-   */
-  public boolean hasSeenAcksZeroWithoutHandshake() {
-    return acksZeroWithoutHandshake;
-  }
-
   void onFirstResponse(ClientConnection connection) {
     var listener = reconnectListener;
     if (listener != null) {
@@ -191,7 +182,7 @@ public final class ConnectionRegistry {
     reconnectListener = listener;
   }
 
-  /** Marks the generation as draining, so that it accepts no connections. Null clears the mark. */
+  /** Marks the generation as draining. Null clears the mark. */
   public void setDrainListener(@Nullable DrainListener listener) {
     drainListener = listener;
   }

@@ -15,7 +15,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -93,6 +95,23 @@ public final class DrainManager {
     next.setReconnectListener(activeDrain);
   }
 
+  /**
+   * Makes the active drain serve new connections until it closes the ports, and then drain them
+   * too.
+   *
+   * @param closePorts starts closing the ports; its future completes on the control thread
+   * @return false if this was already requested
+   */
+  public boolean serveLateConnections(Supplier<Future<?>> closePorts) {
+    return Objects.requireNonNull(activeDrain)
+        .serveLateConnections(network.clock().instant(), closePorts);
+  }
+
+  /** Makes the active drain close the ports that it has kept open for late connections. */
+  public void closePorts() {
+    Objects.requireNonNull(activeDrain).closePorts();
+  }
+
   public void tightenDeadline(Instant deadline) {
     var drain = activeDrain;
     if (drain != null) {
@@ -168,6 +187,7 @@ public final class DrainManager {
         .addKeyValue("mode", report.mode().label())
         .addKeyValue("durationMs", report.duration().toMillis())
         .addKeyValue("connections", totals.outcomes())
+        .addKeyValue("lateConnections", report.lateConnections())
         .addKeyValue("throttledResponses", totals.throttledResponses())
         .addKeyValue("earlyResponses", totals.earlyResponses())
         .addKeyValue("brokerResponsesDiscarded", totals.brokerResponsesDiscarded())

@@ -10,10 +10,13 @@ import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.connection.UndrainedConnectionInfo;
 import dev.sluice.proxy.connection.UpstreamReconnectPolicy;
 import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.concurrent.Future;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +39,8 @@ public final class DrainOperation
   private final SlowDrainMonitor slowDrainMonitor;
 
   private boolean completed;
+  private volatile @Nullable LateConnections lateConnections;
+  private final AtomicInteger lateConnectionCount = new AtomicInteger();
   private volatile QuiesceOptions options;
   private volatile Instant deadline;
   private volatile QuiesceReport totals = QuiesceReport.EMPTY;
@@ -115,8 +120,49 @@ public final class DrainOperation
         timeout);
   }
 
+  /**
+   * Serves new connections for a while, as described in {@link LateConnections}.
+   *
+   * @return false if this was already requested
+   */
+  boolean serveLateConnections(Instant now, Supplier<Future<?>> closePorts) {
+    if (lateConnections != null) {
+      return false;
+    }
+    var late =
+        new LateConnections(
+            connections().toList(), closePorts, this::drainLateConnections, controlExecutor);
+    lateConnections = late;
+    late.onDrainTimeout(new Window(now, deadline).timeout());
+    return true;
+  }
+
+  private void drainLateConnections(List<ClientConnection> connections) {
+    if (!completed) {
+      start(connections.stream().filter(connection -> !scheduler.contains(connection)).toList());
+      maybeNotifyDrained();
+    }
+  }
+
+  /** Closes the ports now if they were kept open for late connections. */
+  void closePorts() {
+    var late = lateConnections;
+    if (late != null) {
+      late.closePorts();
+    }
+  }
+
+  private boolean expectsLateConnections() {
+    var late = lateConnections;
+    return late != null && late.mayArrive();
+  }
+
   void tightenDeadline(Window window) {
     deadline = window.deadline();
+    var late = lateConnections;
+    if (late != null) {
+      late.onDrainTimeout(window.timeout());
+    }
     options = createOptions(window.timeout());
     scheduler.tightenDeadline(options);
     connections().forEach(connection -> connection.tightenDeadline(options));
@@ -125,12 +171,16 @@ public final class DrainOperation
   /** Stops scheduling and monitoring. Results that arrive later still count towards the report. */
   void complete() {
     completed = true;
+    closePorts();
     scheduler.stop();
     slowDrainMonitor.stop();
   }
 
   private void schedule(ClientConnection connection) {
-    if (!completed) {
+    var late = lateConnections;
+    if (late != null && late.mayArrive()) {
+      late.add(connection);
+    } else if (!completed) {
       scheduler.add(connection);
     }
   }
@@ -141,11 +191,20 @@ public final class DrainOperation
   }
 
   @Override
+  public boolean acceptsLateConnections() {
+    return lateConnections != null;
+  }
+
+  @Override
   public void onLateConnection(ClientConnection connection) {
+    if (acceptsLateConnections()) {
+      lateConnectionCount.incrementAndGet();
+      scope.registries().getLast().context().metrics().recordLateConnection();
+    }
     var next = scope.switchTarget();
     if (next != null) {
       connection.switchTo(next.registry(), next.reconnectPolicy(), options);
-    } else if (config.strategy() == DrainStrategy.QUIESCE) {
+    } else if (config.strategy() == DrainStrategy.QUIESCE || acceptsLateConnections()) {
       controlExecutor.execute(() -> schedule(connection));
     } else {
       connection.quiesce(options);
@@ -159,7 +218,15 @@ public final class DrainOperation
 
   @Override
   public void onHalfClosed(ClientConnection connection) {
-    controlExecutor.execute(() -> scheduler.onConnectionClosed(connection));
+    controlExecutor.execute(() -> onConnectionClosed(connection));
+  }
+
+  private void onConnectionClosed(ClientConnection connection) {
+    scheduler.onConnectionClosed(connection);
+    var late = lateConnections;
+    if (late != null) {
+      late.onConnectionClosed(connection);
+    }
   }
 
   @Override
@@ -171,7 +238,7 @@ public final class DrainOperation
   public void onConnectionRemoved(ClientConnection connection) {
     controlExecutor.execute(
         () -> {
-          scheduler.onConnectionClosed(connection);
+          onConnectionClosed(connection);
           maybeNotifyDrained();
         });
   }
@@ -183,7 +250,9 @@ public final class DrainOperation
   }
 
   private void maybeNotifyDrained() {
-    if (!completed && scope.registries().stream().allMatch(registry -> registry.isEmpty())) {
+    if (!completed
+        && !expectsLateConnections()
+        && scope.registries().stream().allMatch(registry -> registry.isEmpty())) {
       onDrained.run();
     }
   }
@@ -203,6 +272,7 @@ public final class DrainOperation
         startedAt,
         deadline,
         initialConnections,
+        lateConnectionCount.get(),
         remainingConnections(),
         slowDrainMonitor.longestWaiting(),
         totals);
@@ -215,6 +285,7 @@ public final class DrainOperation
         startedAt,
         Duration.between(startedAt, now),
         initialConnections,
+        lateConnectionCount.get(),
         totals.plusReconnectWaitsExpired(scheduler.reconnectWaitsExpired()));
   }
 }

@@ -11,6 +11,7 @@ import java.util.List;
  *
  * @param mode the switch mode; {@code DRAIN} for any drain, regardless of its purpose
  * @param deadline when the remaining connections are force-closed
+ * @param lateConnections the number of connections accepted during the drain
  * @param blockedBy a sample of the remaining connections, longest wait first; initially empty
  * @param totals the results of the connections drained so far
  */
@@ -19,6 +20,7 @@ public record DrainProgress(
     Instant startedAt,
     Instant deadline,
     int initialConnections,
+    int lateConnections,
     int remainingConnections,
     List<UndrainedConnectionInfo> blockedBy,
     QuiesceReport totals) {

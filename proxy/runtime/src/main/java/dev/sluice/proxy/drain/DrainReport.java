@@ -11,6 +11,7 @@ import java.time.Instant;
  * @param mode the switch mode; {@code DRAIN} for any drain, regardless of its purpose
  * @param generation the drained generation
  * @param connections the number of connections at the start
+ * @param lateConnections the number of connections accepted during the drain
  * @param totals the results of all connections, including force-closed ones
  */
 public record DrainReport(
@@ -19,4 +20,5 @@ public record DrainReport(
     Instant startedAt,
     Duration duration,
     int connections,
+    int lateConnections,
     QuiesceReport totals) {}

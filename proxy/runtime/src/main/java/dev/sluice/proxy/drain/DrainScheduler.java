@@ -76,9 +76,14 @@ final class DrainScheduler {
     return key;
   }
 
+  /** Returns whether the connection is scheduled and not yet closed or half-closed. */
+  boolean contains(ClientConnection connection) {
+    return keys.containsKey(connection) || pendingBatch.contains(connection);
+  }
+
   /** Adds a connection unless it is already scheduled. */
   void add(ClientConnection connection) {
-    if (keys.containsKey(connection)) {
+    if (contains(connection)) {
       return;
     }
     pendingBatch.add(connection);

@@ -350,9 +350,14 @@ public final class ListenerManager {
     listeners.values().forEach(PortListener::rejectPending);
   }
 
-  /** Closes all listeners, even those still referenced, so that clients connect elsewhere. */
-  public void closeAll() {
+  /**
+   * Closes all listeners, even those still referenced, so that clients connect elsewhere.
+   *
+   * @return a future that succeeds once the backlogs have been accepted and the sockets are closed
+   */
+  public Future<?> closeAll() {
     target = null;
     apply(listenerSet.closeAll());
+    return closeFuture;
   }
 }

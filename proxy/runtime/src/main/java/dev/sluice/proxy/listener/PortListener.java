@@ -29,7 +29,7 @@ final class PortListener {
     /**
      * Accepts a connection on its event loop.
      *
-     * @return false if this acceptor has been replaced
+     * @return false if this acceptor has been replaced or released
      */
     boolean tryAccept(AcceptedConnection client);
   }
@@ -165,6 +165,12 @@ final class PortListener {
     try {
       for (var current = acceptor; current != null; current = acceptor) {
         if (current.tryAccept(client)) {
+          client.replayBufferedInput().run();
+          return true;
+        }
+        if (current.equals(acceptor)) {
+          // The generation was released while this listener was closing.
+          DiscardAndCloseHandler.reject(client);
           client.replayBufferedInput().run();
           return true;
         }

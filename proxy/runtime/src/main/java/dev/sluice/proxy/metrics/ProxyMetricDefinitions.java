@@ -153,6 +153,12 @@ public final class ProxyMetricDefinitions {
           "After a drain, restart or reload. `force_closed` and `closed_unread` (closed without reading further requests) are visible to clients.",
           CLUSTER_LABEL,
           OUTCOME_LABEL);
+  static final MetricDefinition DRAIN_LATE_CONNECTIONS =
+      MetricDefinition.counter(
+          "sluice.drain.late.connections",
+          "Connections accepted while the virtual cluster was draining. They are served and then drained too.",
+          "Behind a load balancer, an increase means that it was still sending connections to this instance. Increase `shutdown.delay`.",
+          CLUSTER_LABEL);
   static final MetricDefinition DRAIN_REJECTED_REQUESTS =
       MetricDefinition.counter(
           "sluice.drain.rejected.requests",
@@ -228,6 +234,7 @@ public final class ProxyMetricDefinitions {
           REQUESTS,
           LATENCY,
           DRAIN_CONNECTIONS,
+          DRAIN_LATE_CONNECTIONS,
           DRAIN_REJECTED_REQUESTS,
           DRAIN_NOT_FORWARDED_REQUESTS,
           DRAIN_UNANSWERED_REQUESTS,

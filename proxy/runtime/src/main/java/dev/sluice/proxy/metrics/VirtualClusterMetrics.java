@@ -94,6 +94,7 @@ public final class VirtualClusterMetrics {
     }
     counter(ProxyMetricDefinitions.DRAIN_EARLY_RESPONSES, "Fetch");
     drainTimer();
+    lateConnectionCounter();
     for (var cause : DisconnectCause.values()) {
       disconnects.put(cause, counter(ProxyMetricDefinitions.DISCONNECTS, cause.label()));
     }
@@ -172,6 +173,17 @@ public final class VirtualClusterMetrics {
 
   private Counter counter(MetricDefinition metric, String labelValue) {
     return track(metric.newCounter(virtualCluster, labelValue).register(registry));
+  }
+
+  public void recordLateConnection() {
+    lateConnectionCounter().increment();
+  }
+
+  private Counter lateConnectionCounter() {
+    return track(
+        ProxyMetricDefinitions.DRAIN_LATE_CONNECTIONS
+            .newCounter(virtualCluster)
+            .register(registry));
   }
 
   public void recordDrain(Duration duration) {

@@ -22,7 +22,6 @@ import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.ConnectException;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
@@ -238,43 +237,6 @@ class ShutdownDrainTest {
       assertThat(client.readToEnd()).isEqualTo(KafkaFrames.echoResponse(request));
       client.disconnect();
       proxy.awaitShutdown();
-    }
-  }
-
-  @Test
-  void shouldQueueNewConnectionsUntilDrainCompletes() throws Exception {
-    var mayRespond = new CountDownLatch(1);
-    try (var broker =
-            new StubBroker(
-                client -> {
-                  var first = client.readFrame();
-                  mayRespond.await();
-                  client.write(KafkaFrames.echoResponse(first));
-                });
-        var proxy = ProxyFixture.serving(broker);
-        var client = proxy.connect()) {
-      client.write(KafkaFrames.heartbeat(1));
-      await().until(broker::connectionCount, count -> count == 1);
-      var _ = proxy.proxy().stop("now");
-      proxy.awaitState(ProxyFixture.NAME, VirtualClusterState.Draining.class);
-      try (var newClient = proxy.connect()) {
-        newClient.write(KafkaFrames.heartbeat(9));
-        await().during(Duration.ofMillis(200)).until(() -> broker.connectionCount() == 1);
-        mayRespond.countDown();
-        assertThat(client.readToEnd())
-            .isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)));
-        client.disconnect();
-        proxy.awaitShutdown();
-      }
-      assertConnectionRefused(proxy);
-    }
-  }
-
-  private static void assertConnectionRefused(ProxyFixture proxy) throws IOException {
-    try (var _ = proxy.connect()) {
-      throw new AssertionError("expected a refused connection");
-    } catch (ConnectException e) {
-      assertThat(e).hasMessageContaining("refused");
     }
   }
 

@@ -84,7 +84,7 @@ class ReloadByDrainTest {
   }
 
   @Test
-  void shouldCloseQueuedClientsWhenShutdownInterruptsReload() throws Exception {
+  void shouldServeQueuedClientsWhenShutdownInterruptsReload() throws Exception {
     var mayRespond = new CountDownLatch(1);
     try (var oldBroker = delayedBroker(mayRespond);
         var newBroker = StubBroker.echo();
@@ -99,13 +99,15 @@ class ReloadByDrainTest {
       try (var queuedClient = proxy.connect()) {
         queuedClient.write(KafkaFrames.heartbeat(2));
         var _ = proxy.proxy().stop("now");
-        assertThat(queuedClient.readToEnd()).isEmpty();
+        await().until(oldBroker::connectionCount, count -> count == 2);
         assertThat(proxy.status().lifecycle().state())
             .isInstanceOfSatisfying(
                 Draining.class,
                 state -> assertThat(state.purpose()).isEqualTo(new DrainPurpose.Shutdown()));
+        mayRespond.countDown();
+        assertThat(queuedClient.readFrame())
+            .isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(2)));
       }
-      mayRespond.countDown();
       oldClient.readToEnd();
       oldClient.disconnect();
       proxy.awaitShutdown();
