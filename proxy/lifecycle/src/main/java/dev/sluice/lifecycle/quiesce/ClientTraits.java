@@ -1,6 +1,7 @@
 package dev.sluice.lifecycle.quiesce;
 
 import java.time.Duration;
+import java.util.OptionalLong;
 
 /**
  * The properties of a client that affect how its connection is quiesced.
@@ -9,12 +10,23 @@ import java.time.Duration;
  * @param roundTripNanos the round-trip time to the client, or 0 if unknown
  * @param shareConsumer whether the connection has been used for share groups
  * @param acksZeroProducer whether the connection has been used for {@code acks=0} requests
+ * @param nextCommitAt when the next OffsetCommit request is expected, if at all, in nanoseconds
  */
 public record ClientTraits(
     ThrottleBehavior throttleBehavior,
     long roundTripNanos,
     boolean shareConsumer,
-    boolean acksZeroProducer) {
+    boolean acksZeroProducer,
+    OptionalLong nextCommitAt) {
+
+  /** Creates the traits of a client that is not expected to commit offsets. */
+  public ClientTraits(
+      ThrottleBehavior throttleBehavior,
+      long roundTripNanos,
+      boolean shareConsumer,
+      boolean acksZeroProducer) {
+    this(throttleBehavior, roundTripNanos, shareConsumer, acksZeroProducer, OptionalLong.empty());
+  }
 
   /** A client's reaction to {@code throttle_time_ms} (KIP-219). */
   public enum ThrottleBehavior {
@@ -36,16 +48,22 @@ public record ClientTraits(
         ThrottleBehavior.IGNORES, roundTripNanos, shareConsumer, acksZeroProducer);
   }
 
+  /** Returns a copy that expects an OffsetCommit request at the given time, or none. */
+  public ClientTraits withNextCommitAt(OptionalLong time) {
+    return new ClientTraits(
+        throttleBehavior, roundTripNanos, shareConsumer, acksZeroProducer, time);
+  }
+
   ClientTraits asShareConsumer() {
     return shareConsumer
         ? this
-        : new ClientTraits(throttleBehavior, roundTripNanos, true, acksZeroProducer);
+        : new ClientTraits(throttleBehavior, roundTripNanos, true, acksZeroProducer, nextCommitAt);
   }
 
   ClientTraits asAcksZeroProducer() {
     return acksZeroProducer
         ? this
-        : new ClientTraits(throttleBehavior, roundTripNanos, shareConsumer, true);
+        : new ClientTraits(throttleBehavior, roundTripNanos, shareConsumer, true, nextCommitAt);
   }
 
   /** Returns how long requests sent before the client saw the throttle may keep arriving. */

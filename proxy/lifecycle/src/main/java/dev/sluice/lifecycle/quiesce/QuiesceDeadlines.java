@@ -36,6 +36,9 @@ final class QuiesceDeadlines {
       next = earliestPending(builder, next, until);
       next = earliestPending(builder, next, until - QuiesceLimits.CLOSE_MARGIN.toNanos() + 1);
     }
+    if (builder.phase == QuiescePhase.AWAITING_COMMIT) {
+      next = earliestPending(builder, next, QuiescePhaseRules.commitWaitDeadline(builder));
+    }
     if (builder.phase == QuiescePhase.AWAITING_THROTTLE) {
       next = earliestPending(builder, next, QuiescePhaseRules.throttleWaitDeadline(builder));
     }

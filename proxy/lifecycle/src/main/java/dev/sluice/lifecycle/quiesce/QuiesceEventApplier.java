@@ -81,10 +81,19 @@ final class QuiesceEventApplier {
     if (request.isShareGroupRequest()) {
       builder.client = builder.client.asShareConsumer();
     }
+    if (request.kind() == Kind.OFFSET_COMMIT) {
+      QuiescePhaseRules.onCommit(builder);
+    }
     switch (builder.phase) {
       case HANDSHAKING, AWAITING_THROTTLE, THROTTLED -> admit(builder, request);
       case REJECTING -> admitWhileRejecting(builder, request);
-      case OPEN, SWITCHED, SWITCH_DEFERRED, AWAITING_IN_FLIGHT, SWITCHING, READ_SUSPENDED ->
+      case OPEN,
+          AWAITING_COMMIT,
+          SWITCHED,
+          SWITCH_DEFERRED,
+          AWAITING_IN_FLIGHT,
+          SWITCHING,
+          READ_SUSPENDED ->
           forward(builder, request);
       case HALF_CLOSED, CLOSED -> {
         builder.addAction(QuiesceReason.CLOSING, new QuiesceAction.Discard());

@@ -50,6 +50,9 @@ public final class QuiesceLimits {
    */
   public static final Duration LONG_FETCH_TIMEOUT = Duration.ofMillis(500);
 
+  /** How long before and after its expected time the proxy waits for an OffsetCommit request. */
+  public static final Duration COMMIT_WAIT = Duration.ofSeconds(1);
+
   /** The idle timeout for a quiescing connection that is still in its handshake. */
   public static final Duration HANDSHAKE_IDLE_TIMEOUT = Duration.ofSeconds(1);
 

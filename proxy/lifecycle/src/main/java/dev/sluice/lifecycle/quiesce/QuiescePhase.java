@@ -8,6 +8,8 @@ public enum QuiescePhase {
   OPEN,
   /** Waiting for the handshake and the first regular response. */
   HANDSHAKING,
+  /** Waiting for an OffsetCommit request that is due soon. Requests are forwarded as usual. */
+  AWAITING_COMMIT,
   /** Waiting for a response that supports throttling, or for the client to become idle. */
   AWAITING_THROTTLE,
   /** The client is throttled. Requests that still arrive are forwarded. */

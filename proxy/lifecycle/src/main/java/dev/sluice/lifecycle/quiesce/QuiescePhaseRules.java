@@ -5,6 +5,7 @@ import dev.sluice.lifecycle.quiesce.PendingRequest.Stage;
 import dev.sluice.lifecycle.quiesce.QuiesceOptions.QuiesceMode;
 import dev.sluice.lifecycle.quiesce.RequestSummary.Kind;
 import dev.sluice.lifecycle.quiesce.RequestSummary.LateRequestPolicy;
+import java.util.OptionalLong;
 
 /**
  * Decides, after each event, the next step in closing a client connection or switching it to a new
@@ -39,8 +40,37 @@ final class QuiescePhaseRules {
       builder.enter(QuiescePhase.HANDSHAKING, QuiesceReason.AWAITING_HANDSHAKE);
     } else if (builder.client.throttleBehavior() == ThrottleBehavior.IGNORES) {
       builder.stopReading(QuiescePhase.READ_SUSPENDED, QuiesceReason.THROTTLE_IGNORED);
+    } else if (isCommitDue(builder)) {
+      builder.enter(QuiescePhase.AWAITING_COMMIT, QuiesceReason.AWAITING_COMMIT);
     } else {
       builder.enter(QuiescePhase.AWAITING_THROTTLE, QuiesceReason.AWAITING_THROTTLE);
+    }
+  }
+
+  /**
+   * Returns whether an offset commit is expected soon. A Java consumer fails {@code commitAsync}
+   * from the throttle until it has reconnected to its coordinator, so the safest time to close the
+   * connection is right after a commit.
+   */
+  private static boolean isCommitDue(QuiesceResultBuilder builder) {
+    var nextCommitAt = builder.client.nextCommitAt();
+    return nextCommitAt.isPresent()
+        && builder.isPast(nextCommitAt.getAsLong() - QuiesceLimits.COMMIT_WAIT.toNanos())
+        && !builder.isPast(commitWaitDeadline(builder));
+  }
+
+  /** Returns when to stop waiting for the expected commit, leaving time to close the connection. */
+  static long commitWaitDeadline(QuiesceResultBuilder builder) {
+    long overdueAt =
+        builder.client.nextCommitAt().orElseThrow() + QuiesceLimits.COMMIT_WAIT.toNanos();
+    long latest = DrainOrder.quiesceAllDeadline(builder.options);
+    return overdueAt - latest < 0 ? overdueAt : latest;
+  }
+
+  static void onCommit(QuiesceResultBuilder builder) {
+    builder.client = builder.client.withNextCommitAt(OptionalLong.empty());
+    if (builder.phase == QuiescePhase.AWAITING_COMMIT) {
+      enterInitialPhase(builder);
     }
   }
 
@@ -100,6 +130,9 @@ final class QuiescePhaseRules {
 
   private static void maybeChangePhase(QuiesceResultBuilder builder) {
     boolean graceExpired = builder.isPast(builder.options.graceDeadline());
+    if (builder.phase == QuiescePhase.AWAITING_COMMIT && !isCommitDue(builder)) {
+      enterInitialPhase(builder);
+    }
     if (builder.phase == QuiescePhase.SWITCH_DEFERRED) {
       if (!mustDeferSwitch(builder)) {
         enterInitialPhase(builder);
@@ -158,13 +191,13 @@ final class QuiescePhaseRules {
     }
     return switch (head.request().kind()) {
       case FETCH ->
-          !builder.isIn(QuiescePhase.SWITCH_DEFERRED)
+          !builder.isIn(QuiescePhase.SWITCH_DEFERRED, QuiescePhase.AWAITING_COMMIT)
               && (builder.isPast(fetchDeadline(builder))
                   || head.mayWaitBeyond(fetchDeadline(builder))
                   || (head.mayWaitBeyond(longFetchDeadline(head))
                       && builder.isPast(longFetchDeadline(head))));
       case GROUP_WAIT -> builder.isPast(builder.options.graceDeadline());
-      case ORDINARY, SHARE_FETCH, SHARE_GROUP, HANDSHAKE -> false;
+      case ORDINARY, OFFSET_COMMIT, SHARE_FETCH, SHARE_GROUP, HANDSHAKE -> false;
     };
   }
 
@@ -274,7 +307,7 @@ final class QuiescePhaseRules {
           builder.halfClose(quiescedOutcome(builder), QuiesceReason.NOTHING_IN_FLIGHT);
         }
       }
-      case OPEN, SWITCH_DEFERRED, SWITCHING, SWITCHED, HALF_CLOSED, CLOSED -> {}
+      case OPEN, AWAITING_COMMIT, SWITCH_DEFERRED, SWITCHING, SWITCHED, HALF_CLOSED, CLOSED -> {}
     }
   }
 

@@ -275,6 +275,7 @@ final class QuiesceResultBuilder {
           case SWITCHED -> new Switched(earlyResponses, finalReport());
           case OPEN,
               HANDSHAKING,
+              AWAITING_COMMIT,
               AWAITING_THROTTLE,
               THROTTLED,
               REJECTING,

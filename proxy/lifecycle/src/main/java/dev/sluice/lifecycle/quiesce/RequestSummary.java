@@ -28,6 +28,8 @@ public record RequestSummary(
     SHARE_FETCH,
     /** A share group request such as an acknowledgement. */
     SHARE_GROUP,
+    /** OffsetCommit, which a Java consumer does not retry if it was asynchronous. */
+    OFFSET_COMMIT,
     /** JoinGroup or SyncGroup, which may wait minutes for other members. */
     GROUP_WAIT,
     /** ApiVersions, SaslHandshake, SaslAuthenticate. */

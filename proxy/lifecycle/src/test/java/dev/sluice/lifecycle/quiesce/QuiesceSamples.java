@@ -15,6 +15,7 @@ import dev.sluice.lifecycle.quiesce.RequestSummary.LateRequestPolicy;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 
 /** Sample states for every quiesce phase and sample events of every type. */
 final class QuiesceSamples {
@@ -31,6 +32,8 @@ final class QuiesceSamples {
     states.put(
         "quiescing", newDriver().withInFlight(produce(1)).quiesce(THROTTLE_AND_CLOSE).state());
     states.put("quiescing, nothing in flight", newDriver().quiesce(THROTTLE_AND_CLOSE).state());
+    states.put(
+        "commit due", newDriver().expectingCommitAt(100).quiesce(THROTTLE_AND_CLOSE).state());
     states.put("throttled", throttled().state());
     states.put("throttled, request in flight", throttled().readRequest(produce(2)).state());
     states.put("throttled, fetch deferred", throttled().readRequest(fetch(2, 30_000)).state());
@@ -86,6 +89,7 @@ final class QuiesceSamples {
     var client = new ClientTraits(ThrottleBehavior.UNKNOWN, 0, false, false);
     return List.of(
         quiesceRequested(THROTTLE_AND_CLOSE, client),
+        quiesceRequested(THROTTLE_AND_CLOSE, client.withNextCommitAt(OptionalLong.of(NOW))),
         quiesceRequested(SWITCH_AND_RECONNECT, client),
         quiesceRequested(
             SWITCH_AND_RECONNECT, new ClientTraits(ThrottleBehavior.UNKNOWN, 0, true, false)),
@@ -95,6 +99,7 @@ final class QuiesceSamples {
         new QuiesceEvent.OptionsTightened(NOW, optionsFromNow(THROTTLE_AND_CLOSE)),
         new QuiesceEvent.RequestRead(NOW, produce(3)),
         new QuiesceEvent.RequestRead(NOW, metadata(3)),
+        new QuiesceEvent.RequestRead(NOW, QuiesceTestDriver.offsetCommit(3)),
         new QuiesceEvent.RequestRead(NOW, fetch(3, 30_000)),
         new QuiesceEvent.RequestRead(
             NOW, QuiesceTestDriver.request(3, Kind.ORDINARY, 0, LateRequestPolicy.CLOSE)),

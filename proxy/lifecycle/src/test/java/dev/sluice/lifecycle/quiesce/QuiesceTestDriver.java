@@ -10,6 +10,7 @@ import dev.sluice.lifecycle.quiesce.RequestSummary.LateRequestPolicy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 
 /**
  * Drives the quiesce state machine in tests.
@@ -62,6 +63,10 @@ final class QuiesceTestDriver {
     return request(sequence, Kind.SHARE_FETCH, maxWaitMs, LateRequestPolicy.RESPOND_LOCALLY);
   }
 
+  static RequestSummary offsetCommit(long sequence) {
+    return request(sequence, Kind.OFFSET_COMMIT, 0, LateRequestPolicy.FORWARD);
+  }
+
   static RequestSummary joinGroup(long sequence) {
     return request(sequence, Kind.GROUP_WAIT, 0, LateRequestPolicy.RESPOND_LOCALLY);
   }
@@ -92,6 +97,11 @@ final class QuiesceTestDriver {
 
   QuiesceTestDriver asShareConsumer() {
     client = new ClientTraits(client.throttleBehavior(), client.roundTripNanos(), true, false);
+    return this;
+  }
+
+  QuiesceTestDriver expectingCommitAt(int timeMs) {
+    client = client.withNextCommitAt(OptionalLong.of(origin + timeMs * NANOS_PER_MS));
     return this;
   }
 

@@ -34,6 +34,31 @@ class ThrottleAndCloseTest {
   }
 
   @Test
+  void shouldCloseAfterCommitThatIsDueSoon() {
+    driver.idleFor(500).expectingCommitAt(20).quiesce(THROTTLE_AND_CLOSE).assertNoActions();
+    driver.at(5).readRequest(produce(1)).receiveResponse(1).assertActions(forwardResponse(1));
+    driver.queueResponse(1).writeResponse(1).fireTimerAt(600).assertNoActions();
+    driver.at(700).readRequest(QuiesceTestDriver.offsetCommit(2));
+    driver.receiveResponse(2).assertActions(throttleResponse(2));
+    driver.queueResponse(2).writeResponse(2).fireTimerAt(750).assertActions(SHUTDOWN_OUTPUT);
+  }
+
+  @Test
+  void shouldStopWaitingForOverdueCommit() {
+    driver.idleFor(500).expectingCommitAt(20).quiesce(THROTTLE_AND_CLOSE).assertTimerAt(1_020);
+    driver.fireTimerAt(1_020).assertActions(SHUTDOWN_OUTPUT);
+  }
+
+  @Test
+  void shouldNotWaitForDistantCommit() {
+    driver
+        .idleFor(500)
+        .expectingCommitAt(4_500)
+        .quiesce(THROTTLE_AND_CLOSE)
+        .assertActions(SHUTDOWN_OUTPUT);
+  }
+
+  @Test
   void shouldWaitForIdleTimeoutAfterRecentActivity() {
     driver
         .idleFor(300)

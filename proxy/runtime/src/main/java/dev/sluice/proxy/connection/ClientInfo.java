@@ -2,6 +2,7 @@ package dev.sluice.proxy.connection;
 
 import dev.sluice.lifecycle.quiesce.ClientTraits;
 import dev.sluice.lifecycle.quiesce.ClientTraits.ThrottleBehavior;
+import dev.sluice.lifecycle.quiesce.CommitHistory;
 import dev.sluice.lifecycle.quiesce.ConnectionDrainKey;
 import dev.sluice.protocol.ApiRegistry;
 import io.netty.channel.epoll.EpollSocketChannel;
@@ -9,6 +10,7 @@ import io.netty.channel.socket.SocketChannel;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +31,8 @@ final class ClientInfo {
   private boolean authenticated;
   private boolean librdkafka;
   private boolean acksZeroProducer;
+  private boolean fetches;
+  private CommitHistory commits = CommitHistory.EMPTY;
 
   /** Records the identity from the client's first request. */
   void setIdentity(String clientId, @Nullable String softwareName) {
@@ -51,6 +55,10 @@ final class ClientInfo {
       shareConsumer = true;
     } else if (ApiRegistry.isAuthentication(apiKey)) {
       authenticated = true;
+    } else if (apiKey == QuiesceRequestClassifier.FETCH) {
+      fetches = true;
+    } else if (apiKey == QuiesceRequestClassifier.OFFSET_COMMIT) {
+      commits = commits.withCommitAt(System.nanoTime());
     }
   }
 
@@ -84,8 +92,10 @@ final class ClientInfo {
   }
 
   ClientTraits traits(SocketChannel channel) {
+    // A commit could queue behind a long poll. Java consumers commit on a separate connection.
+    var nextCommitAt = fetches ? OptionalLong.empty() : commits.nextCommitAt();
     return new ClientTraits(
-        throttleSupport, roundTripNanos(channel), shareConsumer, acksZeroProducer);
+        throttleSupport, roundTripNanos(channel), shareConsumer, acksZeroProducer, nextCommitAt);
   }
 
   /** Returns the kernel's round-trip estimate, or 0 if it is unavailable. */

@@ -16,6 +16,7 @@ public final class QuiesceRequestClassifier {
   // Kafka API keys.
   static final short FETCH = 1;
 
+  static final short OFFSET_COMMIT = 8;
   static final short SHARE_FETCH = 78;
 
   private static final short JOIN_GROUP = 11;
@@ -70,6 +71,7 @@ public final class QuiesceRequestClassifier {
               ? Kind.SHARE_GROUP
               : Kind.SHARE_FETCH;
       case SHARE_ACKNOWLEDGE, SHARE_GROUP_HEARTBEAT -> Kind.SHARE_GROUP;
+      case OFFSET_COMMIT -> Kind.OFFSET_COMMIT;
       case JOIN_GROUP, SYNC_GROUP -> Kind.GROUP_WAIT;
       case API_VERSIONS, SASL_HANDSHAKE, SASL_AUTHENTICATE -> Kind.HANDSHAKE;
       default -> Kind.ORDINARY;

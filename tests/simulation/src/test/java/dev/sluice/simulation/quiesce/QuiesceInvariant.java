@@ -47,6 +47,8 @@ public enum QuiesceInvariant {
   SHARE_CONSUMERS_KEEP_UPSTREAM,
   /** Reads continue for a client known to honor the throttle, as long as it can be served. */
   COMPLIANT_CLIENTS_ARE_READ,
+  /** A consumer that commits at a fixed interval has reconnected before its next commit. */
+  PERIODIC_COMMITS_SUCCEED,
   /** Without faults, a drain completes within the grace period and cancels no requests. */
   FAULT_FREE_DRAIN_IS_LOSSLESS;
 

@@ -21,6 +21,7 @@ import dev.sluice.lifecycle.quiesce.ThrottleState;
 import dev.sluice.simulation.Mutant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -160,6 +161,14 @@ final class QuiesceMutants {
                         requested.client().roundTripNanos(),
                         false,
                         false))),
+        mutateQuiesceRequest(
+            "the time of the next commit is ignored",
+            QuiesceInvariant.PERIODIC_COMMITS_SUCCEED,
+            requested ->
+                copyWith(
+                    requested,
+                    requested.options(),
+                    requested.client().withNextCommitAt(OptionalLong.empty()))),
         mutateQuiesceRequest(
             "known client traits are ignored",
             QuiesceInvariant.COMPLIANT_CLIENTS_ARE_READ,

@@ -67,6 +67,9 @@ record QuiesceScenario(
   private static final RequestType SHARE_FETCH =
       RequestType.of("share fetch", Kind.SHARE_FETCH, 500, LateRequestPolicy.RESPOND_LOCALLY);
 
+  private static final RequestType OFFSET_COMMIT =
+      RequestType.of("commit", Kind.OFFSET_COMMIT, 0, LateRequestPolicy.FORWARD);
+
   /** Workloads without group or share group requests. */
   private static final List<List<RequestType>> FAULT_FREE_WORKLOADS =
       List.of(
@@ -92,6 +95,35 @@ record QuiesceScenario(
 
   static QuiesceScenario of(SeededRandom random) {
     return random.oneIn(2) ? withoutFaults(random) : withFaults(random);
+  }
+
+  /** Returns a drain of a consumer that commits at a fixed interval and has done so twice. */
+  static QuiesceScenario periodicCommits(SeededRandom random) {
+    var interval = random.durationMs(300, random.oneIn(4) ? 6_000 : 700);
+    return new QuiesceScenario(
+        true,
+        true,
+        ThrottleBehavior.HONORS,
+        Duration.ofMillis(random.between(0, 25)),
+        0,
+        random.between(1, 5),
+        interval,
+        random.between(1, 15),
+        List.of(OFFSET_COMMIT),
+        true,
+        false,
+        false,
+        false,
+        false,
+        QuiesceMode.THROTTLE_AND_CLOSE,
+        random.durationMs(50, 200),
+        random.durationMs(5_000, 12_000),
+        interval.multipliedBy(3).plus(random.durationMs(0, (int) interval.toMillis())),
+        random.oneIn(5));
+  }
+
+  boolean commitsPeriodically() {
+    return requestTypes.equals(List.of(OFFSET_COMMIT));
   }
 
   private static QuiesceScenario withoutFaults(SeededRandom random) {

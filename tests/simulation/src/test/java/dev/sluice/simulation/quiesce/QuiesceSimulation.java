@@ -41,7 +41,8 @@ public final class QuiesceSimulation implements Simulation {
     this.logic = logic;
     this.traced = traced;
     random = new SeededRandom(seed);
-    scenario = QuiesceScenario.of(random);
+    scenario =
+        seed % 10 == 9 ? QuiesceScenario.periodicCommits(random) : QuiesceScenario.of(random);
     checker = new QuiesceInvariantChecker(this);
     client = new SimClient(this);
     broker = new SimBroker(this);

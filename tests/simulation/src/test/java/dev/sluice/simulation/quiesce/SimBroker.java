@@ -70,7 +70,7 @@ final class SimBroker {
       case FETCH, SHARE_FETCH ->
           random.oneIn(3) ? work : request.requestType().maxWait().plus(work);
       case GROUP_WAIT -> random.durationMs(1, 120_000);
-      case ORDINARY, SHARE_GROUP, HANDSHAKE -> work;
+      case ORDINARY, OFFSET_COMMIT, SHARE_GROUP, HANDSHAKE -> work;
     };
   }
 

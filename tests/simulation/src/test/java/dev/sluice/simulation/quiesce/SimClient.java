@@ -17,6 +17,9 @@ final class SimClient {
   private static final RequestType HANDSHAKE =
       RequestType.of("api versions", Kind.HANDSHAKE, 0, LateRequestPolicy.FORWARD);
 
+  /** The Java client's {@code reconnect.backoff.ms}, including its jitter. */
+  private static final Duration RECONNECT_BACKOFF = Duration.ofMillis(60);
+
   private static final int NONE = -1;
   private static final int MAX_QUEUED = 20;
 
@@ -28,6 +31,7 @@ final class SimClient {
   private final Queue<RequestType> sendQueue = new ArrayDeque<>();
   private Instant nextArrivalAt = Instant.MIN;
   private Instant throttledUntil = Instant.MIN;
+  private Instant nextRequestAt = Instant.MAX;
   private int inFlightFetchId = NONE;
   private boolean eofReceived;
   private boolean eofNoticed;
@@ -88,6 +92,7 @@ final class SimClient {
       sendQueue.add(next);
     }
     sendQueued();
+    nextRequestAt = time.now().plus(scenario.requestInterval());
     time.schedule(scenario.requestInterval(), this::generateRequest);
   }
 
@@ -153,6 +158,13 @@ final class SimClient {
     }
     eofReceived = true;
     cancelled = inFlight.size();
+    if (scenario.commitsPeriodically() && !idle) {
+      QuiesceInvariant.PERIODIC_COMMITS_SUCCEED.require(
+          inFlight.isEmpty()
+              && sendQueue.isEmpty()
+              && nextRequestAt.isAfter(time.now().plus(RECONNECT_BACKOFF)),
+          () -> "disconnected at " + time.now() + " with a commit due at " + nextRequestAt);
+    }
     closedWhileThrottled = time.now().isBefore(throttledUntil);
     if (scenario.ignoresEof()) {
       time.schedule(random.durationMs(0, 3_000), () -> eofNoticed = true);

@@ -1,5 +1,6 @@
 package dev.sluice.simulation.quiesce;
 
+import dev.sluice.lifecycle.quiesce.CommitHistory;
 import dev.sluice.lifecycle.quiesce.PendingRequest;
 import dev.sluice.lifecycle.quiesce.PendingRequest.Stage;
 import dev.sluice.lifecycle.quiesce.QuiesceAction;
@@ -10,6 +11,7 @@ import dev.sluice.lifecycle.quiesce.QuiesceResult;
 import dev.sluice.lifecycle.quiesce.QuiesceState;
 import dev.sluice.lifecycle.quiesce.QuiesceStateMachine;
 import dev.sluice.lifecycle.quiesce.RequestSummary;
+import dev.sluice.lifecycle.quiesce.RequestSummary.Kind;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.VirtualTime;
 import dev.sluice.simulation.quiesce.QuiesceScenario.RequestType;
@@ -89,6 +91,7 @@ final class SimConnection {
   private boolean established;
   private boolean shareConsumer;
   private boolean acksZeroProducer;
+  private CommitHistory commits = CommitHistory.EMPTY;
   private int acksZeroCount;
   private int timerEpoch;
 
@@ -158,7 +161,10 @@ final class SimConnection {
         new QuiesceEvent.QuiesceRequested(
             now(),
             options,
-            simulation.scenario().clientTraits(shareConsumer, acksZeroProducer),
+            simulation
+                .scenario()
+                .clientTraits(shareConsumer, acksZeroProducer)
+                .withNextCommitAt(commits.nextCommitAt()),
             inFlight,
             acksZeroCount,
             nanos(lastActivityAt),
@@ -368,6 +374,9 @@ final class SimConnection {
       requests.add(request);
       current = Optional.of(request);
       shareConsumer |= simulation.isShareGroupRequest(requestType);
+      if (requestType.kind() == Kind.OFFSET_COMMIT) {
+        commits = commits.withCommitAt(now());
+      }
       beingRead = true;
       var firstAction = handle(new QuiesceEvent.RequestRead(now(), summarize(request)));
       beingRead = false;
