@@ -120,7 +120,8 @@ public final class TlsConfigParser {
         .or(() -> section.getString("password").map(PasswordSource.Inline::new));
   }
 
-  private Optional<FileReference> parseFile(ConfigTreeNode section, String key) {
+  /** Returns the file that a key names, with a warning if it is unreadable. */
+  public Optional<FileReference> parseFile(ConfigTreeNode section, String key) {
     var file = section.getPath(key, directory).map(FileReference::read);
     file.filter(reference -> !reference.isReadable())
         .ifPresent(

@@ -4,6 +4,7 @@ import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * The liveness and readiness endpoints. They respond to every method that health checkers use;
@@ -14,6 +15,7 @@ public final class Probes {
   public static final String LIVENESS = "/livez";
   public static final String READINESS = "/readyz";
 
+  private static final Pattern PATHS = Pattern.compile(LIVENESS + "|" + READINESS + "(/[^/]+)?");
   private static final Set<String> METHODS = Set.of("GET", "HEAD", "OPTIONS");
 
   private Probes() {}
@@ -26,7 +28,6 @@ public final class Probes {
   }
 
   static boolean isProbe(Context ctx) {
-    return METHODS.contains(ctx.method().name())
-        && (ctx.path().equals(LIVENESS) || ctx.path().equals(READINESS));
+    return METHODS.contains(ctx.method().name()) && PATHS.matcher(ctx.path()).matches();
   }
 }

@@ -12,8 +12,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Indicates whether the proxy is ready for client traffic.
@@ -40,30 +40,25 @@ public record Readiness(boolean ready, List<String> reasons) {
    */
   public static Readiness of(
       Policy policy, Collection<VirtualClusterLifecycle> snapshots, Instant now) {
-    return of(policy, snapshots, Set.of(), now);
+    return of(policy, snapshots, Map.of(), now);
   }
 
   /**
    * Like {@link #of(Policy, Collection, Instant)}, but the named clusters are not ready either.
    *
-   * @param withoutUpstream the names of the clusters of which no broker is reachable
+   * @param upstreamProblems why a running cluster cannot use its brokers, by name, as a phrase that
+   *     follows the name
    */
   public static Readiness of(
       Policy policy,
       Collection<VirtualClusterLifecycle> snapshots,
-      Set<String> withoutUpstream,
+      Map<String, String> upstreamProblems,
       Instant now) {
     var required = snapshots.stream().filter(snapshot -> isRequired(snapshot.state())).toList();
     var reasons = new ArrayList<String>();
     boolean shuttingDown = false;
     for (var snapshot : required) {
-      notReadyReason(snapshot, now)
-          .or(
-              () ->
-                  Optional.of(snapshot.name())
-                      .filter(withoutUpstream::contains)
-                      .map(name -> name + " cannot reach any broker."))
-          .ifPresent(reasons::add);
+      reasons.addAll(of(snapshot, upstreamProblems, now).reasons());
       shuttingDown |= isShuttingDown(snapshot.state());
     }
     if (required.isEmpty()) {
@@ -75,6 +70,16 @@ public record Readiness(boolean ready, List<String> reasons) {
           case ANY -> reasons.size() < required.size();
         };
     return new Readiness(policyMet && !shuttingDown, reasons);
+  }
+
+  /** Evaluates one cluster by the same rules, except that a drained cluster is not ready. */
+  public static Readiness of(
+      VirtualClusterLifecycle snapshot, Map<String, String> upstreamProblems, Instant now) {
+    var name = snapshot.name();
+    var reason =
+        notReadyReason(snapshot, now)
+            .or(() -> Optional.ofNullable(upstreamProblems.get(name)).map((name + " ")::concat));
+    return new Readiness(reason.isEmpty(), reason.stream().toList());
   }
 
   private static boolean isRequired(VirtualClusterState state) {

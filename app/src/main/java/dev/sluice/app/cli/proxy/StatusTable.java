@@ -53,6 +53,7 @@ final class StatusTable {
                         : padded));
     clusters.forEach(
         cluster -> {
+          lines.addAll(UpstreamTable.discoveryWarning(cluster));
           lines.addAll(UpstreamTable.warnings(cluster));
           lines.addAll(blockingConnections(cluster));
           lines.addAll(retiredPorts(cluster));

@@ -21,6 +21,14 @@ final class UpstreamTable {
     return upstream == null || upstream.brokers().isEmpty() ? "-" : upstream.status();
   }
 
+  /** Returns one line if discovery with credentials is failing. */
+  static List<String> discoveryWarning(VirtualClusterJson cluster) {
+    var upstream = cluster.upstream();
+    return upstream == null || upstream.discoveryError() == null
+        ? List.of()
+        : List.of(cluster.name() + ": cannot discover the brokers: " + upstream.discoveryError());
+  }
+
   /** Returns one line per unreachable broker. */
   static List<String> warnings(VirtualClusterJson cluster) {
     return brokers(cluster).stream()

@@ -9,6 +9,7 @@ import dev.sluice.app.proxy.config.ManagementConfig;
 import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.lifecycle.Readiness;
 import dev.sluice.proxy.Proxy;
+import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.io.IOException;
@@ -16,12 +17,11 @@ import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Defines the routes of the proxy's management API. */
@@ -68,7 +68,11 @@ final class ManagementRoutes {
     routes.before(authorizer::authorize);
     routes.before(ManagementRoutes::checkBody);
     Probes.register(routes, Probes.LIVENESS, ctx -> respond(ctx, Map.of("alive", true)));
-    Probes.register(routes, Probes.READINESS, this::readyz);
+    Probes.register(routes, Probes.READINESS, ctx -> respondToProbe(ctx, readiness()));
+    Probes.register(
+        routes,
+        Probes.READINESS + "/{name}",
+        ctx -> respondToProbe(ctx, readiness(ctx.pathParam("name"))));
     routes.get(CLUSTERS_PATH, ctx -> respond(ctx, snapshot()));
     var clusterRoutes = new VirtualClusterRoutes(proxy);
     routes.get(
@@ -130,20 +134,37 @@ final class ManagementRoutes {
     }
   }
 
-  private void readyz(Context ctx) {
-    var readiness = readiness();
+  private void respondToProbe(Context ctx, Readiness readiness) {
     var reasons = authorizer.mayReadStatus(ctx) ? readiness.reasons() : null;
     ctx.status(readiness.ready() ? 200 : 503);
     respond(ctx, new ReadinessJson(readiness.ready(), reasons));
   }
 
+  /**
+   * Does not wait for the discovery of a virtual cluster that was started later, because a reload
+   * with wrong credentials would take every instance out of service.
+   */
   private Readiness readiness() {
-    var readiness =
-        Readiness.of(
-            readinessPolicy,
-            proxy.lifecycles(),
-            readinessRequiresUpstream ? clustersWithoutUpstream() : Set.of(),
-            clock.instant());
+    var clusters = proxy.virtualClusters();
+    var problems = new HashMap<String, String>();
+    clusters.forEach(status -> problems.putAll(upstreamProblem(status, !status.startedLater())));
+    var lifecycles = clusters.stream().map(VirtualClusterStatus::lifecycle).toList();
+    return unlessStopping(Readiness.of(readinessPolicy, lifecycles, problems, clock.instant()));
+  }
+
+  /** An unknown name is merely not ready, so that anonymous callers cannot tell the difference. */
+  private Readiness readiness(String name) {
+    return unlessStopping(
+        proxy
+            .virtualCluster(name)
+            .map(
+                status ->
+                    Readiness.of(
+                        status.lifecycle(), upstreamProblem(status, true), clock.instant()))
+            .orElseGet(() -> new Readiness(false, List.of("No virtual cluster has this name."))));
+  }
+
+  private Readiness unlessStopping(Readiness readiness) {
     if (!proxy.isStopping()) {
       return readiness;
     }
@@ -152,11 +173,21 @@ final class ManagementRoutes {
     return new Readiness(false, reasons);
   }
 
-  private Set<String> clustersWithoutUpstream() {
-    return proxy.virtualClusters().stream()
-        .filter(status -> !status.upstream().isAnyReachable())
-        .map(status -> status.lifecycle().name())
-        .collect(Collectors.toSet());
+  private Map<String, String> upstreamProblem(
+      VirtualClusterStatus status, boolean requiresDiscovery) {
+    var name = status.lifecycle().name();
+    if (requiresDiscovery && !status.discovery().complete()) {
+      return Map.of(
+          name,
+          status
+              .discovery()
+              .error()
+              .map(error -> "cannot discover its brokers: " + error + ".")
+              .orElse("is discovering its brokers."));
+    }
+    return readinessRequiresUpstream && !status.upstream().isAnyReachable()
+        ? Map.of(name, "cannot reach any broker.")
+        : Map.of();
   }
 
   private ProxyJson snapshot() {

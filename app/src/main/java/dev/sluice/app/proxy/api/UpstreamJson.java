@@ -2,13 +2,14 @@ package dev.sluice.app.proxy.api;
 
 import dev.sluice.app.http.Json;
 import dev.sluice.proxy.upstream.BrokerHealth;
+import dev.sluice.proxy.upstream.DiscoveryStatus;
 import dev.sluice.proxy.upstream.UpstreamHealth;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The health of a virtual cluster's brokers, as documented in {@code openapi.json}. */
-public record UpstreamJson(String status, List<Broker> brokers) {
+public record UpstreamJson(String status, List<Broker> brokers, @Nullable String discoveryError) {
 
   /** A broker, or a bootstrap server if it has no node ID. */
   public record Broker(
@@ -30,8 +31,10 @@ public record UpstreamJson(String status, List<Broker> brokers) {
     }
   }
 
-  static UpstreamJson of(UpstreamHealth health) {
+  static UpstreamJson of(UpstreamHealth health, DiscoveryStatus discovery) {
     return new UpstreamJson(
-        Json.label(health.status()), health.brokers().stream().map(Broker::of).toList());
+        Json.label(health.status()),
+        health.brokers().stream().map(Broker::of).toList(),
+        discovery.error().orElse(null));
   }
 }

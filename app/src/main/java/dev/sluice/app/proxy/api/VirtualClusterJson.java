@@ -134,7 +134,7 @@ public record VirtualClusterJson(
         gateways.stream().map(GatewayJson::bootstrapAddress).toList(),
         gateways,
         status.config().bootstrapServers().stream().map(Object::toString).toList(),
-        UpstreamJson.of(status.upstream()),
+        UpstreamJson.of(status.upstream(), status.discovery()),
         status.connections(),
         status.requestsInFlight(),
         state instanceof Initializing initializing ? initializing.attempt() : null,

@@ -22,13 +22,16 @@ public record ProxyServerConfig(
     Optional<FailureWebhookConfig> escalation,
     ReloadConfig reload) {
 
-  /** Returns the referenced TLS files, each with the digest of its content at load time. */
+  /** Returns the referenced files, each with the digest of its content at load time. */
   public SortedMap<Path, String> referencedFiles() {
     var files = new TreeMap<Path, String>();
     management.tls().ifPresent(tls -> files.putAll(tls.digests()));
     proxy.virtualClusters().stream()
         .flatMap(ProxyServerConfig::tlsConfigs)
         .forEach(tls -> files.putAll(tls.digests()));
+    proxy.virtualClusters().stream()
+        .flatMap(cluster -> cluster.discoveryProperties().stream())
+        .forEach(file -> files.put(file.path(), file.digest()));
     return Collections.unmodifiableSortedMap(files);
   }
 

@@ -1,6 +1,7 @@
 package dev.sluice.app.proxy.config;
 
 import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.tls.TlsConfig;
 import java.util.List;
 import java.util.Optional;
@@ -10,10 +11,15 @@ import java.util.Optional;
  *
  * @param bootstrapServers the valid bootstrap servers; may be empty if an error was reported
  * @param tls the TLS settings, or empty for plaintext
+ * @param discoveryProperties the file with the discovery credentials
  */
-record TargetClusterConfig(List<Endpoint> bootstrapServers, Optional<TlsConfig> tls) {
+record TargetClusterConfig(
+    List<Endpoint> bootstrapServers,
+    Optional<TlsConfig> tls,
+    Optional<FileReference> discoveryProperties) {
 
-  static final TargetClusterConfig NONE = new TargetClusterConfig(List.of(), Optional.empty());
+  static final TargetClusterConfig NONE =
+      new TargetClusterConfig(List.of(), Optional.empty(), Optional.empty());
 
   TargetClusterConfig {
     bootstrapServers = List.copyOf(bootstrapServers);

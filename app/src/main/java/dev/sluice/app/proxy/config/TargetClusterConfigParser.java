@@ -72,7 +72,10 @@ final class TargetClusterConfigParser {
   }
 
   private TargetClusterConfig parseTarget(ConfigTreeNode section) {
-    return new TargetClusterConfig(parseBootstrapServers(section), tlsParser.parse(section));
+    return new TargetClusterConfig(
+        parseBootstrapServers(section),
+        tlsParser.parse(section),
+        tlsParser.parseFile(section.child("discovery"), "propertiesFile"));
   }
 
   /** Warns about unused definitions. Call after all virtual clusters are parsed. */

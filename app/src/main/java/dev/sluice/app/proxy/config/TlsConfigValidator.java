@@ -1,13 +1,15 @@
 package dev.sluice.app.proxy.config;
 
+import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.tls.SslContextLoader;
 import dev.sluice.proxy.tls.TlsMaterialException;
+import dev.sluice.proxy.upstream.DiscoveryCredentials;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Verifies that all keys and certificates in a configuration can be loaded.
+ * Verifies that all keys, certificates and discovery credentials in a configuration can be loaded.
  *
  * <p>This is separate from loading the configuration, because at run time an unusable key fails
  * only the virtual cluster that uses it.
@@ -18,7 +20,7 @@ public final class TlsConfigValidator {
 
   private TlsConfigValidator() {}
 
-  /** Returns one message per unusable TLS section. Blocks on file I/O. */
+  /** Returns one message per unusable section. Blocks on file I/O. */
   public static List<String> validate(ProxyServerConfig config) {
     var validator = new TlsConfigValidator();
     config
@@ -31,14 +33,12 @@ public final class TlsConfigValidator {
   }
 
   private interface Loader {
-    void load() throws TlsMaterialException;
+    void load() throws TlsMaterialException, InitializationException;
   }
 
   private void check(VirtualClusterConfig cluster) {
     var name = "virtual cluster " + cluster.name();
-    cluster
-        .upstreamTls()
-        .ifPresent(tls -> check(name + ", target", () -> SslContextLoader.validateClient(tls)));
+    check(name + ", target", () -> loadTarget(cluster));
     for (var gateway : cluster.gateways()) {
       gateway
           .tls()
@@ -50,11 +50,20 @@ public final class TlsConfigValidator {
     }
   }
 
+  private static void loadTarget(VirtualClusterConfig cluster)
+      throws TlsMaterialException, InitializationException {
+    var tls = cluster.upstreamTls();
+    var context = tls.isPresent() ? SslContextLoader.forClient(tls.get()) : null;
+    if (cluster.discoveryProperties().isPresent()) {
+      var _ = DiscoveryCredentials.load(cluster.discoveryProperties().get().path(), context);
+    }
+  }
+
   private void check(String location, Loader loader) {
     try {
       loader.load();
-    } catch (TlsMaterialException e) {
-      errors.add(location + ": " + e.message());
+    } catch (TlsMaterialException | InitializationException e) {
+      errors.add(location + ": " + e.getMessage());
     }
   }
 }

@@ -68,7 +68,8 @@ final class VirtualClusterConfigParser {
         parseGateways(section, name),
         parseLimits(section.child("limits")),
         filterParser.filtersFor(section),
-        target.tls());
+        target.tls(),
+        target.discoveryProperties());
   }
 
   private TargetClusterConfig parseTarget(ConfigTreeNode section) {

@@ -56,6 +56,9 @@ public final class ConfigReloader {
    */
   private volatile WatchedConfig watchedConfig;
 
+  /** The most recently accepted configuration that was not posted. */
+  private volatile ProxyServerConfig ownConfig;
+
   private volatile ConfigSource activeSource;
 
   /** Creates a reloader that does not reload management TLS settings. */
@@ -81,6 +84,7 @@ public final class ConfigReloader {
     this.configFile = configFile;
     this.clock = clock;
     this.requestedConfig = initialConfig;
+    this.ownConfig = initialConfig;
     this.watchedConfig = new WatchedConfig(initialConfig, configFile.source(), configFile::load);
     this.activeSource = new ConfigSource(configFile.source(), clock.instant(), 0, true);
   }
@@ -130,11 +134,11 @@ public final class ConfigReloader {
   public Submission reloadText(String trigger, String text) {
     synchronized (lock) {
       var pending = startReload(trigger, REQUEST_BODY);
-      return new Submission(pending.number(), reload(pending, () -> configFile.loadPosted(text)));
+      return new Submission(pending.number(), reload(pending, () -> loadPosted(text)));
     }
   }
 
-  /** Returns the TLS files that the watched configuration refers to. */
+  /** Returns the files that the watched configuration refers to. */
   public Set<Path> referencedFiles() {
     return watchedConfig.referencedFiles();
   }
@@ -159,8 +163,16 @@ public final class ConfigReloader {
 
   /** Performs a dry run of {@link #reloadText}. */
   public Submission planText(String trigger, String text) {
-    return new Submission(
-        0, plan(newPendingReload(0, trigger, REQUEST_BODY), configFile.loadPosted(text)));
+    return new Submission(0, plan(newPendingReload(0, trigger, REQUEST_BODY), loadPosted(text)));
+  }
+
+  private ProxyConfigLoader.Result loadPosted(String text) {
+    var result = configFile.loadPosted(text);
+    if (result instanceof Accepted(var posted, _)) {
+      var errors = PostedDiscoveryValidator.validate(posted, ownConfig);
+      return errors.isEmpty() ? result : new Rejected(errors);
+    }
+    return result;
   }
 
   private PendingReload startReload(String trigger, String source) {
@@ -201,6 +213,7 @@ public final class ConfigReloader {
         if (!pending.source().equals(REQUEST_BODY)) {
           // Watch even if this reload fails, so that fixing a referenced file triggers a retry.
           watchedConfig = candidate;
+          ownConfig = next;
         }
         if (rejection.isPresent()) {
           yield reject(pending, rejection.get());

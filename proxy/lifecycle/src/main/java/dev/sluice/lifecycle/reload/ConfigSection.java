@@ -24,6 +24,8 @@ public enum ConfigSection {
   UPSTREAM_ADDRESSES("upstream addresses", SwitchMode.IN_PLACE),
   /** The content of the upstream TLS settings. */
   UPSTREAM_TLS("upstream TLS", SwitchMode.IN_PLACE),
+  /** The content of the discovery credentials. */
+  DISCOVERY("discovery credentials", SwitchMode.IN_PLACE),
   /** The listener and advertised addresses. */
   GATEWAYS("gateways", SwitchMode.HANDOVER),
   /** Client authentication. Passthrough credentials are tied to their connection. */

@@ -1,6 +1,7 @@
 package dev.sluice.proxy.cluster;
 
 import dev.sluice.lifecycle.listener.ListenerKey;
+import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.connection.SharedConnectionContext;
 import dev.sluice.proxy.connection.UpstreamReconnectPolicy;
@@ -31,6 +32,10 @@ public final class Generation {
     this.connections = connections;
     this.endpoints = endpoints;
     this.listenerKeys = Set.copyOf(listenerKeys);
+  }
+
+  VirtualClusterConfig config() {
+    return context.config();
   }
 
   UpstreamCluster upstream() {
@@ -69,6 +74,7 @@ public final class Generation {
   Set<ListenerKey> release() {
     connections.release();
     context.filters().close();
+    context.upstream().close();
     return listenerKeys;
   }
 }

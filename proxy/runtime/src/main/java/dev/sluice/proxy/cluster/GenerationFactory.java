@@ -15,6 +15,7 @@ import dev.sluice.proxy.metrics.LogRateLimiter;
 import dev.sluice.proxy.metrics.VirtualClusterMetrics;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.TlsContexts;
+import dev.sluice.proxy.upstream.DiscoveryCredentials;
 import dev.sluice.proxy.upstream.UpstreamCluster;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
@@ -35,6 +36,9 @@ final class GenerationFactory {
 
   /** How long to wait for the cluster ID while another generation is serving. */
   private static final Duration DISCOVERY_TIMEOUT = Duration.ofSeconds(2);
+
+  /** The same with discovery credentials, whose login may involve another service. */
+  private static final Duration AUTHENTICATED_DISCOVERY_TIMEOUT = Duration.ofSeconds(10);
 
   private enum Stage {
     /** No ports are held yet, so cancellation needs no cleanup by the caller. */
@@ -57,7 +61,7 @@ final class GenerationFactory {
   private final VirtualClusterConfig config;
   private final List<NodeAddressMapping> gateways;
   private final ClusterResources cluster;
-  private final Optional<TlsContexts> servingTls;
+  private final Optional<Generation> serving;
   private final ListenerManager listenerManager;
   private final ProxyContext network;
   private final Promise<Generation> promise;
@@ -70,14 +74,14 @@ final class GenerationFactory {
       VirtualClusterConfig config,
       List<NodeAddressMapping> gateways,
       ClusterResources cluster,
-      Optional<TlsContexts> servingTls,
+      Optional<Generation> serving,
       ListenerManager listenerManager,
       ProxyContext network) {
     this.number = number;
     this.config = config;
     this.gateways = gateways;
     this.cluster = cluster;
-    this.servingTls = servingTls;
+    this.serving = serving;
     this.listenerManager = listenerManager;
     this.network = network;
     this.promise = network.controlExecutor().newPromise();
@@ -98,15 +102,12 @@ final class GenerationFactory {
       ListenerManager listenerManager,
       ProxyContext network) {
     var factory =
-        new GenerationFactory(
-            number,
-            config,
-            gateways,
-            cluster,
-            serving.map(Generation::tlsContexts),
-            listenerManager,
-            network);
-    factory.resolveBootstrapServers(serving.isPresent() ? DISCOVERY_TIMEOUT : Duration.ZERO);
+        new GenerationFactory(number, config, gateways, cluster, serving, listenerManager, network);
+    var timeout =
+        config.discoveryProperties().isPresent()
+            ? AUTHENTICATED_DISCOVERY_TIMEOUT
+            : DISCOVERY_TIMEOUT;
+    factory.resolveBootstrapServers(serving.isPresent() ? timeout : Duration.ZERO);
     return factory;
   }
 
@@ -142,24 +143,58 @@ final class GenerationFactory {
   }
 
   private void loadTlsContexts(Duration discoveryTimeout) {
-    TlsContextsFactory.create(config, servingTls, network.controlExecutor())
+    TlsContextsFactory.create(
+            config, serving.map(Generation::tlsContexts), network.controlExecutor())
         .addListener(
             (Future<TlsContexts> future) -> {
               if (continueOrFail(future)) {
-                createFilters(future.getNow(), discoveryTimeout);
+                loadCredentials(future.getNow(), discoveryTimeout);
               }
             });
   }
 
-  private void createFilters(TlsContexts tlsContexts, Duration discoveryTimeout) {
+  private void loadCredentials(TlsContexts tlsContexts, Duration discoveryTimeout) {
+    if (config.discoveryProperties().isEmpty()) {
+      createFilters(tlsContexts, Optional.empty(), discoveryTimeout);
+      return;
+    }
+    var file = config.discoveryProperties().get().path();
+    Promise<DiscoveryCredentials> loaded = network.controlExecutor().newPromise();
+    loaded.addListener(
+        _ -> {
+          if (continueOrFail(loaded)) {
+            createFilters(tlsContexts, Optional.of(loaded.getNow()), discoveryTimeout);
+          }
+        });
+    Thread.ofVirtual()
+        .name("credentials-loader")
+        .start(
+            () -> {
+              try {
+                loaded.setSuccess(DiscoveryCredentials.load(file, tlsContexts.upstreamContext()));
+              } catch (InitializationException | RuntimeException | LinkageError e) {
+                loaded.setFailure(e);
+              }
+            });
+  }
+
+  private void createFilters(
+      TlsContexts tlsContexts,
+      Optional<DiscoveryCredentials> credentials,
+      Duration discoveryTimeout) {
     var upstream =
         new UpstreamCluster(
-            config, gateways, tlsContexts, network, cluster.metrics()::recordLimitReached);
+            config,
+            gateways,
+            tlsContexts,
+            credentials,
+            network,
+            cluster.metrics()::recordLimitReached);
     FilterChainFactory.create(number, config, upstream, network)
         .addListener(
             (Future<FilterChain> future) -> {
               if (continueOrFail(future)) {
-                closeOnFailure(future.getNow());
+                closeOnFailure(future.getNow(), upstream);
                 var context =
                     new SharedConnectionContext(
                         number,
@@ -178,11 +213,12 @@ final class GenerationFactory {
             });
   }
 
-  private void closeOnFailure(FilterChain filters) {
+  private void closeOnFailure(FilterChain filters, UpstreamCluster upstream) {
     promise.addListener(
         result -> {
           if (!result.isSuccess()) {
             filters.close();
+            upstream.close();
           }
         });
   }
@@ -237,24 +273,47 @@ final class GenerationFactory {
   }
 
   /**
-   * Fails on an upstream TLS error if another generation is serving, so that a bad configuration
-   * does not replace a working one. Otherwise the error is only logged.
+   * Fails on an upstream TLS error or rejected credentials if another generation is serving, so
+   * that a bad configuration does not replace a working one. Otherwise the error is only logged.
    */
   private void onDiscoveryComplete(
       Generation generation, Duration discoveryTimeout, Set<ListenerKey> listenerKeys) {
-    var tlsFailure = generation.upstream().tlsFailure();
-    if (discoveryTimeout.isZero() || tlsFailure.isEmpty() || promise.isDone()) {
+    var failure = tlsFailure(generation.upstream()).or(() -> rejection(generation.upstream()));
+    if (discoveryTimeout.isZero() || failure.isEmpty() || promise.isDone()) {
       promise.trySuccess(generation);
       return;
     }
     stage = Stage.BINDING; // Cancellation must wait until the ports are released.
-    var failure =
-        new InitializationException(
-            "upstream_tls_failed",
-            "Cannot connect to the target cluster with TLS: "
-                + tlsFailure.get()
-                + ". Check targetCluster.tls.");
-    listenerManager.release(listenerKeys).addListener(_ -> promise.setFailure(failure));
+    listenerManager.release(listenerKeys).addListener(_ -> promise.setFailure(failure.get()));
+  }
+
+  private static Optional<InitializationException> tlsFailure(UpstreamCluster upstream) {
+    return upstream
+        .tlsFailure()
+        .map(
+            cause ->
+                new InitializationException(
+                    "upstream_tls_failed",
+                    "Cannot connect to the target cluster with TLS: "
+                        + cause
+                        + ". Check targetCluster.tls."));
+  }
+
+  /** Credentials that were revoked while in use must not block an unrelated change. */
+  private Optional<InitializationException> rejection(UpstreamCluster upstream) {
+    boolean unchanged =
+        serving
+            .map(Generation::config)
+            .filter(current -> current.discoveryProperties().equals(config.discoveryProperties()))
+            .filter(current -> current.bootstrapServers().equals(config.bootstrapServers()))
+            .isPresent();
+    return upstream
+        .discoveryError()
+        .filter(_ -> upstream.credentialsRejected() && !unchanged)
+        .map(
+            cause ->
+                new InitializationException(
+                    "discovery_rejected", "Cannot discover the brokers: " + cause + "."));
   }
 
   private void failWithPortOwners(PortBindException bindFailure) {

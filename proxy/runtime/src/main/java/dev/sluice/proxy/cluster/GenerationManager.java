@@ -10,6 +10,7 @@ import dev.sluice.proxy.metrics.LogRateLimiter;
 import dev.sluice.proxy.metrics.VirtualClusterMetrics;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.tls.ServerTlsContext;
+import dev.sluice.proxy.upstream.DiscoveryStatus;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import io.netty.util.concurrent.PromiseCombiner;
@@ -59,6 +60,9 @@ public final class GenerationManager {
 
   /** The gateways whose addresses clients last learned. Kept while the cluster is stopped. */
   private List<NodeAddressMapping> admittedGateways = List.of();
+
+  /** See {@link DiscoveryStatus#complete}. */
+  private volatile boolean discoveryComplete;
 
   GenerationManager(
       ProxyContext network,
@@ -140,6 +144,15 @@ public final class GenerationManager {
   /** Sends new connections to a generation. */
   void admit(Generation generation) {
     admittedGateways = generation.endpoints().gateways();
+    generation
+        .upstream()
+        .firstDiscovery()
+        .addListener(
+            _ -> {
+              if (active.containsValue(generation)) {
+                discoveryComplete = true;
+              }
+            });
     listenerManager.admit(generation.endpoints(), generation.connections()::tryAccept);
   }
 
@@ -193,6 +206,7 @@ public final class GenerationManager {
   void releaseAllKeepingConfig(int retainedGeneration) {
     List.copyOf(initializing.keySet()).forEach(this::cancelInitialization);
     List.copyOf(active.keySet()).forEach(this::releaseResources);
+    discoveryComplete = false;
     configs.keySet().removeIf(generation -> generation != retainedGeneration);
   }
 
@@ -218,6 +232,14 @@ public final class GenerationManager {
   /** Returns the ID of a generation's upstream cluster, if known. Thread-safe. */
   public Optional<String> clusterId(int generation) {
     return Optional.ofNullable(active.get(generation)).flatMap(Generation::clusterId);
+  }
+
+  /** Returns the status of discovery, with the error of the given generation. Thread-safe. */
+  DiscoveryStatus discoveryStatus(int generation) {
+    return new DiscoveryStatus(
+        discoveryComplete,
+        Optional.ofNullable(active.get(generation))
+            .flatMap(instance -> instance.upstream().discoveryError()));
   }
 
   /** Returns the brokers that at least one gateway does not expose. Thread-safe. */

@@ -70,6 +70,7 @@ public final class VirtualCluster {
   private final TransitionResult initialTransition;
 
   private volatile Snapshot snapshot;
+  private volatile boolean startedLater;
 
   /**
    * Creates a virtual cluster.
@@ -147,7 +148,9 @@ public final class VirtualCluster {
         generations.unmappedNodeIds(current.lifecycle.generation()),
         generations.gatewayTls(current.lifecycle.generation()),
         listenerManager.retiredPorts(),
-        healthMonitor.health());
+        healthMonitor.health(),
+        generations.discoveryStatus(current.lifecycle.generation()),
+        startedLater);
   }
 
   /**
@@ -170,6 +173,11 @@ public final class VirtualCluster {
     initialTransition.actions().forEach(this::execute);
   }
 
+  /** See {@link VirtualClusterStatus#startedLater}. */
+  void markStartedLater() {
+    startedLater = true;
+  }
+
   TransitionResult initialTransition() {
     return initialTransition;
   }
@@ -182,6 +190,7 @@ public final class VirtualCluster {
           before.state(),
           "Cannot start a virtual cluster that is " + before.state().kind().label() + ".");
     }
+    markStartedLater();
     var update = before.restart(barrier, network.clock().instant());
     generations.releaseAllKeepingConfig(0);
     generations.configure(update.snapshot().generation(), config);

@@ -175,6 +175,7 @@ public final class VirtualClusterManager {
       return existing.startAgain(clusterConfig, barrier);
     }
     var added = createCluster(clusterConfig, barrier);
+    added.markStartedLater();
     var updated = new LinkedHashMap<>(clusters);
     updated.put(clusterConfig.name(), added);
     clusters = updated;

@@ -6,6 +6,7 @@ import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.drain.DrainProgress;
 import dev.sluice.proxy.drain.DrainReport;
 import dev.sluice.proxy.tls.ServerTlsContext;
+import dev.sluice.proxy.upstream.DiscoveryStatus;
 import dev.sluice.proxy.upstream.UpstreamHealth;
 import java.time.Instant;
 import java.util.Map;
@@ -31,6 +32,9 @@ import java.util.SortedSet;
  * @param retiredPorts the ports kept open only for clients with stale metadata, with their latest
  *     closing times
  * @param upstream the health of the brokers
+ * @param discovery the status of broker discovery
+ * @param startedLater whether a reload or a command started the virtual cluster, rather than the
+ *     start of the process
  */
 public record VirtualClusterStatus(
     VirtualClusterLifecycle lifecycle,
@@ -43,4 +47,6 @@ public record VirtualClusterStatus(
     SortedSet<Integer> unmappedNodeIds,
     SortedMap<String, ServerTlsContext> gatewayTls,
     SortedMap<Integer, Instant> retiredPorts,
-    UpstreamHealth upstream) {}
+    UpstreamHealth upstream,
+    DiscoveryStatus discovery,
+    boolean startedLater) {}

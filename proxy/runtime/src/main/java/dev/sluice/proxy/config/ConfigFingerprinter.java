@@ -28,6 +28,7 @@ public final class ConfigFingerprinter {
         filterFingerprints(config, filter -> filter.factory().rewritesNames()));
     sections.put(ConfigSection.UPSTREAM_ADDRESSES, config.bootstrapServers().toString());
     sections.put(ConfigSection.UPSTREAM_TLS, config.upstreamTls().toString());
+    sections.put(ConfigSection.DISCOVERY, config.discoveryProperties().toString());
     sections.put(
         ConfigSection.GATEWAYS,
         config.gateways().stream()

@@ -1,6 +1,7 @@
 package dev.sluice.proxy.config;
 
 import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.tls.TlsConfig;
 import java.time.Duration;
 import java.util.List;
@@ -16,6 +17,7 @@ import java.util.Optional;
  * @param limits the resource limits
  * @param filters the filters in request order
  * @param upstreamTls the TLS settings for broker connections, or empty for plaintext
+ * @param discoveryProperties the Kafka client properties with which the proxy discovers the brokers
  */
 public record VirtualClusterConfig(
     String name,
@@ -24,7 +26,20 @@ public record VirtualClusterConfig(
     List<GatewayConfig> gateways,
     LimitsConfig limits,
     List<FilterConfig> filters,
-    Optional<TlsConfig> upstreamTls) {
+    Optional<TlsConfig> upstreamTls,
+    Optional<FileReference> discoveryProperties) {
+
+  /** Creates a configuration without discovery credentials. */
+  public VirtualClusterConfig(
+      String name,
+      DrainConfig drain,
+      List<Endpoint> bootstrapServers,
+      List<GatewayConfig> gateways,
+      LimitsConfig limits,
+      List<FilterConfig> filters,
+      Optional<TlsConfig> upstreamTls) {
+    this(name, drain, bootstrapServers, gateways, limits, filters, upstreamTls, Optional.empty());
+  }
 
   /** Creates a configuration with a plaintext upstream. */
   public VirtualClusterConfig(
@@ -66,7 +81,14 @@ public record VirtualClusterConfig(
   /** Returns a copy with the given gateways. */
   public VirtualClusterConfig withGateways(List<GatewayConfig> newGateways) {
     return new VirtualClusterConfig(
-        name, drain, bootstrapServers, newGateways, limits, filters, upstreamTls);
+        name,
+        drain,
+        bootstrapServers,
+        newGateways,
+        limits,
+        filters,
+        upstreamTls,
+        discoveryProperties);
   }
 
   /** Returns the maximum duration of a drain. */

@@ -120,7 +120,7 @@ final class BrokerConnection {
     int nodeId = state.nodeId().getAsInt();
     current.route().checkAddresses(nodeId, state.context().upstream().brokers().addresses());
     boolean metadataAllowed =
-        clientInfo.hasAuthenticated() || state.context().upstream().clusterId().isPresent();
+        clientInfo.hasAuthenticated() || state.context().upstream().allowsAnonymousMetadata();
     var action = current.route().actionFor(apiKey, apiVersion, metadataAllowed);
     if (action != BrokerRouteVerifier.Action.FORWARD && !inFlight.isEmpty()) {
       reads.pause(PauseReason.AWAITING_RESPONSES); // Resumed after each response.
@@ -181,12 +181,17 @@ final class BrokerConnection {
     var brokers = state.context().upstream().brokers();
     brokers.update(liveBrokers);
     state.context().upstream().addressListener().onBrokerList(liveBrokers);
+    int nodeId = resolveNodeId();
+    // No address is kept for a broker that no gateway exposes, so reconnecting would not reach it.
+    route.onVerified(brokers.addresses().containsKey(nodeId) ? liveBrokers.get(nodeId) : null);
+  }
+
+  /** Returns the requested node. An automatic port may have got one since the client connected. */
+  private int resolveNodeId() {
     if (state.nodeId().getAsInt() == NodeAddressMapping.UNASSIGNED) {
       state.setNodeId(state.gateway().nodeIdAt(state.localPort()));
     }
-    int nodeId = state.nodeId().getAsInt();
-    // No address is kept for a broker that no gateway exposes, so reconnecting would not reach it.
-    route.onVerified(brokers.addresses().containsKey(nodeId) ? liveBrokers.get(nodeId) : null);
+    return state.nodeId().getAsInt();
   }
 
   private void reconnect(BrokerChannel current, int nodeId) {
@@ -194,8 +199,13 @@ final class BrokerConnection {
       // A SASL session cannot be moved to another broker.
       listener.onCloseRequired(
           DisconnectCause.REROUTED,
-          "the client authenticated with %s before the address of broker %d was known; it will reach that broker when it reconnects"
-              .formatted(current.route().endpoint(), nodeId));
+          "the client authenticated with %s before the address of broker %d was known; it will reach that broker when it reconnects%s"
+              .formatted(
+                  current.route().endpoint(),
+                  nodeId,
+                  state.context().config().discoveryProperties().isPresent()
+                      ? ""
+                      : ". Set targetCluster.discovery.propertiesFile to avoid this"));
       return;
     }
     upstream = null;
@@ -206,7 +216,11 @@ final class BrokerConnection {
   }
 
   private void connect() {
-    var attempt = state.context().upstream().connect(state.nodeId(), state.eventLoop());
+    var cluster = state.context().upstream();
+    var attempt =
+        state.nodeId().isEmpty()
+            ? cluster.connect(state.nodeId(), state.eventLoop())
+            : cluster.connect(this::resolveNodeId, state.eventLoop());
     connectFuture = attempt;
     attempt.addListener((Future<Channel> _) -> onConnectComplete(attempt));
   }

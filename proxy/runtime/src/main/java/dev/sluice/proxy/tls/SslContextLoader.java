@@ -65,11 +65,6 @@ public final class SslContextLoader {
     var _ = forServer(config);
   }
 
-  /** Checks that {@link #forClient} succeeds for the configuration. */
-  public static void validateClient(TlsConfig config) throws TlsMaterialException {
-    var _ = forClient(config);
-  }
-
   private ServerTlsContext buildServerContext() throws TlsMaterialException {
     var keyAndChain = loadKeyAndChain(config.key().orElseThrow());
     var builder =

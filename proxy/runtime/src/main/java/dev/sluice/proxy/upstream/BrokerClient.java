@@ -39,7 +39,7 @@ public final class BrokerClient {
   public static final int CORRELATION_ID_OFFSET = FrameValidator.LENGTH_BYTES + 2 * Short.BYTES;
 
   private static final long PROBE_TIMEOUT_SECONDS = 5;
-  private static final int MAX_PROBE_RESPONSE_BYTES = 4 * 1024 * 1024;
+  static final int MAX_PROBE_RESPONSE_BYTES = 4 * 1024 * 1024;
 
   private record Call<T>(int correlationId, Parser<T> parser, Promise<T> result) {
 

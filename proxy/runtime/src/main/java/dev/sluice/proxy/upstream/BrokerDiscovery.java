@@ -9,16 +9,20 @@ import dev.sluice.proxy.net.TlsContexts;
 import io.netty.channel.Channel;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
+import io.netty.util.concurrent.PromiseNotifier;
+import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fetches broker addresses and the cluster ID over a connection without credentials. This fails on
+ * Fetches broker addresses and the cluster ID. Without {@link DiscoveryCredentials}, this fails on
  * a SASL listener; addresses are then learned over clients' connections (see {@link
  * BrokerRouteVerifier}).
  */
@@ -27,6 +31,9 @@ final class BrokerDiscovery {
   /** Minimum delay between attempts, whether or not they succeed. */
   private static final long REFRESH_BACKOFF_SECONDS = 5;
 
+  /** Minimum delay between attempts that a connection waits for. */
+  private static final long ON_DEMAND_BACKOFF_MS = 250;
+
   private static final Logger LOG = LoggerFactory.getLogger(BrokerDiscovery.class);
 
   private final String virtualCluster;
@@ -34,7 +41,13 @@ final class BrokerDiscovery {
   private final BrokerAddressCache brokers;
   private final BrokerProber prober;
   private final boolean usesTls;
+  private final @Nullable SaslMetadataClient saslClient;
+  private final Promise<Void> firstDiscovery;
 
+  /** The failure of the last attempt with credentials. */
+  private volatile @Nullable Throwable failure;
+
+  private volatile boolean closed;
   private volatile @Nullable String tlsFailure;
   private volatile @Nullable String clusterId;
   private volatile boolean connected;
@@ -42,6 +55,7 @@ final class BrokerDiscovery {
   private volatile Map<Integer, Endpoint> liveBrokers = Map.of();
 
   private @Nullable Promise<Void> pendingRefresh;
+  private @Nullable Promise<Void> queuedRefresh;
   private long lastRefreshNanos;
   private boolean hasRefreshed;
 
@@ -50,12 +64,18 @@ final class BrokerDiscovery {
       ProxyContext network,
       BrokerAddressCache brokers,
       BrokerProber prober,
-      boolean usesTls) {
+      boolean usesTls,
+      Optional<DiscoveryCredentials> credentials) {
     this.virtualCluster = virtualCluster;
     this.network = network;
     this.brokers = brokers;
     this.prober = prober;
     this.usesTls = usesTls;
+    this.saslClient =
+        credentials.isPresent()
+            ? new SaslMetadataClient(credentials.get(), network.config().connectTimeout())
+            : null;
+    this.firstDiscovery = network.controlExecutor().newPromise();
   }
 
   /**
@@ -73,8 +93,52 @@ final class BrokerDiscovery {
             < TimeUnit.SECONDS.toNanos(REFRESH_BACKOFF_SECONDS)) {
       return network.controlExecutor().newSucceededFuture(null);
     }
+    return startRefresh();
+  }
+
+  /**
+   * Refreshes for a connection whose broker is unknown or unreachable. With working credentials,
+   * this waits for an attempt that starts after the call, because the alternative is to close the
+   * connection after it has authenticated with the wrong broker. Thread-safe.
+   *
+   * @return see {@link #refresh}
+   */
+  synchronized Future<Void> refreshOnDemand() {
+    if (saslClient == null || credentialsRejected()) {
+      return refresh();
+    }
+    if (queuedRefresh != null) {
+      return queuedRefresh;
+    }
+    Promise<Void> queued = network.controlExecutor().newPromise();
+    queuedRefresh = queued;
+    if (pendingRefresh == null) {
+      scheduleQueuedRefresh();
+    }
+    return queued;
+  }
+
+  private synchronized void scheduleQueuedRefresh() {
+    long elapsedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - lastRefreshNanos);
+    network
+        .controlExecutor()
+        .schedule(
+            this::startQueuedRefresh,
+            Math.clamp(ON_DEMAND_BACKOFF_MS - elapsedMs, 0, ON_DEMAND_BACKOFF_MS),
+            TimeUnit.MILLISECONDS);
+  }
+
+  private synchronized void startQueuedRefresh() {
+    if (pendingRefresh == null && queuedRefresh != null) {
+      startRefresh();
+    }
+  }
+
+  private synchronized Future<Void> startRefresh() {
     hasRefreshed = true;
-    Promise<Void> promise = network.controlExecutor().newPromise();
+    Promise<Void> promise =
+        queuedRefresh == null ? network.controlExecutor().newPromise() : queuedRefresh;
+    queuedRefresh = null;
     pendingRefresh = promise;
     promise.addListener(_ -> onRefreshComplete());
     prober
@@ -94,6 +158,32 @@ final class BrokerDiscovery {
   /** Allows another attempt, because a stopping broker also closes the connection. Thread-safe. */
   void clearRejection() {
     rejected = false;
+  }
+
+  /** Succeeds when an attempt has succeeded or, without credentials, has finished. */
+  Future<Void> firstDiscovery() {
+    return firstDiscovery;
+  }
+
+  boolean hasCredentials() {
+    return saslClient != null;
+  }
+
+  /** Returns why the last attempt with credentials failed, if it did. Thread-safe. */
+  Optional<String> error() {
+    return Optional.ofNullable(failure).map(Throwable::getMessage);
+  }
+
+  /** Returns whether the last attempt failed because of the credentials. Thread-safe. */
+  boolean credentialsRejected() {
+    return failure instanceof SaslMetadataClient.CredentialsRejectedException;
+  }
+
+  void close() {
+    closed = true;
+    if (saslClient != null) {
+      saslClient.close();
+    }
   }
 
   /** Returns the latest broker list from any connection; empty if there is none. Thread-safe. */
@@ -122,23 +212,32 @@ final class BrokerDiscovery {
   private synchronized void onRefreshComplete() {
     pendingRefresh = null;
     lastRefreshNanos = System.nanoTime();
+    if (failure == null) {
+      firstDiscovery.trySuccess(null);
+    }
+    if (queuedRefresh != null) {
+      scheduleQueuedRefresh();
+    }
   }
 
   private void requestMetadata(Future<Channel> connectFuture, Promise<Void> promise) {
     tlsFailure =
-        connectFuture.cause() instanceof UpstreamTlsException failure ? failure.getMessage() : null;
+        connectFuture.cause() instanceof UpstreamTlsException cause ? cause.getMessage() : null;
     connected = connectFuture.isSuccess();
     if (!connectFuture.isSuccess()) {
       LOG.atDebug()
           .addKeyValue("virtualCluster", virtualCluster)
           .addKeyValue("cause", connectFuture.cause().getMessage())
           .log("Cannot connect to any bootstrap server of the target cluster; clients will retry");
+      if (saslClient != null) {
+        setFailure(connectFuture.cause());
+      }
       promise.trySuccess(null);
       return;
     }
     var channel = connectFuture.getNow();
     channel.config().setAutoRead(true);
-    BrokerClient.probe(channel, MetadataProbeCodec::metadataRequest, MetadataProbeCodec::parse)
+    fetchMetadata(channel)
         .addListener(
             (Future<ClusterMetadata> response) -> {
               try {
@@ -150,16 +249,76 @@ final class BrokerDiscovery {
             });
   }
 
+  private Future<ClusterMetadata> fetchMetadata(Channel channel) {
+    var client = saslClient;
+    if (client == null) {
+      return BrokerClient.probe(
+          channel, MetadataProbeCodec::metadataRequest, MetadataProbeCodec::parse);
+    }
+    var server = BrokerRouteVerifier.of(channel).endpoint();
+    var address = (InetSocketAddress) channel.remoteAddress();
+    Promise<ClusterMetadata> result = channel.eventLoop().newPromise();
+    // Kafka's client would take another protocol's response for the length of a huge frame.
+    BrokerClient.probe(channel, MetadataProbeCodec::apiVersionsRequest, _ -> true)
+        .addListener(
+            probe -> {
+              channel.close();
+              if (probe.isSuccess() && address != null) {
+                PromiseNotifier.cascade(
+                    client.fetch(server, address.getAddress(), channel.eventLoop()), result);
+              } else if (!probe.isSuccess() && SocketChannels.isNegotiationFailure(probe.cause())) {
+                result.setFailure(probe.cause());
+              } else {
+                result.setFailure(
+                    new IOException(
+                        server
+                            + " does not respond to ApiVersions; check the broker and targetCluster.tls"));
+              }
+            });
+    return result;
+  }
+
+  /** Records the result of an attempt with credentials, and logs it if the kind has changed. */
+  private void setFailure(@Nullable Throwable next) {
+    var previous = failure;
+    failure = next;
+    if (closed) {
+      return;
+    }
+    if (next != null && (previous == null || previous.getClass() != next.getClass())) {
+      LOG.atWarn()
+          .addKeyValue("virtualCluster", virtualCluster)
+          .log("Cannot discover the brokers, and will keep trying: {}", next.getMessage());
+    } else if (next == null && (previous != null || !firstDiscovery.isDone())) {
+      LOG.atInfo()
+          .addKeyValue("virtualCluster", virtualCluster)
+          .log(
+              "Discovered brokers {} of cluster {}",
+              new TreeSet<>(liveBrokers.keySet()),
+              clusterId);
+    }
+  }
+
   private void onMetadata(Future<ClusterMetadata> response) {
     rejected =
-        !response.isSuccess()
+        saslClient == null
+            && !response.isSuccess()
             && clusterId == null
             && !(response.cause() instanceof SocketTimeoutException);
     if (response.isSuccess()) {
       clusterId = response.getNow().clusterId().orElse(clusterId);
       brokers.update(response.getNow().brokers());
       onBrokerList(response.getNow().brokers());
+      if (saslClient != null) {
+        setFailure(
+            response.getNow().brokers().isEmpty()
+                ? new IOException("the cluster's metadata lists no broker yet")
+                : null);
+      }
       return;
+    }
+    if (saslClient != null) {
+      setFailure(response.cause());
     }
     if (SocketChannels.isNegotiationFailure(response.cause())) {
       tlsFailure = UpstreamTlsException.rejectedAfterHandshake(response.cause()).getMessage();

@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks whether an upstream connection leads to the broker that the client requested.
  *
- * <p>A SASL listener returns broker addresses only to authenticated clients, and the proxy has no
- * credentials. While a broker's address is unknown, its clients therefore authenticate with a
- * bootstrap server. The proxy then verifies the route with a Metadata request on that connection,
- * before it forwards any other request.
+ * <p>A SASL listener returns broker addresses only to authenticated clients. Unless the proxy has
+ * {@link DiscoveryCredentials}, the clients of a broker whose address is unknown therefore
+ * authenticate with a bootstrap server. The proxy then verifies the route with a Metadata request
+ * on that connection, before it forwards any other request.
  *
  * <p>Not thread-safe; use only on the channel's event loop.
  */

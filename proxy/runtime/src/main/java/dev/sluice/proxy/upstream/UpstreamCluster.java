@@ -23,6 +23,7 @@ import java.util.OptionalInt;
 import java.util.SortedSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The Kafka cluster behind one generation. Discovers its brokers and opens connections to them. */
@@ -38,6 +39,7 @@ public final class UpstreamCluster {
       VirtualClusterConfig config,
       List<NodeAddressMapping> gateways,
       TlsContexts tlsContexts,
+      Optional<DiscoveryCredentials> credentials,
       ProxyContext network,
       Consumer<LimitType> onLimitReached) {
     this.network = network;
@@ -45,7 +47,8 @@ public final class UpstreamCluster {
     this.connector = new BrokerConnector(network, tlsContexts, onLimitReached);
     this.prober = new BrokerProber(brokers, connector, network);
     this.discovery =
-        new BrokerDiscovery(config.name(), network, brokers, prober, connector.usesTls());
+        new BrokerDiscovery(
+            config.name(), network, brokers, prober, connector.usesTls(), credentials);
   }
 
   /**
@@ -120,6 +123,31 @@ public final class UpstreamCluster {
     return discovery.tlsFailure();
   }
 
+  /** Returns a future that succeeds once discovery is {@link DiscoveryStatus#complete}. */
+  public Future<Void> firstDiscovery() {
+    return discovery.firstDiscovery();
+  }
+
+  /** Returns why the last discovery with credentials failed, if it did. Thread-safe. */
+  public Optional<String> discoveryError() {
+    return discovery.error();
+  }
+
+  /** Returns whether the last discovery failed because of its credentials. Thread-safe. */
+  public boolean credentialsRejected() {
+    return discovery.credentialsRejected();
+  }
+
+  /** Returns whether a broker has sent metadata without authentication. Thread-safe. */
+  public boolean allowsAnonymousMetadata() {
+    return !discovery.hasCredentials() && clusterId().isPresent();
+  }
+
+  /** Releases the login of the discovery credentials. Does not block. */
+  public void close() {
+    discovery.close();
+  }
+
   /** Returns the Kafka cluster ID, if known. Thread-safe. */
   public Optional<String> clusterId() {
     return discovery.clusterId();
@@ -174,22 +202,33 @@ public final class UpstreamCluster {
    * BrokerRouteVerifier} as unverified.
    */
   public Future<Channel> connect(OptionalInt node, EventLoop eventLoop) {
-    if (node.isEmpty()) {
-      return prober.connectToBootstrapServer(eventLoop);
-    }
+    return node.isEmpty()
+        ? prober.connectToBootstrapServer(eventLoop)
+        : connect(node::getAsInt, eventLoop);
+  }
+
+  /**
+   * Like {@link #connect(OptionalInt, EventLoop)}, for a broker that discovery may yet identify.
+   *
+   * @param node called now, and again on the event loop after a discovery
+   */
+  public Future<Channel> connect(IntSupplier node, EventLoop eventLoop) {
     int nodeId = node.getAsInt();
     Promise<Channel> result = eventLoop.newPromise();
     if (brokers.addresses().containsKey(nodeId)) {
-      connectToBroker(nodeId, eventLoop, result);
+      connectToBroker(nodeId, discovery.hasCredentials(), eventLoop, result);
     } else {
-      discovery
-          .refresh()
-          .addListener(_ -> eventLoop.execute(() -> connectToBroker(nodeId, eventLoop, result)));
+      afterDiscovery(eventLoop, () -> connectToBroker(node.getAsInt(), false, eventLoop, result));
     }
     return result;
   }
 
-  private void connectToBroker(int nodeId, EventLoop eventLoop, Promise<Channel> result) {
+  private void afterDiscovery(EventLoop eventLoop, Runnable action) {
+    discovery.refreshOnDemand().addListener(_ -> eventLoop.execute(action));
+  }
+
+  private void connectToBroker(
+      int nodeId, boolean retryIfMoved, EventLoop eventLoop, Promise<Channel> result) {
     var address = brokers.addresses().get(nodeId);
     if (address == null) {
       connectUnverified(eventLoop, result);
@@ -203,16 +242,32 @@ public final class UpstreamCluster {
                 result.setSuccess(attempt.getNow());
                 return;
               }
-              long nowNanos = System.nanoTime();
-              brokers.onConnectFailed(nowNanos);
-              discovery.refresh(); // The broker may have moved.
-              boolean discoveryWorks = clusterId().isPresent();
-              if (!discoveryWorks && brokers.mayBeStale(nowNanos)) {
-                connectUnverified(eventLoop, result);
-              } else {
-                result.setFailure(attempt.cause());
+              if (!retryIfMoved) {
+                onConnectFailed(attempt.cause(), eventLoop, result);
+                return;
               }
+              afterDiscovery(
+                  eventLoop,
+                  () -> {
+                    if (address.equals(brokers.addresses().get(nodeId))) {
+                      onConnectFailed(attempt.cause(), eventLoop, result);
+                    } else {
+                      connectToBroker(nodeId, false, eventLoop, result);
+                    }
+                  });
             });
+  }
+
+  private void onConnectFailed(Throwable cause, EventLoop eventLoop, Promise<Channel> result) {
+    long nowNanos = System.nanoTime();
+    brokers.onConnectFailed(nowNanos);
+    discovery.refresh(); // The broker may have moved.
+    boolean discoveryWorks = clusterId().isPresent() && !discovery.credentialsRejected();
+    if (!discoveryWorks && brokers.mayBeStale(nowNanos)) {
+      connectUnverified(eventLoop, result);
+    } else {
+      result.setFailure(cause);
+    }
   }
 
   private void connectUnverified(EventLoop eventLoop, Promise<Channel> result) {

@@ -1,0 +1,270 @@
+package dev.sluice.proxy.upstream;
+
+import dev.sluice.proxy.config.InitializationException;
+import dev.sluice.proxy.tls.FileReference;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.ssl.SslContext;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Properties;
+import java.util.Set;
+import java.util.regex.Pattern;
+import javax.net.ssl.SSLEngine;
+import org.apache.kafka.clients.CommonClientConfigs;
+import org.apache.kafka.common.config.AbstractConfig;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.SaslConfigs;
+import org.apache.kafka.common.config.SslConfigs;
+import org.apache.kafka.common.config.types.Password;
+import org.apache.kafka.common.network.ChannelBuilder;
+import org.apache.kafka.common.network.ChannelBuilders;
+import org.apache.kafka.common.network.ConnectionMode;
+import org.apache.kafka.common.security.JaasContext;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
+import org.apache.kafka.common.security.auth.SslEngineFactory;
+import org.apache.kafka.common.security.ssl.SslFactory;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.common.utils.internals.LogContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The validated content of {@code targetCluster.discovery.propertiesFile}.
+ *
+ * <p>Kafka's exceptions quote the values that they reject, so their messages are either replaced or
+ * passed through {@link #describe}, and they are never logged or kept as a cause.
+ *
+ * <p>Immutable.
+ */
+public final class DiscoveryCredentials {
+
+  private static final String SSL_CONTEXT_CONFIG = "sluice.ssl.context";
+  private static final Pattern OWN_TLS_KEYS =
+      Pattern.compile("ssl\\.(keystore|truststore|engine)\\..*");
+  private static final Pattern SECRET_KEYS = Pattern.compile("(?i).*(password|secret).*");
+
+  private final Path file;
+  private final SecurityProtocol protocol;
+  private final Map<String, Object> properties;
+  private final List<String> secrets = new ArrayList<>();
+
+  private DiscoveryCredentials(
+      Path file, SecurityProtocol protocol, Map<String, Object> properties) {
+    this.file = file;
+    this.protocol = protocol;
+    this.properties = Map.copyOf(properties);
+  }
+
+  /**
+   * Reads and validates a Kafka client properties file without logging in. Blocks on file I/O.
+   *
+   * @param upstreamTls the context of {@code targetCluster.tls}, or null for plaintext. It is used
+   *     unless the file names a keystore or truststore.
+   * @throws InitializationException with a message that contains no secret
+   */
+  public static DiscoveryCredentials load(Path file, @Nullable SslContext upstreamTls)
+      throws InitializationException {
+    var properties = read(file);
+    var protocol = securityProtocol(file, properties, upstreamTls != null);
+    boolean ownTls = properties.keySet().stream().anyMatch(OWN_TLS_KEYS.asMatchPredicate());
+    if (upstreamTls != null && !ownTls) {
+      properties.put(SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG, UpstreamSslEngineFactory.class);
+      properties.put(SSL_CONTEXT_CONFIG, upstreamTls);
+    }
+    var credentials = new DiscoveryCredentials(file, protocol, properties);
+    credentials.validate(upstreamTls != null && ownTls);
+    return credentials;
+  }
+
+  private static Map<String, Object> read(Path file) throws InitializationException {
+    var parsed = new Properties();
+    try (var in = Files.newInputStream(file)) {
+      parsed.load(new ByteArrayInputStream(in.readNBytes(FileReference.MAX_BYTES)));
+    } catch (IOException e) {
+      throw invalid(file, e instanceof NoSuchFileException ? "does not exist." : "cannot be read.");
+    } catch (IllegalArgumentException _) {
+      throw invalid(file, "contains a malformed Unicode escape. Write a backslash as \\\\.");
+    }
+    var properties = new HashMap<String, Object>();
+    parsed.stringPropertyNames().forEach(key -> properties.put(key, parsed.getProperty(key)));
+    return properties;
+  }
+
+  private static SecurityProtocol securityProtocol(
+      Path file, Map<String, Object> properties, boolean tls) throws InitializationException {
+    var withSasl = tls ? SecurityProtocol.SASL_SSL : SecurityProtocol.SASL_PLAINTEXT;
+    var withoutSasl = tls ? SecurityProtocol.SSL : SecurityProtocol.PLAINTEXT;
+    var configured =
+        properties
+            .getOrDefault(CommonClientConfigs.SECURITY_PROTOCOL_CONFIG, withSasl.name)
+            .toString()
+            .strip()
+            .toUpperCase(Locale.ROOT);
+    if (!configured.equals(withSasl.name) && !configured.equals(withoutSasl.name)) {
+      throw invalid(
+          file,
+          "must set security.protocol to %s or omit it, because targetCluster.tls is %s."
+              .formatted(withSasl.name, tls ? "set" : "not set"));
+    }
+    return SecurityProtocol.forName(configured);
+  }
+
+  private void validate(boolean loadStores) throws InitializationException {
+    AbstractConfig config;
+    try {
+      config = kafkaConfig();
+    } catch (RuntimeException | LinkageError e) {
+      var key =
+          definition().names().stream()
+              .filter(name -> String.valueOf(e.getMessage()).contains("configuration " + name))
+              .max(Comparator.comparingInt(String::length));
+      throw invalid(file, "has an invalid value" + key.map(" for "::concat).orElse("") + ".");
+    }
+    config
+        .values()
+        .forEach(
+            (_, value) -> {
+              if (value instanceof Password password) {
+                secrets.add(password.value());
+              }
+            });
+    config
+        .originals()
+        .forEach(
+            (key, value) -> {
+              if (SECRET_KEYS.matcher(key).matches()) {
+                secrets.add(value.toString());
+              }
+            });
+    if (protocol == SecurityProtocol.SASL_SSL || protocol == SecurityProtocol.SASL_PLAINTEXT) {
+      validateJaas(config);
+    }
+    secrets.removeIf(value -> value.isBlank() || value.equals("true") || value.equals("false"));
+    secrets.sort(Comparator.comparingInt(String::length).reversed());
+    if (loadStores) {
+      try (var factory = new SslFactory(ConnectionMode.CLIENT)) {
+        factory.configure(config.valuesWithPrefixOverride(""));
+      } catch (RuntimeException e) {
+        throw invalid(file, "has unusable ssl.* settings: " + describe(e));
+      }
+    }
+  }
+
+  private void validateJaas(AbstractConfig config) throws InitializationException {
+    try {
+      for (var entry : JaasContext.loadClientContext(config.values()).configurationEntries()) {
+        Class.forName(entry.getLoginModuleName(), false, getClass().getClassLoader());
+        entry.getOptions().values().forEach(value -> secrets.add(String.valueOf(value)));
+      }
+    } catch (ClassNotFoundException _) {
+      throw invalid(file, "names a login module in sasl.jaas.config that is not installed.");
+    } catch (RuntimeException _) {
+      throw invalid(
+          file,
+          "has no valid sasl.jaas.config. Use the form: LOGIN_MODULE required key=\"value\" ...;");
+    }
+  }
+
+  private static InitializationException invalid(Path file, String problem) {
+    return new InitializationException(
+        "discovery_unusable", "targetCluster.discovery.propertiesFile: " + file + " " + problem);
+  }
+
+  private static ConfigDef definition() {
+    return new ConfigDef().withClientSslSupport().withClientSaslSupport();
+  }
+
+  private AbstractConfig kafkaConfig() {
+    return new AbstractConfig(definition(), properties, /* doLog= */ false);
+  }
+
+  Path file() {
+    return file;
+  }
+
+  /** Logs in, which blocks if it involves a Kerberos KDC or an OAuth token endpoint. */
+  ChannelBuilder newChannelBuilder() {
+    var config = kafkaConfig();
+    return ChannelBuilders.clientChannelBuilder(
+        protocol,
+        JaasContext.Type.CLIENT,
+        config,
+        null,
+        config.getString(SaslConfigs.SASL_MECHANISM),
+        Time.SYSTEM,
+        new LogContext("[Discovery] "));
+  }
+
+  /** Returns the message of the root cause without passwords and JAAS option values. */
+  String describe(Throwable failure) {
+    var root = failure;
+    while (root.getCause() != null) {
+      root = root.getCause();
+    }
+    var message =
+        root instanceof NoSuchFileException
+            ? root.getMessage() + " does not exist"
+            : Objects.requireNonNullElse(root.getMessage(), root.getClass().getSimpleName());
+    for (var secret : secrets) {
+      // A short user name must not be replaced within other words.
+      message =
+          message.replaceAll(
+              "(?<!\\p{Alnum})" + Pattern.quote(secret) + "(?!\\p{Alnum})", Password.HIDDEN);
+    }
+    return message.replaceAll("//[^/@\\s]+@", "//" + Password.HIDDEN + "@").replaceAll("\\s+", " ");
+  }
+
+  /** Makes Kafka's network client use {@code targetCluster.tls}. Kafka creates it by reflection. */
+  public static final class UpstreamSslEngineFactory implements SslEngineFactory {
+
+    private @Nullable SslContext context;
+
+    @Override
+    public void configure(Map<String, ?> configs) {
+      context = (SslContext) configs.get(SSL_CONTEXT_CONFIG);
+    }
+
+    @Override
+    public SSLEngine createClientSslEngine(String host, int port, String endpointIdentification) {
+      return Objects.requireNonNull(context).newEngine(ByteBufAllocator.DEFAULT, host, port);
+    }
+
+    @Override
+    public SSLEngine createServerSslEngine(String host, int port) {
+      throw new UnsupportedOperationException("Discovery accepts no connections");
+    }
+
+    @Override
+    public boolean shouldBeRebuilt(Map<String, Object> nextConfigs) {
+      return false;
+    }
+
+    @Override
+    public Set<String> reconfigurableConfigs() {
+      return Set.of();
+    }
+
+    @Override
+    public @Nullable KeyStore keystore() {
+      return null;
+    }
+
+    @Override
+    public @Nullable KeyStore truststore() {
+      return null;
+    }
+
+    @Override
+    public void close() {}
+  }
+}

@@ -1,0 +1,12 @@
+package dev.sluice.proxy.upstream;
+
+import java.util.Optional;
+
+/**
+ * A snapshot of a virtual cluster's broker discovery.
+ *
+ * @param complete whether an attempt has succeeded or, without credentials, has finished. It stays
+ *     true across reloads and Kafka outages, until the virtual cluster stops.
+ * @param error why the last attempt with credentials failed; contains no secret
+ */
+public record DiscoveryStatus(boolean complete, Optional<String> error) {}

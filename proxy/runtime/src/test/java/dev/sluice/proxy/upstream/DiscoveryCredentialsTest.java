@@ -1,0 +1,73 @@
+package dev.sluice.proxy.upstream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.sluice.proxy.config.InitializationException;
+import io.netty.handler.ssl.SslContextBuilder;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class DiscoveryCredentialsTest {
+
+  private static final String JAAS =
+      "sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required"
+          + " username=\"app\" password=\"hunter2\";\n";
+
+  @TempDir private Path directory;
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          sasl.jaas.config=Module required password=a hunter2;    | has no valid sasl.jaas.config
+          sasl.jaas.config=Module hunter2 password="a";           | has no valid sasl.jaas.config
+          sasl.jaas.config=hunter2 required;                      | that is not installed
+          sasl.login.class=hunter2                                | invalid value for sasl.login.class
+          sasl.login.read.timeout.ms=hunter2                      | invalid value for sasl.login.read.timeout.ms
+          security.protocol=hunter2                               | must set security.protocol to SASL_SSL
+          security.protocol=SASL_PLAINTEXT                        | because targetCluster.tls is set
+          ssl.truststore.location=missing.p12                     | missing.p12 does not exist
+          ssl.keystore.key=hunter2                                | has unusable ssl.* settings
+          password=hunter2\\u12                                   | malformed Unicode escape
+          """)
+  void shouldRejectInvalidFileWithoutQuotingIt(String line, String problem) throws Exception {
+    var file = write(JAAS + line);
+    var tls = SslContextBuilder.forClient().build();
+
+    assertThatThrownBy(() -> DiscoveryCredentials.load(file, tls))
+        .isInstanceOf(InitializationException.class)
+        .hasMessageContaining(file.toString())
+        .hasMessageContaining(problem)
+        .hasMessageNotContaining("hunter2")
+        .hasNoCause();
+  }
+
+  @Test
+  void shouldRejectFileWithoutCredentials() throws Exception {
+    var file = write("");
+
+    assertThatThrownBy(() -> DiscoveryCredentials.load(file, null))
+        .hasMessageContaining("has no valid sasl.jaas.config");
+  }
+
+  @Test
+  void shouldHideSecretsInKafkaErrors() throws Exception {
+    var credentials = DiscoveryCredentials.load(write(JAAS + "ssl.key.password=swordfish"), null);
+
+    assertThat(
+            credentials.describe(
+                new IOException("hunter2 and swordfish happen at https://a:b@idp.example")))
+        .isEqualTo("[hidden] and [hidden] happen at https://[hidden]@idp.example");
+  }
+
+  private Path write(String content) throws IOException {
+    return Files.writeString(directory.resolve("discovery.properties"), content);
+  }
+}
