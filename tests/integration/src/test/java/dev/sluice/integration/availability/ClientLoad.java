@@ -1,0 +1,297 @@
+package dev.sluice.integration.availability;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.audit.Audit;
+import dev.sluice.audit.client.ClientLogSource;
+import dev.sluice.audit.client.LogbackSource;
+import dev.sluice.audit.config.AuditConfig;
+import dev.sluice.audit.config.ClientSelection;
+import dev.sluice.audit.config.ExternalClientType;
+import dev.sluice.audit.config.JavaClientProfile;
+import dev.sluice.audit.config.LoadProfile;
+import dev.sluice.audit.ledger.AuditMetric;
+import dev.sluice.audit.ledger.AuditPhase;
+import dev.sluice.audit.ledger.AuditReport;
+import dev.sluice.audit.ledger.ClientReport;
+import dev.sluice.audit.ledger.IntervalIncidents;
+import dev.sluice.audit.ledger.LogLine;
+import dev.sluice.integration.fixture.ClientImpactAssertions;
+import dev.sluice.integration.fixture.DeliveryAudits;
+import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.KafkaVersion;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Pattern;
+
+/**
+ * Runs the audits of all client libraries at once. Their errors, warnings and long pauses go to the
+ * timeline, and the complete log of the Java clients goes to a file of its own.
+ */
+final class ClientLoad implements AutoCloseable {
+
+  private static final ClassLoader CURRENT_CLIENTS = Audit.class.getClassLoader();
+  private static final ClassLoader OLD_CLIENTS = new AuditClassLoader(KafkaVersion.V3_9);
+
+  /** Kafka 3.9 has no share groups, and the build does not provide its Streams library. */
+  private static final Set<JavaClientProfile> CURRENT_ONLY =
+      Set.of(JavaClientProfile.SHARE, JavaClientProfile.STREAMS);
+
+  private static final int VALUE_BYTES = 200;
+
+  /** kcat reads its input in blocks of 1 KiB, so it would hold back smaller records. */
+  private static final int KCAT_VALUE_BYTES = 1_100;
+
+  private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(100);
+  private static final Duration LOGGED_PAUSE = Duration.ofSeconds(1);
+  private static final Pattern VARIABLE_TEXT = Pattern.compile("audit-[\\w-]+|\\b\\d+\\b");
+
+  private record Library(String name, RunningAudit audit) {}
+
+  private final Timeline timeline;
+  private final Timeline javaLog;
+  private final ClientLogSource.Subscription subscription;
+  private final ScheduledExecutorService sampler = Executors.newSingleThreadScheduledExecutor();
+  private final List<Library> libraries = new CopyOnWriteArrayList<>();
+  private final List<String> skipped = new CopyOnWriteArrayList<>();
+  private final List<String> problems = new CopyOnWriteArrayList<>();
+
+  /** Incidents during the events, by library and client. The audit's report keeps only 50 kinds. */
+  private final Map<List<String>, Map<String, Long>> incidents = new HashMap<>();
+
+  /** An audit's own baseline would include the start of the other audits' clients. */
+  private final Map<List<String>, Long> baselinePausesMs = new HashMap<>();
+
+  private final AtomicLong streamsRebalances = new AtomicLong();
+  private volatile boolean inEventPhase;
+
+  ClientLoad(Path directory, Timeline timeline) throws IOException {
+    this.timeline = timeline;
+    javaLog = new Timeline(directory.resolve("java-clients.log"));
+    subscription = new LogbackSource().subscribe(this::onLogLine);
+  }
+
+  private void onLogLine(LogLine line) {
+    javaLog.add(line.level() + " " + line.logger() + " " + line.text());
+    // The audit does not count the rebalances of Kafka Streams.
+    if (inEventPhase && line.text().contains("State transition from RUNNING to REBALANCING")) {
+      streamsRebalances.incrementAndGet();
+      timeline.add("java-streams rebalances");
+    }
+  }
+
+  /** Starts the selected clients and returns when all of them have begun their baseline phase. */
+  void start(AuditConfig base, RunOptions options) throws InterruptedException, ExecutionException {
+    var config =
+        base.withLoad(new LoadProfile(options.recordsPerSecond(), VALUE_BYTES))
+            .withClientsDir(DeliveryAudits.CLIENTS_DIR);
+    var tasks = new ArrayList<Callable<Boolean>>();
+    for (var version : options.javaVersions()) {
+      boolean current = version == KafkaVersion.V4_4;
+      var names =
+          options.clients().javaClients().stream()
+              .filter(profile -> current || !CURRENT_ONLY.contains(profile))
+              .map(JavaClientProfile::clientName)
+              .toList();
+      var loader = current ? CURRENT_CLIENTS : OLD_CLIENTS;
+      tasks.add(() -> startAudit("Java " + version.release(), loader, config, names));
+    }
+    // One audit each, because an audit starts and stops its clients one at a time.
+    for (var type : options.clients().externalClients()) {
+      int valueBytes = type == ExternalClientType.KCAT ? KCAT_VALUE_BYTES : VALUE_BYTES;
+      var own = config.withLoad(new LoadProfile(options.recordsPerSecond(), valueBytes));
+      tasks.add(() -> startAudit("", CURRENT_CLIENTS, own, List.of(type.clientName())));
+    }
+    var _ = runAll(tasks);
+    sample();
+    baselinePausesMs.clear();
+    var _ =
+        sampler.scheduleWithFixedDelay(
+            this::sample, 0, SAMPLE_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+    timeline.add("baseline begins");
+  }
+
+  private boolean startAudit(
+      String library, ClassLoader loader, AuditConfig config, List<String> clients)
+      throws Exception {
+    if (clients.isEmpty()) {
+      return false;
+    }
+    var audit =
+        RunningAudit.start(
+            loader, config.withClients(ClientSelection.parse(String.join(",", clients))));
+    libraries.add(new Library(library, audit));
+    var label = library.isEmpty() ? clients.getFirst() : library;
+    var stalled = audit.warmUp(step -> timeline.add(label + " warm-up: " + step));
+    assertThat(stalled).as("%s clients without progress", label).isEmpty();
+    return true;
+  }
+
+  void beginEvents() {
+    sample();
+    inEventPhase = true;
+    libraries.forEach(library -> library.audit().enterPhase(AuditPhase.EVENT));
+  }
+
+  /** Waits until the producers have sent more records. */
+  void awaitRecords(int count) {
+    long target = sentCount() + count;
+    await("more records").atMost(JavaClients.TIMEOUT).until(() -> sentCount() >= target);
+  }
+
+  private long sentCount() {
+    return libraries.stream().mapToLong(library -> library.audit().sentCount()).sum();
+  }
+
+  /** Returns how often the Java clients have been disconnected since the events began. */
+  synchronized long disconnects() {
+    sample();
+    return incidents.values().stream()
+        .flatMap(counts -> select(counts, AuditMetric.DISCONNECTS).values().stream())
+        .mapToLong(Long::longValue)
+        .sum();
+  }
+
+  private synchronized void sample() {
+    for (var library : libraries) {
+      library
+          .audit()
+          .takeIntervalStats()
+          .forEach((client, stats) -> record(library.name(), client, stats));
+    }
+  }
+
+  private void record(String library, String client, IntervalIncidents stats) {
+    var title = (library + " " + client).strip();
+    if (!inEventPhase) {
+      baselinePausesMs.merge(List.of(library, client), stats.longestPause().toMillis(), Math::max);
+    }
+    if (stats.longestPause().compareTo(LOGGED_PAUSE) > 0) {
+      timeline.add(title + " resumed after " + stats.longestPause().toMillis() + " ms");
+    }
+    stats
+        .incidentsByMessage()
+        .forEach(
+            (message, count) -> {
+              if (!ClientImpactAssertions.isRoutineWarning(client, message)) {
+                timeline.add(title + " " + message + (count > 1 ? " (" + count + " times)" : ""));
+              }
+              if (inEventPhase) {
+                incidents
+                    .computeIfAbsent(List.of(library, client), _ -> new HashMap<>())
+                    .merge(VARIABLE_TEXT.matcher(message).replaceAll("#"), count, Long::sum);
+              }
+            });
+  }
+
+  /** Stops the clients and verifies their records. */
+  List<ClientResult> finish() throws InterruptedException, ExecutionException {
+    timeline.add("stopping the clients");
+    var reports =
+        runAll(
+            libraries.stream()
+                .<Callable<AuditReport>>map(library -> library.audit()::finish)
+                .toList());
+    sampler.close();
+    sample();
+    var results = new ArrayList<ClientResult>();
+    for (int i = 0; i < reports.size(); i++) {
+      var report = reports.get(i);
+      skipped.addAll(report.skipped());
+      problems.addAll(report.verificationErrors());
+      for (var client : report.clients()) {
+        results.add(result(libraries.get(i).name(), client));
+      }
+    }
+    results.sort(
+        Comparator.comparing(ClientResult::library, Comparator.reverseOrder())
+            .thenComparing(result -> result.usesJava() ? "" : result.client()));
+    return results;
+  }
+
+  /** Returns the selected clients that could not run, each with the reason. */
+  List<String> skipped() {
+    return List.copyOf(skipped);
+  }
+
+  /** Returns the reasons why the results are inconclusive. */
+  List<String> problems() {
+    return List.copyOf(problems);
+  }
+
+  private ClientResult result(String library, ClientReport report) {
+    var counts = incidents.getOrDefault(List.of(library, report.client()), Map.of());
+    var progress =
+        report.role() == ClientReport.Role.PRODUCER
+            ? AuditMetric.ACKNOWLEDGED
+            : AuditMetric.CONSUMED;
+    if (report.count(progress, AuditPhase.EVENT) == 0) {
+      problems.add((library + " " + report.client()).strip() + ": no records during the events");
+    }
+    return new ClientResult(
+        library,
+        report.client(),
+        report.total(progress),
+        report.total(AuditMetric.LOST),
+        report.total(AuditMetric.DUPLICATED),
+        report.total(AuditMetric.REORDERED),
+        report.total(AuditMetric.CORRUPTED),
+        report.role() == ClientReport.Role.COPIER
+            ? streamsRebalances.get()
+            : report.count(AuditMetric.REBALANCES, AuditPhase.EVENT),
+        select(counts, AuditMetric.EXCEPTIONS),
+        select(counts, AuditMetric.CANCELLED),
+        report.longestPause(AuditPhase.EVENT).toMillis(),
+        baselinePausesMs.getOrDefault(List.of(library, report.client()), 0L));
+  }
+
+  private static SortedMap<String, Long> select(Map<String, Long> counts, AuditMetric metric) {
+    var prefix = metric.label() + ": ";
+    var selected = new TreeMap<String, Long>();
+    counts.forEach(
+        (message, count) -> {
+          if (message.startsWith(prefix)) {
+            selected.put(message.substring(prefix.length()), count);
+          }
+        });
+    return selected;
+  }
+
+  private static <T> List<T> runAll(List<Callable<T>> tasks)
+      throws InterruptedException, ExecutionException {
+    try (var executor = Executors.newCachedThreadPool()) {
+      var results = new ArrayList<T>();
+      for (var future : executor.invokeAll(tasks)) {
+        results.add(future.get());
+      }
+      return results;
+    }
+  }
+
+  @Override
+  public void close() {
+    try (javaLog;
+        subscription;
+        var executor = Executors.newCachedThreadPool()) {
+      sampler.close();
+      libraries.forEach(library -> executor.execute(library.audit()::close));
+    }
+  }
+}

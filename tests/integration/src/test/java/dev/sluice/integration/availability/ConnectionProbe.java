@@ -1,0 +1,83 @@
+package dev.sluice.integration.availability;
+
+import dev.sluice.integration.fixture.JavaClients;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Keeps opening connections and sends one request on each. Connecting alone would miss connections
+ * that are reset in the accept queue of a closing listener.
+ */
+final class ConnectionProbe implements AutoCloseable {
+
+  /** Opens a connection, waits for one response and closes it. */
+  interface Attempt {
+    void run() throws IOException;
+  }
+
+  private final ScheduledExecutorService executor = Executors.newScheduledThreadPool(2);
+  private final AtomicLong attempts = new AtomicLong();
+  private final AtomicLong refused = new AtomicLong();
+  private final AtomicLong unanswered = new AtomicLong();
+  private final Timeline timeline;
+
+  ConnectionProbe(Timeline timeline) {
+    this.timeline = timeline;
+  }
+
+  /** Returns the response to a GET request on a new connection, and fails unless it is 200. */
+  static String httpGet(String host, int port, String path) throws IOException {
+    try (var socket = new Socket(host, port)) {
+      socket.setSoTimeout((int) JavaClients.TIMEOUT.toMillis());
+      var request = "GET " + path + " HTTP/1.0\r\nHost: localhost\r\nConnection: close\r\n\r\n";
+      socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
+      var response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      if (!response.startsWith(" 200", "HTTP/1.1".length())) {
+        throw new IOException(
+            "Unexpected response: " + response.lines().findFirst().orElse("none"));
+      }
+      return response;
+    }
+  }
+
+  void start(String name, Duration pause, Attempt attempt) {
+    var _ =
+        executor.scheduleWithFixedDelay(
+            () -> run(name, attempt), 0, pause.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  private void run(String name, Attempt attempt) {
+    attempts.incrementAndGet();
+    try {
+      attempt.run();
+    } catch (IOException | RuntimeException | AssertionError e) {
+      (e instanceof ConnectException ? refused : unanswered).incrementAndGet();
+      timeline.add("probe of the " + name + " failed: " + e);
+    }
+  }
+
+  long attempts() {
+    return attempts.get();
+  }
+
+  long refused() {
+    return refused.get();
+  }
+
+  long unanswered() {
+    return unanswered.get();
+  }
+
+  /** Waits for the current attempts. */
+  @Override
+  public void close() {
+    executor.close();
+  }
+}

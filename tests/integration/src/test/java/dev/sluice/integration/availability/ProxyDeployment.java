@@ -1,0 +1,271 @@
+package dev.sluice.integration.availability;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.localcluster.FreePorts;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Proxy processes that serve one address: two behind HAProxy, or one that clients reach directly.
+ * The log of each process is saved when it ends. Not thread-safe.
+ */
+final class ProxyDeployment implements AutoCloseable {
+
+  static final String CLIENT_HOST = "127.0.0.1";
+  static final int BROKERS = 3;
+
+  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final Pattern FORCED = Pattern.compile("(?i)force\\w*=(\\d+)");
+
+  /** The figures that a process logged for its drain. */
+  record Drain(long durationMs, String outcomes, long forced, long late) {}
+
+  private final int bootstrapPort = FreePorts.allocateRange(BROKERS + 2);
+  private final int managementPort = bootstrapPort + BROKERS + 1;
+  private final TargetCluster target;
+  private final Duration shutdownDelay;
+  private final Map<String, String> environment;
+  private final Path directory;
+  private final Timeline timeline;
+  private final List<String> hosts;
+  private final @Nullable HaProxy haProxy;
+  private final List<SluiceProcess> instances = new ArrayList<>();
+  private final Map<SluiceProcess, Path> logFiles = new LinkedHashMap<>();
+  private final List<Drain> drains = new ArrayList<>();
+  private int processCount;
+
+  ProxyDeployment(
+      TargetCluster target,
+      boolean loadBalanced,
+      Duration shutdownDelay,
+      String jvmOptions,
+      Path directory,
+      Timeline timeline)
+      throws IOException {
+    this.target = target;
+    this.shutdownDelay = shutdownDelay;
+    this.environment =
+        Map.of(
+            "SLUICE_CACHE",
+            "none",
+            "JAVA_OPTS",
+            System.getenv().getOrDefault("JAVA_OPTS", "") + " " + jvmOptions);
+    this.directory = directory;
+    this.timeline = timeline;
+    hosts = loadBalanced ? HaProxy.SERVERS : List.of(CLIENT_HOST);
+    haProxy =
+        loadBalanced ? new HaProxy(bootstrapPort, port(BROKERS), managementPort, directory) : null;
+  }
+
+  /**
+   * Creates an AOT cache, as {@code bin/warm-up} does in an installation. Without one, starting
+   * processes take much of the CPU time that the brokers and clients need.
+   */
+  static Path createAotCache(TargetCluster target, Path directory)
+      throws IOException, InterruptedException {
+    var cache = directory.resolve("proxy.aot");
+    try (var timeline = new Timeline(directory.resolve("timeline.log"));
+        var proxy =
+            new ProxyDeployment(
+                target, false, Duration.ZERO, "-XX:AOTCacheOutput=" + cache, directory, timeline)) {
+      proxy.start();
+      try (var client = target.connect(proxy.port(1))) {
+        target.authenticate(client);
+        var _ = client.sendAndReceive(new ApiVersionsRequestData(), (short) 0);
+        proxy.instances.getFirst().signal("TERM");
+        proxy.instances.getFirst().awaitExit();
+      }
+    }
+    assertThat(cache).exists();
+    return cache;
+  }
+
+  /** Starts all instances and waits until they are ready. */
+  void start() throws IOException {
+    for (int instance = 0; instance < hosts.size(); instance++) {
+      instances.add(launch(instance, config(instance)));
+    }
+    for (int instance = 0; instance < hosts.size(); instance++) {
+      awaitReady(instance);
+    }
+  }
+
+  String bootstrapServers() {
+    return CLIENT_HOST + ":" + bootstrapPort;
+  }
+
+  /** Returns the port of a broker, or the bootstrap port for 0. */
+  int port(int nodeId) {
+    return bootstrapPort + nodeId;
+  }
+
+  int managementPort() {
+    return managementPort;
+  }
+
+  List<Drain> drains() {
+    return List.copyOf(drains);
+  }
+
+  long failedLoadBalancerAttempts() throws IOException {
+    return haProxy == null ? 0 : haProxy.failedConnectionAttempts();
+  }
+
+  /** Stops an instance with a signal and replaces it. Successive events alternate instances. */
+  void replace(int event, String signal) throws IOException, InterruptedException {
+    int instance = event % hosts.size();
+    var old = instances.get(instance);
+    timeline.add("sending SIG" + signal + " to " + logFiles.get(old));
+    old.signal(signal);
+    int status = awaitExit(old);
+    if (signal.equals("TERM")) {
+      assertThat(status).as("exit status after SIGTERM").isZero();
+    }
+    instances.set(instance, launch(instance, config(instance)));
+    awaitReady(instance);
+  }
+
+  /** Replaces the first instance with {@code --take-over}. */
+  void takeOver() throws IOException, InterruptedException {
+    var next = launch(0, config(0), "--take-over");
+    var old = instances.set(0, next);
+    await("either process to exit")
+        .atMost(JavaClients.TIMEOUT)
+        .until(() -> old.exitsWithin(Duration.ZERO) || next.exitsWithin(Duration.ZERO));
+    assertThat(next.exitsWithin(Duration.ZERO)).as("take-over failed: %s", next.output()).isFalse();
+    assertThat(awaitExit(old)).as("exit status of the old process").isZero();
+    awaitReady(0);
+  }
+
+  /**
+   * Attempts a take-over with a valid configuration that needs one more port, which is in use. The
+   * new process therefore fails only when it binds its ports.
+   */
+  void failTakeOver() throws IOException, InterruptedException {
+    int usedPort = FreePorts.allocateRange(BROKERS + 1);
+    try (var _ = new ServerSocket(usedPort, 1, InetAddress.getByName(hosts.getFirst()))) {
+      var next = launch(0, config(0) + virtualCluster("payments", 0, usedPort), "--take-over");
+      next.awaitExit();
+      assertThat(next.output()).contains(usedPort + " ").contains("in use");
+      assertThat(awaitExit(next)).as("exit status of the failed take-over").isNotZero();
+    }
+    assertThat(instances.getFirst().exitsWithin(Duration.ZERO)).as("old process exited").isFalse();
+    awaitReady(0);
+  }
+
+  private String config(int instance) {
+    var delay = shutdownDelay.isZero() ? "0s" : shutdownDelay.toMillis() + "ms";
+    return """
+        management: { bindAddress: %s, port: %d }
+        shutdown: { delay: %s }
+        virtualClusters:
+        """
+            .formatted(hosts.get(instance), managementPort, delay)
+        + virtualCluster("orders", instance, bootstrapPort);
+  }
+
+  private String virtualCluster(String name, int instance, int port) {
+    return """
+          - name: %s
+            targetCluster: %s
+            gateways:
+              - name: shared
+                portIdentifiesNode:
+                  bootstrapAddress: "%s:%d"
+                  bindAddress: %s
+                  nodeIdRanges: [{ name: brokers, start: 1, end: %d }]
+                %s
+        """
+        .formatted(
+            name,
+            target.targetClusterYaml(),
+            CLIENT_HOST,
+            port,
+            hosts.get(instance),
+            BROKERS,
+            target.gatewayTlsYaml());
+  }
+
+  private SluiceProcess launch(int instance, String config, String... options) throws IOException {
+    var name = "process-%03d-instance-%d".formatted(++processCount, instance + 1);
+    var file = Files.writeString(directory.resolve(name + ".yaml"), config);
+    var arguments =
+        new ArrayList<>(List.of("proxy", "-c", file.toString(), "--log-format", "json"));
+    arguments.addAll(List.of(options));
+    timeline.add("starting " + name + " " + String.join(" ", options));
+    var process = SluiceProcess.start(environment, arguments.toArray(String[]::new));
+    logFiles.put(process, Path.of(name + ".log"));
+    return process;
+  }
+
+  private void awaitReady(int instance) {
+    var process = instances.get(instance);
+    await("instance " + (instance + 1) + " to be ready")
+        .atMost(JavaClients.TIMEOUT)
+        .pollInterval(Duration.ofMillis(50))
+        .failFast(
+            () -> assertThat(process.exitsWithin(Duration.ZERO)).as(process::output).isFalse())
+        .ignoreExceptionsInstanceOf(IOException.class)
+        .untilAsserted(
+            () -> ConnectionProbe.httpGet(hosts.get(instance), managementPort, "/readyz"));
+    if (haProxy != null) {
+      haProxy.awaitUp(instance);
+    }
+    timeline.add("instance " + (instance + 1) + " is ready");
+  }
+
+  private int awaitExit(SluiceProcess process) throws IOException, InterruptedException {
+    int status = process.awaitExit();
+    timeline.add(logFiles.get(process) + " exited with status " + status);
+    for (var line : process.output().lines().toList()) {
+      if (line.startsWith("{") && line.contains("Drained virtual cluster orders")) {
+        drains.add(parseDrain(JSON.readTree(line)));
+        timeline.add(drains.getLast().toString());
+      }
+    }
+    saveLogAndClose(process);
+    return status;
+  }
+
+  private static Drain parseDrain(JsonNode line) {
+    var outcomes = line.findPath("connections").asText();
+    var forced = FORCED.matcher(outcomes);
+    return new Drain(
+        Long.parseLong(line.findPath("durationMs").asText()),
+        outcomes,
+        forced.find() ? Long.parseLong(forced.group(1)) : 0,
+        line.findPath("lateConnections").asLong());
+  }
+
+  private void saveLogAndClose(SluiceProcess process) throws IOException {
+    try (process) {
+      Files.writeString(directory.resolve(logFiles.remove(process)), process.output());
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (var _ = haProxy) {
+      for (var process : List.copyOf(logFiles.keySet())) {
+        saveLogAndClose(process);
+      }
+    }
+  }
+}
