@@ -52,13 +52,18 @@ public final class Proxy {
   private final ControlExecutor controlExecutor;
   private final VirtualClusterManager clusterManager;
   private final ReloadCoordinator reloadCoordinator;
+  private final TakeOverControl takeOver;
   private final Duration shutdownDelay;
   private final CompletableFuture<ShutdownResult> terminationFuture = new CompletableFuture<>();
 
   private boolean terminating;
 
   private Proxy(
-      ProxyConfig config, MeterRegistry registry, Clock clock, LifecycleListener listener) {
+      ProxyConfig config,
+      MeterRegistry registry,
+      Clock clock,
+      LifecycleListener listener,
+      Optional<TakeOverControl.State> inherited) {
     var transport = Transport.detect();
     this.workerGroup =
         new MultiThreadIoEventLoopGroup(
@@ -78,10 +83,20 @@ public final class Proxy {
             new ProxyMetrics(registry, config.network()),
             clock);
     this.listenerContext = new ListenerRegistries(controlExecutor);
+    inherited.ifPresent(state -> listenerContext.sockets().inherit(state.sockets()));
     this.clusterManager =
-        new VirtualClusterManager(config, network, listenerContext, listener, this::terminate);
+        new VirtualClusterManager(
+            config,
+            network,
+            listenerContext,
+            listener,
+            inherited.map(TakeOverControl.State::routing),
+            this::terminate);
     this.reloadCoordinator = new ReloadCoordinator(clusterManager, network);
     this.shutdownDelay = config.shutdown().delay();
+    this.takeOver =
+        new TakeOverControl(
+            controlExecutor, clusterManager, reloadCoordinator, listenerContext.sockets());
     clusterManager.registerReloadHooks(reloadCoordinator);
     LOG.atDebug().addKeyValue("transport", transport.name()).log("Proxy created");
   }
@@ -94,7 +109,22 @@ public final class Proxy {
    */
   public static Proxy start(
       ProxyConfig config, MeterRegistry registry, Clock clock, LifecycleListener listener) {
-    var proxy = new Proxy(config, registry, clock, listener);
+    return start(config, registry, clock, listener, Optional.empty());
+  }
+
+  /**
+   * Starts a proxy that may take over from another process.
+   *
+   * @param inherited that process's state, whose sockets this proxy then owns; if present, no
+   *     connection is accepted before {@link TakeOverControl#startAccepting}
+   */
+  public static Proxy start(
+      ProxyConfig config,
+      MeterRegistry registry,
+      Clock clock,
+      LifecycleListener listener,
+      Optional<TakeOverControl.State> inherited) {
+    var proxy = new Proxy(config, registry, clock, listener, inherited);
     var executor = proxy.controlExecutor;
     executor.execute(proxy.clusterManager::start);
     executor.scheduleAtFixedRate(
@@ -121,6 +151,11 @@ public final class Proxy {
   // Visible for testing.
   ControlExecutor controlExecutor() {
     return controlExecutor;
+  }
+
+  /** Returns the steps of a take-over from or by this proxy. */
+  public TakeOverControl takeOver() {
+    return takeOver;
   }
 
   /** Returns the status of all virtual clusters, in configuration order. */
@@ -203,7 +238,7 @@ public final class Proxy {
                 () -> new RestartOperation(cluster, mode, network.clock()).start()));
   }
 
-  /** Runs an operator command, or rejects it if a reload is changing the cluster. */
+  /** Runs an operator command, or rejects it during a take-over or a reload of the cluster. */
   private Optional<CompletionStage<TransitionResult>> submitCommand(
       String name, Function<VirtualCluster, CompletionStage<TransitionResult>> command) {
     return clusterManager
@@ -211,11 +246,15 @@ public final class Proxy {
         .map(
             cluster ->
                 controlExecutor.compose(
-                    () ->
-                        reloadCoordinator.isReloading(name)
-                            ? CompletableFuture.completedFuture(
-                                CommandRejections.reloadInProgress())
-                            : command.apply(cluster)));
+                    () -> {
+                      if (reloadCoordinator.isSuspended()) {
+                        return CompletableFuture.completedFuture(
+                            CommandRejections.takeOverInProgress());
+                      }
+                      return reloadCoordinator.isReloading(name)
+                          ? CompletableFuture.completedFuture(CommandRejections.reloadInProgress())
+                          : command.apply(cluster);
+                    }));
   }
 
   /**

@@ -18,6 +18,7 @@ import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.ProxyConfig;
+import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.ShutdownConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ClientConnection;
@@ -82,7 +83,30 @@ public final class ProxyFixture implements AutoCloseable {
   }
 
   private ProxyFixture(ProxyConfig config, LifecycleListener listener) {
-    this.proxy = Proxy.start(config, registry, Clock.systemUTC(), listener);
+    this(config, listener, Optional.empty());
+  }
+
+  private ProxyFixture(
+      ProxyConfig config, LifecycleListener listener, Optional<TakeOverControl.State> inherited) {
+    this.proxy = Proxy.start(config, registry, Clock.systemUTC(), listener, inherited);
+  }
+
+  /** Starts a proxy that binds its own ports, but routes as a previous process did. */
+  public static ProxyFixture takingOver(
+      VirtualClusterConfig cluster, List<RoutingSnapshot> routing) {
+    var fixture =
+        new ProxyFixture(
+            new ProxyConfig(
+                NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster)),
+            (_, _, _) -> {},
+            Optional.of(new TakeOverControl.State(List.of(), routing)));
+    var takeOver = fixture.proxy.takeOver();
+    takeOver
+        .whenPrepared()
+        .thenCompose(_ -> takeOver.startAccepting())
+        .toCompletableFuture()
+        .join();
+    return fixture;
   }
 
   /** Starts a proxy with one virtual cluster and waits until it is serving. */

@@ -21,6 +21,12 @@ public final class CommandRejections {
             Code.RELOAD_IN_PROGRESS, "A reload is in progress. Try again when it completes."));
   }
 
+  public static TransitionResult.Rejected takeOverInProgress() {
+    return new TransitionResult.Rejected(
+        new TransitionReason(
+            Code.INVALID_STATE, "Another process is taking over. Try again when it has finished."));
+  }
+
   static TransitionResult.Rejected shuttingDown() {
     return new TransitionResult.Rejected(
         new TransitionReason(Code.INVALID_STATE, "The proxy is shutting down."));

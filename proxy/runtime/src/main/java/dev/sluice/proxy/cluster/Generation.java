@@ -1,6 +1,8 @@
 package dev.sluice.proxy.cluster;
 
 import dev.sluice.lifecycle.listener.ListenerKey;
+import dev.sluice.proxy.config.NodeAddressMapping;
+import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.connection.SharedConnectionContext;
@@ -10,6 +12,7 @@ import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.upstream.UpstreamCluster;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The resources of one configuration of a virtual cluster: endpoints, TLS contexts, filters,
@@ -60,6 +63,16 @@ public final class Generation {
 
   UpstreamReconnectPolicy reconnectPolicy() {
     return reconnectPolicy;
+  }
+
+  RoutingSnapshot routing() {
+    return new RoutingSnapshot(
+        context.config().name(),
+        context.config().bootstrapServers(),
+        upstream().brokers().addresses(),
+        endpoints.gateways().stream()
+            .collect(
+                Collectors.toMap(NodeAddressMapping::name, NodeAddressMapping::nodeIdsByPort)));
   }
 
   Optional<String> clusterId() {

@@ -92,6 +92,7 @@ final class GenerationFactory {
    *
    * @param serving the generation that is serving meanwhile, if any, which leaves time to wait for
    *     the cluster ID
+   * @param takingOver whether another process is serving meanwhile, which has the same effect
    */
   static GenerationFactory start(
       int number,
@@ -99,6 +100,7 @@ final class GenerationFactory {
       List<NodeAddressMapping> gateways,
       ClusterResources cluster,
       Optional<Generation> serving,
+      boolean takingOver,
       ListenerManager listenerManager,
       ProxyContext network) {
     var factory =
@@ -107,7 +109,7 @@ final class GenerationFactory {
         config.discoveryProperties().isPresent()
             ? AUTHENTICATED_DISCOVERY_TIMEOUT
             : DISCOVERY_TIMEOUT;
-    factory.resolveBootstrapServers(serving.isPresent() ? timeout : Duration.ZERO);
+    factory.resolveBootstrapServers(serving.isPresent() || takingOver ? timeout : Duration.ZERO);
     return factory;
   }
 

@@ -2,6 +2,7 @@ package dev.sluice.proxy.cluster;
 
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.NodeAddressMapping;
+import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.listener.ListenerManager;
@@ -28,6 +29,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the active and initializing generations of one virtual cluster and their configurations. A
@@ -64,6 +66,9 @@ public final class GenerationManager {
   /** See {@link DiscoveryStatus#complete}. */
   private volatile boolean discoveryComplete;
 
+  /** What the previous process knew. Set from a take-over until a generation is admitted. */
+  private @Nullable InheritedRouting inherited;
+
   GenerationManager(
       ProxyContext network,
       VirtualClusterMetrics metrics,
@@ -84,6 +89,16 @@ public final class GenerationManager {
         .map(NodeAddressMapping::new)
         .flatMap(gateway -> gateway.sniHosts().stream())
         .forEach(listenerManager::addKnownHosts);
+  }
+
+  /** Makes the first generation route clients as the previous process did. */
+  void inherit(InheritedRouting routing) {
+    inherited = routing;
+  }
+
+  /** Returns what the newest generation knows about its brokers, or empty if there is none. */
+  public Optional<RoutingSnapshot> routing() {
+    return Optional.ofNullable(active.lastEntry()).map(entry -> entry.getValue().routing());
   }
 
   /** Discards a rejected configuration. */
@@ -108,13 +123,26 @@ public final class GenerationManager {
   void prepare(int generation, int attempt, Optional<Generation> serving) {
     var cluster = new GenerationFactory.ClusterResources(metrics, logLimiter, connectionCount);
     var config = config(generation);
+    var previous = Optional.ofNullable(inherited);
     var gateways =
         config.gateways().stream()
-            .map(gateway -> new NodeAddressMapping(gateway, admittedGateways))
+            .map(
+                gateway ->
+                    new NodeAddressMapping(
+                        gateway,
+                        admittedGateways,
+                        previous.map(routing -> routing.nodeIdsByPort(gateway)).orElse(Map.of())))
             .toList();
     var factory =
         GenerationFactory.start(
-            generation, config, gateways, cluster, serving, listenerManager, network);
+            generation,
+            config,
+            gateways,
+            cluster,
+            serving,
+            previous.isPresent(),
+            listenerManager,
+            network);
     initializing.put(generation, factory);
     factory
         .future()
@@ -134,6 +162,9 @@ public final class GenerationManager {
       for (var previous : active.descendingMap().values()) {
         future.getNow().upstream().brokers().maybeInherit(previous.upstream().brokers());
       }
+      if (inherited != null) {
+        future.getNow().upstream().brokers().updateIfEmpty(inherited.brokers());
+      }
       active.put(generation, future.getNow());
       callbacks.onPrepared(generation, attempt);
     } else {
@@ -143,6 +174,7 @@ public final class GenerationManager {
 
   /** Sends new connections to a generation. */
   void admit(Generation generation) {
+    inherited = null;
     admittedGateways = generation.endpoints().gateways();
     generation
         .upstream()

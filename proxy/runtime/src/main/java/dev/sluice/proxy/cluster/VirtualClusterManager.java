@@ -17,6 +17,7 @@ import dev.sluice.lifecycle.VirtualClusterState.Setup;
 import dev.sluice.lifecycle.VirtualClusterState.StopReason;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.proxy.config.ProxyConfig;
+import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.listener.ListenerRegistries;
 import dev.sluice.proxy.net.ControlExecutor;
@@ -33,6 +34,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SequencedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -70,6 +73,13 @@ public final class VirtualClusterManager {
   private @Nullable ReloadHooks reloadHooks;
   private boolean barrierOpened;
 
+  /**
+   * Whether this process takes over from another, so that only {@link #openBarrier} admits clients.
+   */
+  private final boolean takingOver;
+
+  private final CompletableFuture<Boolean> prepared = new CompletableFuture<>();
+
   /** Set when a shutdown is requested, which precedes its start by the shutdown delay. */
   private volatile @Nullable ShutdownResult shutdownResult;
 
@@ -78,6 +88,7 @@ public final class VirtualClusterManager {
   /**
    * Creates the virtual clusters without starting them.
    *
+   * @param inherited the routing of the previous process, if this one takes over from it
    * @param onShutdownComplete called during shutdown, possibly more than once, when all clusters
    *     have stopped and released their resources
    */
@@ -86,17 +97,22 @@ public final class VirtualClusterManager {
       ProxyContext network,
       ListenerRegistries listenerContext,
       LifecycleListener listener,
+      Optional<List<RoutingSnapshot>> inherited,
       Runnable onShutdownComplete) {
     this.config = config;
     this.network = network;
     this.listenerContext = listenerContext;
+    this.takingOver = inherited.isPresent();
     this.onShutdownComplete = onShutdownComplete;
     this.removalFuture = network.controlExecutor().newSucceededFuture(null);
     listeners.add(new TransitionLogger(name -> cluster(name).orElseThrow().config()));
     listeners.add(listener);
     var initialClusters = new LinkedHashMap<String, VirtualCluster>();
     for (var clusterConfig : config.virtualClusters()) {
-      initialClusters.put(clusterConfig.name(), createCluster(clusterConfig, currentBarrier()));
+      var cluster = createCluster(clusterConfig, currentBarrier());
+      inherited.ifPresent(
+          routing -> cluster.generations().inherit(new InheritedRouting(clusterConfig, routing)));
+      initialClusters.put(clusterConfig.name(), cluster);
     }
     clusters = initialClusters;
   }
@@ -136,6 +152,23 @@ public final class VirtualClusterManager {
 
   public void start() {
     clusters.values().forEach(VirtualCluster::start);
+    if (takingOver) {
+      maybeCompleteStartupOrShutdown(); // There may be no virtual clusters.
+    }
+  }
+
+  /**
+   * In a take-over, completes once all virtual clusters wait for {@link #openBarrier}. Fails if one
+   * of them fails or a shutdown starts.
+   */
+  public CompletionStage<?> whenPrepared() {
+    return prepared;
+  }
+
+  /** Lets all virtual clusters accept connections. */
+  public void openBarrier() {
+    barrierOpened = true;
+    clusters.values().forEach(cluster -> cluster.handle(new LifecycleEvent.ConnectionsAllowed()));
   }
 
   /** Opens a virtual cluster's barrier, unless the startup barrier is still closed. */
@@ -157,7 +190,10 @@ public final class VirtualClusterManager {
   }
 
   private Barrier currentBarrier() {
-    return barrierOpened ? Barrier.OPEN : StartupBarrier.initialState(config.onFailure().serve());
+    if (barrierOpened) {
+      return Barrier.OPEN;
+    }
+    return takingOver ? Barrier.CLOSED : StartupBarrier.initialState(config.onFailure().serve());
   }
 
   /** Adds a virtual cluster, or starts a stopped one of the same name. */
@@ -278,6 +314,13 @@ public final class VirtualClusterManager {
           .filter(cluster -> cluster.lifecycle().equals(after))
           .ifPresent(this::deregister);
     }
+    if (takingOver && !barrierOpened && after.state() instanceof Failed) {
+      // The previous process keeps serving, so the failure policy does not apply.
+      prepared.completeExceptionally(
+          new IllegalStateException(
+              "Virtual cluster " + after.name() + " has failed: " + after.reason().message()));
+      return;
+    }
     if (reloadHooks().isRollingBack(after.name())) {
       maybeCompleteStartupOrShutdown();
       return;
@@ -303,8 +346,11 @@ public final class VirtualClusterManager {
         completeShutdownWhenReleased();
       }
     } else if (!barrierOpened && StartupBarrier.canOpen(states)) {
-      barrierOpened = true;
-      clusters.values().forEach(cluster -> cluster.handle(new LifecycleEvent.ConnectionsAllowed()));
+      if (takingOver) {
+        prepared.complete(true);
+      } else {
+        openBarrier();
+      }
     }
   }
 
@@ -351,6 +397,8 @@ public final class VirtualClusterManager {
       return;
     }
     shuttingDown = true;
+    prepared.completeExceptionally(new IllegalStateException("This process was asked to stop."));
+    listenerContext.sockets().closeUnusedInherited();
     LOG.atInfo()
         .addKeyValue("reason", shutdownResult().orElseThrow().reason())
         .addKeyValue("shutdownTimeout", DurationFormat.format(config.network().shutdownTimeout()))

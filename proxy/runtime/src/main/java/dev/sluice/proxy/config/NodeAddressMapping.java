@@ -41,6 +41,16 @@ public final class NodeAddressMapping {
    * @param previous the gateways that last served the virtual cluster's clients
    */
   public NodeAddressMapping(GatewayConfig config, List<NodeAddressMapping> previous) {
+    this(config, previous, Map.of());
+  }
+
+  /**
+   * Creates a mapping that also keeps the assignments of the previous process.
+   *
+   * @param inherited node IDs by port; ports outside the gateway's range are ignored
+   */
+  public NodeAddressMapping(
+      GatewayConfig config, List<NodeAddressMapping> previous, Map<Integer, Integer> inherited) {
     this.config = config;
     this.sniHosts =
         config.nodeRouting() instanceof NodeRouting.BySniHost
@@ -52,26 +62,34 @@ public final class NodeAddressMapping {
         fixedPortsByNodeId.put((int) nodeId, port++);
       }
     }
-    this.allocator = config.hasAutomaticPorts() ? inheritAllocator(config, previous) : null;
+    this.allocator =
+        config.hasAutomaticPorts() ? inheritAllocator(config, previous, inherited) : null;
   }
 
   /** Shares the allocator if possible, because both generations serve clients during a reload. */
   private static NodePortAllocator inheritAllocator(
-      GatewayConfig config, List<NodeAddressMapping> previous) {
+      GatewayConfig config, List<NodeAddressMapping> previous, Map<Integer, Integer> inherited) {
     int firstPort = config.nodeStartPort();
     int portCount = (int) config.nodePortCount();
     var address = BindAddress.of(config.bindAddress(), firstPort);
-    var nodeIdsByPort = new HashMap<Integer, Integer>();
+    var nodeIdsByPort = new HashMap<>(inherited);
     for (var gateway : previous) {
       if (address.conflictsWith(BindAddress.of(gateway.bindAddress(), firstPort))
           || gateway.name().equals(config.name())) {
         if (gateway.allocator != null && gateway.allocator.hasRange(firstPort, portCount)) {
           return gateway.allocator;
         }
-        gateway.portsByNodeId().forEach((nodeId, port) -> nodeIdsByPort.put(port, nodeId));
+        nodeIdsByPort.putAll(gateway.nodeIdsByPort());
       }
     }
     return new NodePortAllocator(firstPort, portCount, nodeIdsByPort);
+  }
+
+  /** Returns a snapshot of the local ports that belong to a node. */
+  public Map<Integer, Integer> nodeIdsByPort() {
+    var nodeIds = new HashMap<Integer, Integer>();
+    portsByNodeId().forEach((nodeId, port) -> nodeIds.put(port, nodeId));
+    return nodeIds;
   }
 
   private Map<Integer, Integer> portsByNodeId() {

@@ -260,16 +260,14 @@ public final class ListenerManager {
             .toList();
     var reusePort = network.transport().reusePortOption();
     overlapping.forEach(other -> other.retainReusePort(reusePort));
-    var bootstrap =
-        ServerBootstrapFactory.create(
+    context
+        .sockets()
+        .open(
             network,
+            endpoint.localAddress(),
+            !overlapping.isEmpty(),
             _ -> listener.onAccepted(),
-            client -> listener.dispatch(AcceptedConnection.of(client)));
-    if (!overlapping.isEmpty()) {
-      bootstrap.option(reusePort, true);
-    }
-    bootstrap
-        .bind(endpoint.localAddress())
+            client -> listener.dispatch(AcceptedConnection.of(client)))
         .addListener(
             (ChannelFuture future) ->
                 network

@@ -24,9 +24,18 @@ final class ServerBootstrapFactory {
    */
   static ServerBootstrap create(
       ProxyContext network, Consumer<Object> onAccepted, Consumer<SocketChannel> childInitializer) {
-    return new ServerBootstrap()
+    var bootstrap = new ServerBootstrap().channel(network.transport().serverChannelClass());
+    return configure(bootstrap, network, onAccepted, childInitializer);
+  }
+
+  /** Like {@link #create}, for a bootstrap that already has a channel factory. */
+  static ServerBootstrap configure(
+      ServerBootstrap bootstrap,
+      ProxyContext network,
+      Consumer<Object> onAccepted,
+      Consumer<SocketChannel> childInitializer) {
+    return bootstrap
         .group(network.workerGroup())
-        .channel(network.transport().serverChannelClass())
         .option(ChannelOption.SO_REUSEADDR, true)
         .option(ChannelOption.SO_BACKLOG, BACKLOG)
         .option(ChannelOption.AUTO_READ, false)

@@ -44,6 +44,7 @@ final class SniPort {
 
   SniPort(
       InetSocketAddress localAddress,
+      ListeningSockets sockets,
       SniPortRegistry registry,
       ProxyContext network,
       Consumer<SniPort> closeCallback) {
@@ -56,8 +57,8 @@ final class SniPort {
     this.logLimiter =
         new LogRateLimiter<>(
             SniRejectReason.class, network.config().logRateLimitInterval(), System::nanoTime);
-    ServerBootstrapFactory.create(network, _ -> {}, this::initClientChannel)
-        .bind(localAddress)
+    sockets
+        .open(network, localAddress, false, _ -> {}, this::initClientChannel)
         .addListener(
             (ChannelFuture future) ->
                 network.controlExecutor().execute(() -> onBindComplete(future)));

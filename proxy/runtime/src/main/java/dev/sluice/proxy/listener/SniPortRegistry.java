@@ -22,12 +22,14 @@ public final class SniPortRegistry {
 
   private static final int MAX_KNOWN_PATTERNS = 10_000;
 
+  private final ListeningSockets sockets;
   private final EventExecutor controlExecutor;
   private final Map<InetSocketAddress, SniPort> ports = new HashMap<>();
   private final Deque<SniHostPattern> evictionQueue = new ArrayDeque<>();
   private final Set<SniHostPattern> knownPatterns = ConcurrentHashMap.newKeySet();
 
-  SniPortRegistry(EventExecutor controlExecutor) {
+  SniPortRegistry(ListeningSockets sockets, EventExecutor controlExecutor) {
+    this.sockets = sockets;
     this.controlExecutor = controlExecutor;
   }
 
@@ -53,7 +55,8 @@ public final class SniPortRegistry {
     }
     var port =
         ports.computeIfAbsent(
-            endpoint.localAddress(), address -> new SniPort(address, this, network, this::remove));
+            endpoint.localAddress(),
+            address -> new SniPort(address, sockets, this, network, this::remove));
     var registration = port.register(endpoint, listener);
     port.bindFuture()
         .addListener(

@@ -27,6 +27,11 @@ public record Transport(
     Class<? extends SocketChannel> channelClass,
     ChannelOption<Boolean> reusePortOption) {
 
+  /** Returns whether listening sockets can be passed to another process. */
+  public static boolean canPassSockets() {
+    return Epoll.isAvailable();
+  }
+
   /** Returns native epoll if it is available, and NIO otherwise. */
   public static Transport detect() {
     return Epoll.isAvailable()

@@ -39,6 +39,8 @@ public final class ReloadCoordinator implements ReloadHooks {
   private final Map<Long, QueuedReload> queuedReloads = new HashMap<>();
   private ReloadQueue queue = ReloadQueue.EMPTY;
   private long lastReloadId;
+  private boolean suspended;
+  private boolean aborting;
 
   private volatile @Nullable ReloadExecution activeReload;
 
@@ -53,6 +55,39 @@ public final class ReloadCoordinator implements ReloadHooks {
     queuedReloads.put(++lastReloadId, queued);
     apply(queue.submit(lastReloadId));
     return queued.future();
+  }
+
+  /**
+   * Makes reloads wait until {@link #resume}, as if another one were running.
+   *
+   * @return false if a reload is running or waiting
+   */
+  public boolean trySuspend() {
+    if (!queue.equals(ReloadQueue.EMPTY)) {
+      return false;
+    }
+    suspended = true;
+    queue = queue.submit(++lastReloadId).queue();
+    return true;
+  }
+
+  /** Starts the reload that has waited since {@link #trySuspend}, if any. Idempotent. */
+  public void resume() {
+    if (suspended) {
+      suspended = false;
+      apply(queue.complete());
+    }
+  }
+
+  /** Aborts the waiting reload and all later ones, because another process has the ports. */
+  public void abortAll() {
+    aborting = true;
+    resume();
+  }
+
+  /** Returns whether a take-over rules out changes to the virtual clusters. */
+  public boolean isSuspended() {
+    return suspended || aborting;
   }
 
   /** Compares the request with the running virtual clusters. */
@@ -105,7 +140,7 @@ public final class ReloadCoordinator implements ReloadHooks {
   }
 
   private void start(long reloadId) {
-    if (clusterManager.isShuttingDown()) {
+    if (aborting || clusterManager.isShuttingDown()) {
       completeWithoutRunning(reloadId, Outcome.ABORTED);
       apply(queue.complete());
       return;
@@ -142,6 +177,7 @@ public final class ReloadCoordinator implements ReloadHooks {
 
   @Override
   public void onShutdown() {
+    resume();
     var operation = activeReload;
     if (operation != null) {
       operation.handle(new ReloadEvent.ShutdownRequested());

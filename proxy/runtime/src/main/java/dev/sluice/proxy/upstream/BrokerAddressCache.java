@@ -120,10 +120,16 @@ public final class BrokerAddressCache {
    */
   public synchronized void maybeInherit(BrokerAddressCache previous) {
     var preferred = bootstrapServers.getFirst();
-    if (addresses.isEmpty()
-        && (previous.bootstrapServers.contains(preferred)
-            || previous.addresses.containsValue(preferred))) {
-      update(previous.addresses);
+    if (previous.bootstrapServers.contains(preferred)
+        || previous.addresses.containsValue(preferred)) {
+      updateIfEmpty(previous.addresses);
+    }
+  }
+
+  /** Records addresses that were learned earlier, unless discovery has found newer ones. */
+  public synchronized void updateIfEmpty(Map<Integer, Endpoint> earlier) {
+    if (addresses.isEmpty()) {
+      update(earlier);
     }
   }
 

@@ -19,6 +19,7 @@ import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting.ByPort;
 import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -134,6 +135,50 @@ class AutomaticPortsTest {
       assertRoutes(ports);
       assertThat(metadata(bootstrapPort)).isEqualTo(ports);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {NAME, "renamed"})
+  void shouldKeepPortsAndBrokerAddressesAcrossTakeOver(String name) throws Exception {
+    startBroker(PORTS + 1);
+    Map<Integer, Integer> ports;
+    List<RoutingSnapshot> routing;
+    try (var old = start(automatic(PORTS))) {
+      metadata(bootstrapPort);
+      startBroker(1);
+      ports = metadata(bootstrapPort);
+      routing = routing(old);
+    }
+    var next =
+        ProxyFixture.clusterConfig(name, brokers.getFirst().endpoint(), bootstrapPort)
+            .withGateways(config(automatic(PORTS)).gateways());
+    try (var _ = ProxyFixture.takingOver(next, routing)) {
+      assertRoutes(ports);
+      assertThat(metadata(bootstrapPort)).isEqualTo(ports);
+    }
+  }
+
+  @Test
+  void shouldNotUseBrokersOfPreviousTargetAfterTakeOver() throws Exception {
+    startBroker(1);
+    int port;
+    List<RoutingSnapshot> routing;
+    try (var old = start(automatic(PORTS))) {
+      port = requireNonNull(metadata(bootstrapPort).get(1));
+      routing = routing(old);
+    }
+    live.clear();
+    startBroker(2);
+    var next =
+        ProxyFixture.clusterConfig(NAME, brokers.getLast().endpoint(), bootstrapPort)
+            .withGateways(config(automatic(PORTS)).gateways());
+    try (var _ = ProxyFixture.takingOver(next, routing)) {
+      assertThat(produce(port)).isEmpty();
+    }
+  }
+
+  private static List<RoutingSnapshot> routing(ProxyFixture proxy) {
+    return proxy.proxy().takeOver().suspend().toCompletableFuture().join().orElseThrow().routing();
   }
 
   @Test

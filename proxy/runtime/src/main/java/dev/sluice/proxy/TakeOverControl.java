@@ -1,0 +1,112 @@
+package dev.sluice.proxy;
+
+import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.proxy.cluster.VirtualClusterManager;
+import dev.sluice.proxy.config.RoutingSnapshot;
+import dev.sluice.proxy.listener.ListeningSockets;
+import dev.sluice.proxy.net.ControlExecutor;
+import dev.sluice.proxy.reload.ReloadCoordinator;
+import io.netty.channel.unix.FileDescriptor;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * The steps of a proxy in a take-over, in which a new process replaces a running one and receives
+ * its listening sockets. The caller runs the protocol between the processes.
+ *
+ * <p>Thread-safe; no method blocks. The stages fail if the proxy has shut down.
+ */
+public final class TakeOverControl {
+
+  /**
+   * What passes from the old process to the new one.
+   *
+   * @param sockets the listening sockets of all virtual clusters
+   * @param routing one entry for each serving virtual cluster
+   */
+  public record State(List<FileDescriptor> sockets, List<RoutingSnapshot> routing) {}
+
+  private final ControlExecutor executor;
+  private final VirtualClusterManager clusters;
+  private final ReloadCoordinator reloads;
+  private final ListeningSockets sockets;
+
+  TakeOverControl(
+      ControlExecutor executor,
+      VirtualClusterManager clusters,
+      ReloadCoordinator reloads,
+      ListeningSockets sockets) {
+    this.executor = executor;
+    this.clusters = clusters;
+    this.reloads = reloads;
+    this.sockets = sockets;
+  }
+
+  /**
+   * In the old process, holds back reloads and rejects commands until {@link #resume}, so that the
+   * returned state stays valid. The proxy keeps serving and still owns the sockets.
+   *
+   * @return empty, without any effect, while a virtual cluster is starting, reloading or draining
+   */
+  public CompletionStage<Optional<State>> suspend() {
+    return executor.supply(
+        () -> {
+          var all = clusters.clusters().values();
+          if (all.stream().anyMatch(cluster -> isChanging(cluster.state()))
+              || !reloads.trySuspend()) {
+            return Optional.empty();
+          }
+          var routing =
+              all.stream().flatMap(cluster -> cluster.generations().routing().stream()).toList();
+          return Optional.of(new State(sockets.descriptors(), routing));
+        });
+  }
+
+  private static boolean isChanging(VirtualClusterState state) {
+    return state.isReloading()
+        || state instanceof VirtualClusterState.Initializing
+        || state instanceof VirtualClusterState.Draining;
+  }
+
+  /** In the old process, runs the reload that was held back, if any, after a failed take-over. */
+  public void resume() {
+    var _ =
+        executor.supply(
+            () -> {
+              reloads.resume();
+              return true;
+            });
+  }
+
+  /**
+   * Leaves the listening sockets to the other process and aborts all further reloads. Accepted
+   * connections are served until the proxy is stopped.
+   */
+  public CompletionStage<Void> closeListeners() {
+    return executor.compose(
+        () -> {
+          reloads.abortAll();
+          return sockets.closeAll();
+        });
+  }
+
+  /**
+   * In the new process, completes once all virtual clusters are prepared, with the inherited ports
+   * that the configuration does not use. Fails if a virtual cluster fails, whatever the failure
+   * policy, or if the proxy is stopped.
+   */
+  public CompletionStage<List<Integer>> whenPrepared() {
+    return executor.compose(
+        () -> clusters.whenPrepared().thenApply(_ -> sockets.closeUnusedInherited()));
+  }
+
+  /** In the new process, starts accepting connections. Call after {@link #whenPrepared}. */
+  public CompletionStage<?> startAccepting() {
+    return executor.supply(
+        () -> {
+          clusters.openBarrier();
+          return true;
+        });
+  }
+}

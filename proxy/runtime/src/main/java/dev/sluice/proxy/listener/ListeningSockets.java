@@ -1,0 +1,129 @@
+package dev.sluice.proxy.listener;
+
+import dev.sluice.proxy.net.ProxyContext;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.epoll.EpollServerSocketChannel;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.channel.unix.FileDescriptor;
+import io.netty.channel.unix.Socket;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Opens and tracks the server sockets of all virtual clusters, so that they can pass from one
+ * process to the next in a take-over.
+ *
+ * <p>Both processes then refer to the same socket, so it must never be shut down or made blocking.
+ * Closing it affects only this process. Netty removes it from the epoll set first, which is
+ * necessary because a registration lasts as long as any process has the socket open.
+ *
+ * <p>Use only on the control thread.
+ */
+public final class ListeningSockets {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ListeningSockets.class);
+
+  private final Set<Channel> open = ConcurrentHashMap.newKeySet();
+  private final Map<InetSocketAddress, FileDescriptor> inherited = new HashMap<>();
+
+  /** Takes ownership of another process's listening sockets, to use them instead of binding. */
+  public void inherit(List<FileDescriptor> sockets) {
+    for (var socket : sockets) {
+      var duplicate = inherited.put(key(new Socket(socket.intValue()).localAddress()), socket);
+      if (duplicate != null) {
+        close(duplicate);
+      }
+    }
+  }
+
+  /** The kernel reports the IPv4 wildcard address of a dual-stack socket as the IPv6 one. */
+  private static InetSocketAddress key(InetSocketAddress address) {
+    return address.getAddress().isAnyLocalAddress()
+        ? new InetSocketAddress(address.getPort())
+        : address;
+  }
+
+  /**
+   * Adopts the inherited socket for an address, or else binds a new one. It does not accept yet.
+   * See {@link ServerBootstrapFactory#create} for the callbacks.
+   */
+  ChannelFuture open(
+      ProxyContext network,
+      InetSocketAddress address,
+      boolean reusePort,
+      Consumer<Object> onAccepted,
+      Consumer<SocketChannel> childInitializer) {
+    var socket = inherited.remove(key(address));
+    ChannelFuture future;
+    if (socket == null) {
+      var bootstrap = ServerBootstrapFactory.create(network, onAccepted, childInitializer);
+      if (reusePort) {
+        bootstrap.option(network.transport().reusePortOption(), true);
+      }
+      future = bootstrap.bind(address);
+    } else {
+      var bootstrap =
+          new ServerBootstrap()
+              .channelFactory(() -> new EpollServerSocketChannel(socket.intValue()));
+      future =
+          ServerBootstrapFactory.configure(bootstrap, network, onAccepted, childInitializer)
+              .register();
+    }
+    return future.addListener(
+        _ -> {
+          if (future.isSuccess()) {
+            var channel = future.channel();
+            open.add(channel);
+            channel.closeFuture().addListener(_ -> open.remove(channel));
+          }
+        });
+  }
+
+  /** Closes the inherited sockets that no virtual cluster has adopted and returns their ports. */
+  public List<Integer> closeUnusedInherited() {
+    var ports = inherited.keySet().stream().map(InetSocketAddress::getPort).sorted().toList();
+    inherited.values().forEach(ListeningSockets::close);
+    inherited.clear();
+    return ports;
+  }
+
+  private static void close(FileDescriptor socket) {
+    try {
+      socket.close();
+    } catch (IOException e) {
+      LOG.atDebug().setCause(e).log("Cannot close an inherited socket");
+    }
+  }
+
+  /** Returns the open sockets, which their channels still own. Requires the epoll transport. */
+  public List<FileDescriptor> descriptors() {
+    return open.stream().map(channel -> ((EpollServerSocketChannel) channel).fd()).toList();
+  }
+
+  /**
+   * Closes all sockets. Their listeners stay in place, so a connection that has been accepted but
+   * has not sent its SNI host name yet is still served.
+   */
+  public CompletableFuture<Void> closeAll() {
+    return CompletableFuture.allOf(
+        open.stream()
+            .map(
+                channel -> {
+                  var closed = new CompletableFuture<Boolean>();
+                  channel.close().addListener(_ -> closed.complete(true));
+                  return closed;
+                })
+            .toArray(CompletableFuture<?>[]::new));
+  }
+}
