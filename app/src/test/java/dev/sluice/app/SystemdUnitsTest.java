@@ -30,6 +30,7 @@ class SystemdUnitsTest {
     var silent = new PrintWriter(new StringWriter());
     var commands =
         readUnit(unit)
+            .replace("$SLUICE_TAKE_OVER", "--take-over")
             .lines()
             .filter(line -> line.matches("Exec\\w+=" + SLUICE + ".*"))
             .map(line -> line.replaceFirst("^Exec\\w+=" + SLUICE, "").split(" ", -1))

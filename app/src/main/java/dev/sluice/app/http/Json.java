@@ -59,6 +59,10 @@ public final class Json {
     }
   }
 
+  public static <T> T deserialize(String json, Class<T> type) throws IOException {
+    return MAPPER.readValue(json, type);
+  }
+
   public static ObjectNode toTree(Object value) {
     return MAPPER.valueToTree(value);
   }

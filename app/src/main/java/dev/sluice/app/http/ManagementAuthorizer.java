@@ -108,7 +108,11 @@ public final class ManagementAuthorizer {
     if (header == null || !header.toLowerCase(Locale.ROOT).startsWith(BEARER)) {
       return false;
     }
-    var token = header.substring(BEARER.length()).strip();
+    return isValidToken(header.substring(BEARER.length()).strip());
+  }
+
+  /** Returns whether a token is configured and equals the given one. Blocks on file I/O. */
+  public boolean isValidToken(String token) {
     return readToken().filter(expected -> constantTimeEquals(expected, token)).isPresent();
   }
 
@@ -118,7 +122,7 @@ public final class ManagementAuthorizer {
   }
 
   /** Reads the file on every request, so that the token can be rotated without a restart. */
-  private Optional<String> readToken() {
+  public Optional<String> readToken() {
     return tokenFile.flatMap(ManagementAuthorizer::firstLine).filter(token -> !token.isEmpty());
   }
 

@@ -10,6 +10,9 @@ import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.app.proxy.reload.FileWatcher;
 import dev.sluice.app.proxy.reload.ReloadMetrics;
 import dev.sluice.app.proxy.reload.ReloadableConfigFile;
+import dev.sluice.app.proxy.takeover.TakeOverClient;
+import dev.sluice.app.proxy.takeover.TakeOverException;
+import dev.sluice.app.proxy.takeover.TakeOverServer;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.cluster.LifecycleListener;
 import dev.sluice.proxy.cluster.ShutdownResult;
@@ -32,6 +35,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -71,9 +75,18 @@ public final class ProxyServer implements AutoCloseable {
   private final Optional<FailureWebhook> webhook;
   private final ConfigReloader reloader;
   private final List<FileWatcher> watchers = new ArrayList<>();
+  private final TakeOverServer takeOverServer;
+  private final Optional<TakeOverClient> takeOverClient;
+
+  /** Completes when this process owns its ports, which reloads must wait for. */
+  private final CompletableFuture<Boolean> started = new CompletableFuture<>();
 
   private ProxyServer(
-      ProxyServerConfig config, ReloadableConfigFile configFile, ManagementConnector connector) {
+      ProxyServerConfig config,
+      ReloadableConfigFile configFile,
+      ManagementConnector connector,
+      Optional<TakeOverClient> takeOverClient) {
+    this.takeOverClient = takeOverClient;
     this.config = config;
     this.registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     this.gcMetrics = new JvmGcMetrics();
@@ -89,7 +102,12 @@ public final class ProxyServer implements AutoCloseable {
     var listeners = new ArrayList<LifecycleListener>(List.of(metrics));
     webhook.ifPresent(listeners::add);
     this.proxy =
-        Proxy.start(config.proxy(), registry, clock, new CompositeLifecycleListener(listeners));
+        Proxy.start(
+            config.proxy(),
+            registry,
+            clock,
+            new CompositeLifecycleListener(listeners),
+            takeOverClient.map(TakeOverClient::state));
     metrics.bindTo(proxy, clock);
     this.reloader = new ConfigReloader(proxy, configFile, config, clock, connector);
     reloader.addListener(new ReloadMetrics(registry));
@@ -105,7 +123,13 @@ public final class ProxyServer implements AutoCloseable {
             connector, config.proxy().maxShutdownDuration(), proxy, reloader, registry::scrape);
     configFile.path().ifPresent(file -> watchers.add(watchConfigFile(file, configFile, reloader)));
     watchers.add(watchReferencedFiles(reloader));
+    this.takeOverServer = new TakeOverServer(proxy, management, config.management());
+  }
+
+  private void onStarted() {
+    takeOverServer.start();
     watchers.forEach(FileWatcher::start);
+    started.complete(true);
   }
 
   /**
@@ -149,7 +173,53 @@ public final class ProxyServer implements AutoCloseable {
         List.of(
             new PortInUseException.RequiredPort(
                 management.bindAddress(), management.port(), "the management API")));
-    return new ProxyServer(config, configFile, ManagementConnector.create(management));
+    var server =
+        new ProxyServer(
+            config, configFile, ManagementConnector.create(management), Optional.empty());
+    server.onStarted();
+    return server;
+  }
+
+  /**
+   * Starts the server with the sockets of the running proxy that has the same management address.
+   * It accepts no connections before {@link #completeTakeOver}. Nothing is started if one of the
+   * exceptions below is thrown.
+   *
+   * @throws TakeOverException if the sockets cannot be obtained
+   * @throws dev.sluice.app.proxy.api.ManagementTlsException if the management TLS keys are unusable
+   */
+  public static ProxyServer beginTakeOver(ProxyServerConfig config, ReloadableConfigFile configFile)
+      throws InterruptedException {
+    var connector = ManagementConnector.create(config.management());
+    var client = TakeOverClient.request(config.management());
+    connector.inherit(client.managementSocket());
+    return new ProxyServer(config, configFile, connector, Optional.of(client));
+  }
+
+  /**
+   * Blocks until this server serves and the previous process has stopped accepting. Call once,
+   * after {@link #beginTakeOver}.
+   *
+   * @throws TakeOverException if the previous process keeps its ports; this proxy has then stopped
+   */
+  public void completeTakeOver() throws InterruptedException {
+    var client = takeOverClient.orElseThrow();
+    try (client) {
+      client.complete(proxy, management);
+    } catch (TakeOverException e) {
+      management.stopAccepting();
+      var _ =
+          proxy
+              .takeOver()
+              .closeListeners()
+              .whenComplete((_, _) -> proxy.stop("the take-over failed", Duration.ZERO));
+      awaitShutdown();
+      throw e;
+    }
+    onStarted();
+    LOG.atInfo()
+        .addKeyValue("pid", ProcessHandle.current().pid())
+        .log("Took over from process {}", client.previousPid());
   }
 
   private void registerJvmMetrics() {
@@ -180,7 +250,11 @@ public final class ProxyServer implements AutoCloseable {
    */
   public void installSignalHandlers() {
     Signals.onTermination(name -> proxy.stop("the process received " + name));
-    boolean installed = Signals.onHangUp(() -> reloader.reloadFile("SIGHUP"));
+    boolean installed =
+        Signals.onHangUp(
+            () -> {
+              var _ = started.thenRun(() -> reloader.reloadFile("SIGHUP"));
+            });
     if (!installed) {
       LOG.atWarn()
           .log(
@@ -214,6 +288,8 @@ public final class ProxyServer implements AutoCloseable {
   /** Stops the management API and the other services. Call after the proxy has shut down. */
   @Override
   public void close() {
+    takeOverServer.close();
+    takeOverClient.ifPresent(TakeOverClient::close);
     watchers.forEach(FileWatcher::close);
     webhook.ifPresent(FailureWebhook::close);
     management.close();

@@ -11,6 +11,7 @@ import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.reload.FileWatcher;
 import dev.sluice.app.proxy.reload.ReloadableConfigFile;
+import dev.sluice.app.proxy.takeover.TakeOverException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -37,7 +38,8 @@ import picocli.CommandLine.Spec;
       "Examples:",
       "  sluice proxy --bootstrap-server kafka-1:9092",
       "  sluice proxy --bootstrap-server kafka-1:9093 --upstream-ca ca.pem --print-config",
-      "  sluice proxy -c proxy.yaml"
+      "  sluice proxy -c proxy.yaml",
+      "  sluice proxy -c proxy.yaml --take-over"
     })
 public final class ProxyCommand implements Callable<Integer> {
 
@@ -54,6 +56,12 @@ public final class ProxyCommand implements Callable<Integer> {
       paramLabel = "FILE",
       description = "The proxy configuration file.")
   private @Nullable Path file;
+
+  @Option(
+      names = "--take-over",
+      description =
+          "Replace the running proxy that has the same management address, without refusing a connection. It drains and exits once this process serves, and keeps running if this process fails to start. Linux only.")
+  private boolean takeOver;
 
   @Mixin private final BootstrapServerOptions options = new BootstrapServerOptions();
 
@@ -122,11 +130,19 @@ public final class ProxyCommand implements Callable<Integer> {
     return new ParameterException(commandLine(), message);
   }
 
-  private static int run(ProxyServerConfig config, ReloadableConfigFile configFile)
+  private int run(ProxyServerConfig config, ReloadableConfigFile configFile)
       throws InterruptedException {
-    try (var server = ProxyServer.start(config, configFile)) {
+    try (var server =
+        takeOver
+            ? ProxyServer.beginTakeOver(config, configFile)
+            : ProxyServer.start(config, configFile)) {
       server.installSignalHandlers();
+      if (takeOver) {
+        server.completeTakeOver();
+      }
       return awaitExitStatus(server);
+    } catch (TakeOverException e) {
+      throw new CommandFailedException("Cannot take over. " + e.getMessage(), e);
     } catch (PortInUseException | ManagementTlsException e) {
       throw new CommandFailedException(String.valueOf(e.getMessage()), e);
     }

@@ -9,6 +9,7 @@ import dev.sluice.proxy.tls.SslContextLoader;
 import dev.sluice.proxy.tls.TlsConfig;
 import dev.sluice.proxy.tls.TlsMaterialException;
 import io.javalin.config.JavalinConfig;
+import java.nio.channels.ServerSocketChannel;
 import java.time.Instant;
 import java.util.Optional;
 import org.eclipse.jetty.http.HttpFields;
@@ -18,7 +19,6 @@ import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.server.SecureRequestCustomizer;
 import org.eclipse.jetty.server.Server;
-import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.server.SslConnectionFactory;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.slf4j.Logger;
@@ -41,6 +41,7 @@ public final class ManagementConnector implements ManagementTlsReloader {
   /** Jetty's default exclusions, applied unless cipher suites are configured. */
   private final String[] weakSuites = sslContextFactory.getExcludeCipherSuites();
 
+  private Optional<ServerSocketChannel> inheritedSocket = Optional.empty();
   private Optional<TlsConfig> currentTls;
   private volatile Optional<Instant> notAfter;
 
@@ -77,14 +78,29 @@ public final class ManagementConnector implements ManagementTlsReloader {
     return notAfter;
   }
 
-  /** Adds the TLS connector, if configured. Plain HTTP uses Javalin's default connector. */
-  void register(JavalinConfig javalinConfig) {
-    if (config.tls().isPresent()) {
-      javalinConfig.jetty.addConnector(this::createConnector);
-    }
+  /**
+   * Makes the server use another process's listening socket instead of binding, and wait for {@link
+   * ManagementServer#startAccepting}. Call before the server starts.
+   */
+  public void inherit(ServerSocketChannel socket) {
+    inheritedSocket = Optional.of(socket);
   }
 
-  private ServerConnector createConnector(Server server, HttpConfiguration baseConfig) {
+  void register(JavalinConfig javalinConfig) {
+    javalinConfig.jetty.addConnector(
+        (server, httpConfig) -> {
+          var connector =
+              config.tls().isPresent()
+                  ? createTlsConnector(server, httpConfig)
+                  : new SharedSocketConnector(server, new HttpConnectionFactory(httpConfig));
+          connector.setHost(config.bindAddress());
+          connector.setPort(config.port());
+          inheritedSocket.ifPresent(connector::inherit);
+          return connector;
+        });
+  }
+
+  private SharedSocketConnector createTlsConnector(Server server, HttpConfiguration baseConfig) {
     var httpsConfig = new HttpConfiguration(baseConfig);
     // Disable the SNI host check: clients verify the name, and probes connect by IP address.
     httpsConfig.addCustomizer(new SecureRequestCustomizer(false));
@@ -92,10 +108,7 @@ public final class ManagementConnector implements ManagementTlsReloader {
     var http = new HttpConnectionFactory(httpsConfig);
     var tls = new SslConnectionFactory(sslContextFactory, http.getProtocol());
     // Non-TLS connections fall through to HTTP, so that they receive a readable error.
-    var connector = new ServerConnector(server, new DetectorConnectionFactory(tls), http);
-    connector.setHost(config.bindAddress());
-    connector.setPort(config.port());
-    return connector;
+    return new SharedSocketConnector(server, new DetectorConnectionFactory(tls), http);
   }
 
   /** Checks the connection rather than the request's scheme, which the client controls. */

@@ -144,7 +144,7 @@ final class ManagementRoutes {
    * Does not wait for the discovery of a virtual cluster that was started later, because a reload
    * with wrong credentials would take every instance out of service.
    */
-  private Readiness readiness() {
+  Readiness readiness() {
     var clusters = proxy.virtualClusters();
     var problems = new HashMap<String, String>();
     clusters.forEach(status -> problems.putAll(upstreamProblem(status, !status.startedLater())));
@@ -153,7 +153,7 @@ final class ManagementRoutes {
   }
 
   /** An unknown name is merely not ready, so that anonymous callers cannot tell the difference. */
-  private Readiness readiness(String name) {
+  Readiness readiness(String name) {
     return unlessStopping(
         proxy
             .virtualCluster(name)

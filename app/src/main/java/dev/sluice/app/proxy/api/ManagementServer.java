@@ -4,8 +4,10 @@ import dev.sluice.app.http.Dashboard;
 import dev.sluice.app.http.EventBroadcaster;
 import dev.sluice.app.http.HttpServerDefaults;
 import dev.sluice.app.proxy.reload.ConfigReloader;
+import dev.sluice.lifecycle.Readiness;
 import dev.sluice.proxy.Proxy;
 import io.javalin.Javalin;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
@@ -17,13 +19,20 @@ public final class ManagementServer implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(ManagementServer.class);
 
+  private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(2);
+
   private final Javalin javalin;
+  private final ManagementRoutes routes;
   private final EventBroadcaster events;
   private final DrainEventPublisher drainEvents;
 
   private ManagementServer(
-      Javalin javalin, EventBroadcaster events, DrainEventPublisher drainEvents) {
+      Javalin javalin,
+      ManagementRoutes routes,
+      EventBroadcaster events,
+      DrainEventPublisher drainEvents) {
     this.javalin = javalin;
+    this.routes = routes;
     this.events = events;
     this.drainEvents = drainEvents;
   }
@@ -74,12 +83,42 @@ public final class ManagementServer implements AutoCloseable {
     reloader.addListener(publisher);
     var drainEvents = new DrainEventPublisher(proxy, events::publish);
     drainEvents.start();
-    return new ManagementServer(javalin, events, drainEvents);
+    return new ManagementServer(javalin, routes, events, drainEvents);
   }
 
   /** Returns the bound port. */
   public int port() {
     return javalin.port();
+  }
+
+  /** Returns what {@code /readyz} reports. */
+  public Readiness readiness() {
+    return routes.readiness();
+  }
+
+  /** Returns what {@code /readyz/NAME} reports. */
+  public Readiness readiness(String virtualCluster) {
+    return routes.readiness(virtualCluster);
+  }
+
+  /** Starts accepting on an {@linkplain ManagementConnector#inherit inherited} socket. */
+  public void startAccepting() throws IOException {
+    connector().startAccepting();
+  }
+
+  /**
+   * Leaves the port to the other process of a take-over. Blocks until all connections are closed,
+   * each after its next response if that comes within two seconds.
+   */
+  public void stopAccepting() throws InterruptedException {
+    var connector = connector();
+    connector.close(); // Otherwise an event stream could reconnect to this process.
+    events.close();
+    connector.drain(DRAIN_TIMEOUT);
+  }
+
+  private SharedSocketConnector connector() {
+    return (SharedSocketConnector) javalin.jettyServer().server().getConnectors()[0];
   }
 
   /** Returns the API routes, such as {@code GET /livez}, excluding the dashboard's files. */
