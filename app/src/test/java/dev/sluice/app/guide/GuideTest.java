@@ -237,6 +237,12 @@ class GuideTest {
   }
 
   @Test
+  void shouldPublishTestedHaProxyConfig() throws IOException {
+    assertThat(MarkdownCodeBlock.read(Path.of("../docs/proxy/high-availability.md")))
+        .contains(Files.readString(Path.of("../deploy/haproxy/haproxy.cfg")));
+  }
+
+  @Test
   void shouldListEveryPageInIndex() {
     var docs = Path.of("../docs");
     var index = MarkdownCodeBlock.read(docs.resolve("README.md"));
