@@ -92,6 +92,20 @@ groups:
           summary: "A reload of {{ $labels.instance }} was not fully applied (outcome: {{ $labels.outcome }})"
           runbook: docs/troubleshooting.md#a-configuration-change-is-not-applied
 
+      - alert: SluiceInstancesDiffer
+        # The instances of one job are one deployment. `for` must be longer than a rollout.
+        # The hashes differ, an instance lacks the virtual cluster, or a broker has different ports.
+        expr: >-
+          max by (job, virtual_cluster) (sluice_virtual_cluster_config_hash) != min by (job, virtual_cluster) (sluice_virtual_cluster_config_hash)
+          or count by (job, virtual_cluster) (sluice_virtual_cluster_config_hash) < on (job) group_left count by (job) (sluice_proxy_state{state="serving"})
+          or count by (job, virtual_cluster) (
+          max by (job, virtual_cluster, gateway, node_id) (sluice_gateway_broker_port) != min by (job, virtual_cluster, gateway, node_id) (sluice_gateway_broker_port))
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The instances of {{ $labels.job }} differ in the configuration or broker ports of {{ $labels.virtual_cluster }}"
+          runbook: docs/troubleshooting.md#instances-differ
+
       - alert: SluiceBrokerUnreachable
         expr: sluice_upstream_broker_reachable == 0
         for: 3m

@@ -55,6 +55,45 @@ tests:
               summary: "payments has been draining for 10 minutes"
               runbook: docs/troubleshooting.md#a-drain-is-slow
 
+  - name: instances differ for longer than a rollout
+    interval: 1m
+    input_series:
+      - { series: 'sluice_proxy_state{job="east",instance="a",state="serving"}', values: "1x30" }
+      - { series: 'sluice_proxy_state{job="east",instance="b",state="serving"}', values: "1x30" }
+      - { series: 'sluice_proxy_state{job="west",instance="c",state="serving"}', values: "1x30" }
+      - { series: 'sluice_virtual_cluster_config_hash{job="east",instance="a",virtual_cluster="same"}', values: "7x30" }
+      - { series: 'sluice_virtual_cluster_config_hash{job="east",instance="b",virtual_cluster="same"}', values: "7x30" }
+      - { series: 'sluice_virtual_cluster_config_hash{job="west",instance="c",virtual_cluster="same"}', values: "8x30" }
+      - { series: 'sluice_virtual_cluster_config_hash{job="east",instance="a",virtual_cluster="rolled"}', values: "1 2x29" }
+      - { series: 'sluice_virtual_cluster_config_hash{job="east",instance="b",virtual_cluster="rolled"}', values: "1x10 2x19" }
+      - { series: 'sluice_virtual_cluster_config_hash{job="east",instance="a",virtual_cluster="stale"}', values: "281474976710655x30" }
+      - { series: 'sluice_virtual_cluster_config_hash{job="east",instance="b",virtual_cluster="stale"}', values: "281474976710654x30" }
+      - { series: 'sluice_virtual_cluster_config_hash{job="east",instance="a",virtual_cluster="missing"}', values: "7x30" }
+      - { series: 'sluice_virtual_cluster_config_hash{job="east",instance="a",virtual_cluster="ports"}', values: "7x30" }
+      - { series: 'sluice_virtual_cluster_config_hash{job="east",instance="b",virtual_cluster="ports"}', values: "7x30" }
+      - { series: 'sluice_gateway_broker_port{job="east",instance="a",virtual_cluster="same",gateway="local",node_id="1"}', values: "9194x30" }
+      - { series: 'sluice_gateway_broker_port{job="east",instance="b",virtual_cluster="same",gateway="local",node_id="1"}', values: "9194x30" }
+      - { series: 'sluice_gateway_broker_port{job="east",instance="b",virtual_cluster="same",gateway="local",node_id="2"}', values: "9195x30" }
+      - { series: 'sluice_gateway_broker_port{job="east",instance="a",virtual_cluster="ports",gateway="local",node_id="1"}', values: "9194x30" }
+      - { series: 'sluice_gateway_broker_port{job="east",instance="b",virtual_cluster="ports",gateway="local",node_id="1"}', values: "9230x30" }
+    alert_rule_test:
+      - { alertname: SluiceInstancesDiffer, eval_time: 14m, exp_alerts: [] }
+      - alertname: SluiceInstancesDiffer
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: east, virtual_cluster: stale }
+            exp_annotations:
+              summary: "The instances of east differ in the configuration or broker ports of stale"
+              runbook: docs/troubleshooting.md#instances-differ
+          - exp_labels: { severity: warning, job: east, virtual_cluster: missing }
+            exp_annotations:
+              summary: "The instances of east differ in the configuration or broker ports of missing"
+              runbook: docs/troubleshooting.md#instances-differ
+          - exp_labels: { severity: warning, job: east, virtual_cluster: ports }
+            exp_annotations:
+              summary: "The instances of east differ in the configuration or broker ports of ports"
+              runbook: docs/troubleshooting.md#instances-differ
+
   - name: one broker stays unreachable while another restarts
     interval: 1m
     input_series:

@@ -63,6 +63,7 @@ class MetricsScrapeTest {
           "sluice_drain_rejected_requests_total",
           "sluice_drain_not_forwarded_requests_total",
           "sluice_drain_early_responses_total",
+          "sluice_gateway_broker_port",
           "sluice_upstream_broker_reachable",
           "sluice_upstream_broker_last_response_timestamp_seconds",
           "sluice_gateway_certificate_expiration_timestamp_seconds",

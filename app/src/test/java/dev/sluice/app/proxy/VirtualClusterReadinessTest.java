@@ -3,6 +3,7 @@ package dev.sluice.app.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.app.LoopbackPorts;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.proxy.config.ProxyConfigLoader;
@@ -27,11 +28,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests {@code /readyz/NAME}, and how discovery credentials affect readiness and reloads. */
+/**
+ * Tests {@code /readyz/NAME}, and discovery credentials and the configuration hash through the API.
+ */
 class VirtualClusterReadinessTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -155,6 +159,34 @@ class VirtualClusterReadinessTest {
     Files.writeString(directory.resolve("discovery.properties"), "sasl.jaas.config=broken");
     awaitBody("/api/v1/reloads/last", "has no valid sasl.jaas.config");
     assertThat(get("/api/v1/virtual-clusters/c0").body()).contains("\"state\":\"serving\"");
+  }
+
+  @Test
+  void shouldPublishHashOfRunningConfigurationOnly() throws Exception {
+    start(UNREACHABLE);
+    awaitBody("/readyz", "\"ready\":true");
+    long initial = configHash();
+
+    var changed = yaml("bootstrapServers: '127.0.0.1:2'");
+    var broken = yaml(UNREACHABLE + ", tls: { trust: { storeFile: missing.pem } }");
+    assertThat(post("/api/v1/reload", broken).statusCode()).isEqualTo(409);
+    assertThat(configHash()).isEqualTo(initial).isPositive();
+    assertThat(post("/api/v1/reload", changed).statusCode()).isEqualTo(200);
+    assertThat(configHash()).isNotEqualTo(initial).isPositive();
+
+    post("/api/v1/virtual-clusters/c0/drain", "");
+    awaitBody("/metrics", "config_hash{virtual_cluster=\"c0\"} 0.0");
+    assertThat(configHash()).isZero();
+  }
+
+  /** Returns the hash from the API, after checking that the metric has the same value. */
+  private long configHash() throws Exception {
+    var status = new ObjectMapper().readTree(get("/api/v1/virtual-clusters/c0").body());
+    var sample = Pattern.compile("config_hash\\{.*} (.*)").matcher(get("/metrics").body());
+    assertThat(sample.find()).isTrue();
+    long hash = status.path("configHash").asLong();
+    assertThat((long) Double.parseDouble(sample.group(1))).isEqualTo(hash);
+    return hash;
   }
 
   private Path configFile() {

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,12 +51,16 @@ public final class Setting<T> {
     }
   }
 
+  private static final Pattern SECRET_NAME =
+      Pattern.compile("(?i).*(password|passphrase|secret|token|credential|key).*");
+
   private final String name;
   private final Kind kind;
   private final String description;
   private final @Nullable T defaultValue;
   private final Predicate<T> validator;
   private final String expected;
+  private final boolean inConfigHash;
 
   private Setting(
       String name,
@@ -63,13 +68,15 @@ public final class Setting<T> {
       String description,
       @Nullable T defaultValue,
       Predicate<T> validator,
-      String expected) {
+      String expected,
+      boolean inConfigHash) {
     this.name = name;
     this.kind = kind;
     this.description = description;
     this.defaultValue = defaultValue;
     this.validator = validator;
     this.expected = expected;
+    this.inConfigHash = inConfigHash;
   }
 
   /** Defines a required string setting. */
@@ -103,12 +110,15 @@ public final class Setting<T> {
   }
 
   private static <T> Setting<T> required(String name, Kind kind, String description) {
-    return new Setting<>(name, kind, description, null, _ -> true, kind.description());
+    boolean text = kind == Kind.STRING || kind == Kind.STRING_LIST;
+    boolean inConfigHash = !(text && SECRET_NAME.matcher(name).matches());
+    return new Setting<>(
+        name, kind, description, null, _ -> true, kind.description(), inConfigHash);
   }
 
   /** Returns a copy that is optional and has the given default. */
   public Setting<T> withDefault(T value) {
-    return new Setting<>(name, kind, description, value, validator, expected);
+    return new Setting<>(name, kind, description, value, validator, expected, inConfigHash);
   }
 
   /**
@@ -117,7 +127,21 @@ public final class Setting<T> {
    * @param expected describes valid values in error messages, such as {@code a number from 1 to 10}
    */
   public Setting<T> withValidator(Predicate<T> validator, String expected) {
-    return new Setting<>(name, kind, description, defaultValue, validator, expected);
+    return new Setting<>(name, kind, description, defaultValue, validator, expected, inConfigHash);
+  }
+
+  /**
+   * Returns a copy that is or is not part of the published configuration hash. Exclude a secret,
+   * which could be guessed from the hash, and a value that differs between instances, such as a
+   * path. By default, only strings and string lists are excluded whose name contains password,
+   * passphrase, secret, token, credential or key.
+   */
+  public Setting<T> withConfigHash(boolean included) {
+    return new Setting<>(name, kind, description, defaultValue, validator, expected, included);
+  }
+
+  boolean isInConfigHash() {
+    return inConfigHash;
   }
 
   /** Returns the configuration key, in lower camel case. */

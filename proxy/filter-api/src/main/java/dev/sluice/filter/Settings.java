@@ -15,8 +15,10 @@ import java.util.stream.Collectors;
 public final class Settings {
 
   private final Map<String, Object> values;
+  private final String publicDigest;
 
-  private Settings(Map<String, Object> values) {
+  private Settings(Map<String, Object> values, String publicDigest) {
+    this.publicDigest = publicDigest;
     this.values = values;
   }
 
@@ -54,7 +56,11 @@ public final class Settings {
                 .formatted(name, definitions.stream().map(Setting::name).toList()));
       }
     }
-    return new Settings(Map.copyOf(values));
+    var published = new HashMap<>(values);
+    definitions.stream()
+        .filter(setting -> !setting.isInConfigHash())
+        .forEach(setting -> published.remove(setting.name()));
+    return new Settings(Map.copyOf(values), digestOf(published));
   }
 
   /** Returns the value of one of the filter type's settings. */
@@ -67,6 +73,15 @@ public final class Settings {
    * the values only if they cannot be guessed.
    */
   public String digest() {
+    return digestOf(values);
+  }
+
+  /** Like {@link #digest}, without the settings that {@link Setting#withConfigHash} excludes. */
+  public String publicDigest() {
+    return publicDigest;
+  }
+
+  private static String digestOf(Map<String, Object> values) {
     try {
       var sha = MessageDigest.getInstance("SHA-256");
       var text = new StringBuilder();

@@ -83,4 +83,21 @@ class SettingsTest {
     assertThat(Settings.of(definitions, Map.of("a", "1, b=2", "b", "3")).digest())
         .isNotEqualTo(Settings.of(definitions, Map.of("a", "1", "b", "2, b=3")).digest());
   }
+
+  @Test
+  void shouldOmitSecretsFromPublicDigest() {
+    List<Setting<?>> definitions =
+        List.of(
+            Setting.string("apiToken", "Excluded by its name."),
+            Setting.string("pin", "Excluded explicitly.").withConfigHash(false).withDefault("1"),
+            Setting.string("keyField", "Included explicitly.").withConfigHash(true));
+    var base = Settings.of(definitions, Map.of("apiToken", "a", "keyField", "id"));
+    var otherSecrets =
+        Settings.of(definitions, Map.of("apiToken", "b", "pin", "2", "keyField", "id"));
+    var otherField = Settings.of(definitions, Map.of("apiToken", "a", "keyField", "name"));
+
+    assertThat(otherSecrets.publicDigest()).isEqualTo(base.publicDigest());
+    assertThat(otherSecrets.digest()).isNotEqualTo(base.digest());
+    assertThat(otherField.publicDigest()).isNotEqualTo(base.publicDigest());
+  }
 }

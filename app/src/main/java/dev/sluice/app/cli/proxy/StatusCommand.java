@@ -112,6 +112,9 @@ public final class StatusCommand implements Callable<Integer> {
       var cluster = Json.fromTree(status, VirtualClusterJson.class);
       var details = new ArrayList<>(StatusTable.brokerAddresses(cluster));
       details.addAll(TlsStatusFormatter.format(cluster));
+      if (cluster.configHash() != null) {
+        details.add("Configuration hash: " + cluster.configHash());
+      }
       // Every probe changes the table, which would flood a log that --watch appends to.
       if (!watch || terminal.interactive()) {
         details.addAll(UpstreamTable.format(cluster));

@@ -53,6 +53,12 @@ public final class LifecycleStateMetrics implements LifecycleListener {
           "Generation of the virtual cluster. Increases with each configuration change or restart, and resets to 1 when a stopped virtual cluster is started.",
           "Check whether and when a reload was applied.",
           ProxyMetricDefinitions.CLUSTER_LABEL);
+  private static final MetricDefinition CONFIG_HASH =
+      MetricDefinition.gauge(
+          "sluice.virtual.cluster.config.hash",
+          "Hash of the configuration that the virtual cluster is running, without secrets and local settings, or 0 if it is not running.",
+          "Compare the instances of a deployment. `SluiceInstancesDiffer` fires if they differ for 15 minutes.",
+          ProxyMetricDefinitions.CLUSTER_LABEL);
   private static final MetricDefinition TRANSITIONS =
       MetricDefinition.counter(
           "sluice.virtual.cluster.transitions",
@@ -63,11 +69,11 @@ public final class LifecycleStateMetrics implements LifecycleListener {
           stateLabel("to", "The new state"));
 
   private static final List<MetricDefinition> PER_CLUSTER_METRICS =
-      List.of(STATE, STATE_DURATION, GENERATION, TRANSITIONS);
+      List.of(STATE, STATE_DURATION, GENERATION, CONFIG_HASH, TRANSITIONS);
 
   /** The metrics that this class registers. */
   public static final List<MetricDefinition> METRICS =
-      List.of(PROXY_STATE, STATE, STATE_DURATION, GENERATION, TRANSITIONS);
+      List.of(PROXY_STATE, STATE, STATE_DURATION, GENERATION, CONFIG_HASH, TRANSITIONS);
 
   private final MeterRegistry registry;
 
@@ -98,6 +104,7 @@ public final class LifecycleStateMetrics implements LifecycleListener {
     }
     registerGauge(STATE_DURATION, proxy, status -> secondsInState(status, clock), name);
     registerGauge(GENERATION, proxy, status -> status.lifecycle().generation(), name);
+    registerGauge(CONFIG_HASH, proxy, status -> (double) status.configHash().orElse(0), name);
   }
 
   /** Registers a per-cluster gauge. The first label value must be the virtual cluster's name. */

@@ -256,6 +256,11 @@ public final class GenerationManager {
     return active.values();
   }
 
+  /** Returns whether a generation is initialized and not released. Thread-safe. */
+  boolean isActive(int generation) {
+    return active.containsKey(generation);
+  }
+
   /** Returns the number of connections of all active generations. Thread-safe. */
   int connectionCount() {
     return active.values().stream().mapToInt(generation -> generation.connections().size()).sum();

@@ -10,12 +10,15 @@ import dev.sluice.lifecycle.VirtualClusterState.DrainPurpose;
 import dev.sluice.lifecycle.VirtualClusterState.Initializing;
 import dev.sluice.lifecycle.VirtualClusterState.Setup;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.proxy.config.ConfigHash;
 import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.drain.DrainManager;
 import dev.sluice.proxy.drain.DrainOperation;
 import dev.sluice.proxy.listener.ListenerManager;
 import dev.sluice.proxy.listener.ListenerRegistries;
+import dev.sluice.proxy.metrics.BrokerPortMetrics;
 import dev.sluice.proxy.metrics.CertificateMetrics;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.metrics.LogRateLimiter;
@@ -25,9 +28,11 @@ import dev.sluice.proxy.net.VirtualClusterTimers;
 import dev.sluice.proxy.upstream.UpstreamHealthMonitor;
 import io.netty.util.concurrent.Future;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
@@ -54,12 +59,15 @@ public final class VirtualCluster {
   private static final Logger LOG = LoggerFactory.getLogger(VirtualCluster.class);
 
   /** The lifecycle and its configuration, published together. */
-  private record Snapshot(VirtualClusterLifecycle lifecycle, VirtualClusterConfig config) {}
+  private record Snapshot(
+      VirtualClusterLifecycle lifecycle, VirtualClusterConfig config, long configHash) {}
 
+  private final ProxyConfig proxyConfig;
   private final ProxyContext network;
   private final Listener listener;
   private final VirtualClusterMetrics metrics;
   private final CertificateMetrics certificateMetrics;
+  private final BrokerPortMetrics portMetrics;
   private final UpstreamHealthMonitor healthMonitor;
   private final LogRateLimiter<DisconnectCause> logLimiter;
   private final ListenerManager listenerManager;
@@ -80,10 +88,12 @@ public final class VirtualCluster {
   VirtualCluster(
       VirtualClusterConfig config,
       VirtualClusterLifecycle.Update initial,
+      ProxyConfig proxyConfig,
       ProxyContext network,
       ListenerRegistries listenerContext,
       InitializationEventAdapter.RetryDecider retryDecider,
       Listener listener) {
+    this.proxyConfig = proxyConfig;
     this.network = network;
     this.listener = listener;
     this.metrics =
@@ -93,6 +103,7 @@ public final class VirtualCluster {
         new LogRateLimiter<>(
             DisconnectCause.class, network.config().logRateLimitInterval(), System::nanoTime);
     this.certificateMetrics = new CertificateMetrics(network.meterRegistry(), config.name());
+    this.portMetrics = new BrokerPortMetrics(network.meterRegistry(), config.name());
     this.healthMonitor = new UpstreamHealthMonitor(config.name(), network);
     this.listenerManager = new ListenerManager(config.name(), network, listenerContext);
     this.generations =
@@ -106,7 +117,7 @@ public final class VirtualCluster {
     this.timers = new VirtualClusterTimers(network);
     this.stateWaiters = new StateWaiters(network.controlExecutor());
     this.initialTransition = initial.result();
-    this.snapshot = new Snapshot(initial.snapshot(), config);
+    this.snapshot = new Snapshot(initial.snapshot(), config, ConfigHash.of(config, proxyConfig));
     generations.configure(initial.snapshot().generation(), config);
   }
 
@@ -150,7 +161,10 @@ public final class VirtualCluster {
         listenerManager.retiredPorts(),
         healthMonitor.health(),
         generations.discoveryStatus(current.lifecycle.generation()),
-        startedLater);
+        startedLater,
+        generations.isActive(current.lifecycle.generation())
+            ? OptionalLong.of(current.configHash)
+            : OptionalLong.empty());
   }
 
   /**
@@ -159,6 +173,7 @@ public final class VirtualCluster {
   public void runPeriodicChecks() {
     generations.checkTimeouts();
     healthMonitor.poll();
+    updatePortMetrics();
     logLimiter.flushSuppressed(
         (cause, count) ->
             (cause == DisconnectCause.REROUTED ? LOG.atInfo() : LOG.atWarn())
@@ -166,6 +181,14 @@ public final class VirtualCluster {
                 .addKeyValue("cause", cause.label())
                 .addKeyValue("suppressed", count)
                 .log("Closed additional connections that were not logged individually"));
+  }
+
+  private void updatePortMetrics() {
+    var advertised = new HashMap<>(generations.advertisedBrokers(lifecycle().generation()));
+    config().gateways().stream()
+        .filter(gateway -> !gateway.hasAutomaticPorts())
+        .forEach(gateway -> advertised.remove(gateway.name()));
+    portMetrics.update(advertised);
   }
 
   /** Executes the actions of the initial transition. */
@@ -205,7 +228,8 @@ public final class VirtualCluster {
 
   private TransitionResult apply(
       VirtualClusterLifecycle before, VirtualClusterLifecycle.Update update) {
-    snapshot = new Snapshot(update.snapshot(), generations.config(update.snapshot().generation()));
+    var config = generations.config(update.snapshot().generation());
+    snapshot = new Snapshot(update.snapshot(), config, ConfigHash.of(config, proxyConfig));
     listener.onTransition(before, update.snapshot(), update.result());
     update.result().actions().forEach(this::execute);
     stateWaiters.onStateChanged(this::lifecycle);
@@ -238,6 +262,7 @@ public final class VirtualCluster {
 
   void removeMetrics() {
     metrics.remove();
+    portMetrics.update(Map.of());
     healthMonitor.stop();
     certificateMetrics.update(Map.of());
   }

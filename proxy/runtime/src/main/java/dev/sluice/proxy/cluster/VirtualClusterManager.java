@@ -186,7 +186,13 @@ public final class VirtualClusterManager {
             ? VirtualClusterLifecycle.start(clusterConfig.name(), barrier, now)
             : previous.restart(barrier, now);
     return new VirtualCluster(
-        clusterConfig, initial, network, listenerContext, this::decideRetry, new ClusterListener());
+        clusterConfig,
+        initial,
+        config,
+        network,
+        listenerContext,
+        this::decideRetry,
+        new ClusterListener());
   }
 
   private Barrier currentBarrier() {

@@ -2,6 +2,7 @@ package dev.sluice.proxy.cluster;
 
 import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.config.ConfigHash;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.drain.DrainProgress;
 import dev.sluice.proxy.drain.DrainReport;
@@ -11,6 +12,7 @@ import dev.sluice.proxy.upstream.UpstreamHealth;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.SortedSet;
 
@@ -35,6 +37,7 @@ import java.util.SortedSet;
  * @param discovery the status of broker discovery
  * @param startedLater whether a reload or a command started the virtual cluster, rather than the
  *     start of the process
+ * @param configHash the {@link ConfigHash} of {@code config}, or empty if it is not running
  */
 public record VirtualClusterStatus(
     VirtualClusterLifecycle lifecycle,
@@ -49,4 +52,5 @@ public record VirtualClusterStatus(
     SortedMap<Integer, Instant> retiredPorts,
     UpstreamHealth upstream,
     DiscoveryStatus discovery,
-    boolean startedLater) {}
+    boolean startedLater,
+    OptionalLong configHash) {}

@@ -194,6 +194,15 @@ public final class ProxyMetricDefinitions {
           "Choosing `drainTimeout`, which should be well above the maximum.",
           CLUSTER_LABEL);
 
+  static final MetricDefinition BROKER_PORT =
+      MetricDefinition.gauge(
+          "sluice.gateway.broker.port",
+          "Port that a gateway with automatic ports advertises for a broker.",
+          "Checking that all instances use the same ports. `SluiceInstancesDiffer` fires if they do not.",
+          CLUSTER_LABEL,
+          Label.dynamic("gateway", "the gateway name"),
+          Label.dynamic("node_id", "the broker ID"));
+
   static final MetricDefinition CERTIFICATE_EXPIRATION =
       MetricDefinition.gauge(
               "sluice.gateway.certificate.expiration.timestamp",
@@ -241,6 +250,7 @@ public final class ProxyMetricDefinitions {
           DRAIN_EARLY_RESPONSES,
           DRAIN_DURATION,
           CERTIFICATE_EXPIRATION,
+          BROKER_PORT,
           BROKER_REACHABLE,
           BROKER_LAST_RESPONSE);
 

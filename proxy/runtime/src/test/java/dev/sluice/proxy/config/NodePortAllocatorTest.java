@@ -37,6 +37,21 @@ class NodePortAllocatorTest {
                 9256));
   }
 
+  @Test
+  void shouldAgreeWithOtherInstancesWhateverTheHistoryIfIdsDoNotCollide() {
+    var random = new Random(1);
+    for (int run = 0; run < 200; run++) {
+      var nodeIds = new ArrayList<>(IntStream.rangeClosed(1001, 1064).boxed().toList());
+      var allocator = new NodePortAllocator(FIRST, 64, Map.of());
+      for (int step = 0; step < 10; step++) {
+        Collections.shuffle(nodeIds, random);
+        var seen = nodeIds.subList(0, 1 + random.nextInt(nodeIds.size()));
+        var _ = allocator.assign(seen, random.nextBoolean(), step * REUSE_NANOS);
+      }
+      assertThat(allocate(64, nodeIds)).containsAllEntriesOf(allocator.portsByNodeId());
+    }
+  }
+
   /** Clients keep these ports across an upgrade. */
   @Test
   void shouldGiveContestedPortToNeitherBroker() {

@@ -2,6 +2,7 @@ package dev.sluice.proxy.upstream;
 
 import static dev.sluice.proxy.ProxyFixture.NAME;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -14,6 +15,7 @@ import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.cluster.RestartMode;
 import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.LimitsConfig;
@@ -23,6 +25,7 @@ import dev.sluice.proxy.reload.ReloadReport;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
 import dev.sluice.proxy.reload.ReloadRequest;
 import dev.sluice.proxy.tls.FileReference;
+import io.micrometer.core.instrument.Gauge;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -87,6 +90,27 @@ class AuthenticatedDiscoveryTest {
       assertServedBy(joined, new Endpoint("127.0.0.1", firstPort + (automatic ? 3 : 2)));
       assertThat(proxy.status().advertisedBrokers().get("local")).containsOnlyKeys(1, 2);
     }
+  }
+
+  @Test
+  void shouldPublishPortsThatDependOnTheOrderInWhichBrokersJoined() throws Exception {
+    automaticPorts = true;
+    Map<String, Double> earlier;
+    try (var proxy = startDiscovered()) {
+      startBroker(5); // Wants the port of broker 1.
+      var _ = proxy.proxy().restart(NAME, RestartMode.KEEP_CONNECTIONS);
+      earlier = await().atMost(TIMEOUT).until(() -> ports(proxy), ports -> ports.size() == 2);
+    }
+    try (var proxy = startDiscovered()) {
+      var later = await().atMost(TIMEOUT).until(() -> ports(proxy), ports -> ports.size() == 2);
+
+      assertThat(earlier).containsEntry("1", firstPort + 2.0).isNotEqualTo(later);
+    }
+  }
+
+  private static Map<String, Double> ports(ProxyFixture proxy) {
+    return proxy.registry().find("sluice.gateway.broker.port").gauges().stream()
+        .collect(toMap(gauge -> String.valueOf(gauge.getId().getTag("node_id")), Gauge::value));
   }
 
   @Test

@@ -80,7 +80,7 @@ class DiscoveryCredentialsIT {
           writeCredentials(cluster, credentials);
           assertThat(command("reload")).contains("Reload applied");
           assertThat(command("status", "orders"))
-              .contains("broker 3 at")
+              .contains("broker 3 at", "Configuration hash: ")
               .doesNotContain("cannot discover");
         }
 
