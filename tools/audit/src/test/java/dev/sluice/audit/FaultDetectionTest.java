@@ -100,6 +100,7 @@ class FaultDetectionTest {
 
   @Test
   @Execution(ExecutionMode.CONCURRENT)
+  @Tag("acceptance")
   void shouldDetectDuplicatedRecords() throws InterruptedException {
     var report = runAudit("java-plain", RelayFault.Duplicate::new);
 

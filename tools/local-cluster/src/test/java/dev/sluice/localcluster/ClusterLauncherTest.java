@@ -29,6 +29,7 @@ class ClusterLauncherTest {
   @TempDir private Path dir;
 
   @Test
+  @Tag("acceptance")
   void shouldRetryWithNewPortsWhenPortIsInUse() throws Exception {
     var allocations = new AtomicInteger();
     try (var boundSocket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
@@ -74,6 +75,7 @@ class ClusterLauncherTest {
   }
 
   @Test
+  @Tag("acceptance")
   void shouldRunFromLibDirAndKeepLogsAndData() throws Exception {
     Path libDir = Files.createDirectory(dir.resolve("jars"));
     for (Path jar : KafkaClasspath.ofCurrentJvm().entries()) {

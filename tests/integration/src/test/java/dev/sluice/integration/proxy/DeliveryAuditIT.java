@@ -25,6 +25,7 @@ class DeliveryAuditIT {
   private static final int EXTERNAL_PRODUCERS = 3;
 
   @Test
+  @Tag("acceptance")
   void shouldPassAuditWithJavaClients(LocalCluster kafka) throws Exception {
     try (var proxy = EmbeddedProxy.startFor(kafka, "orders")) {
       var plan = AuditConfig.of(proxy.bootstrapServers("orders"));

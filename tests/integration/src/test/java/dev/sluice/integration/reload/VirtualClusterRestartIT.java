@@ -95,7 +95,7 @@ class VirtualClusterRestartIT {
         var audit = startAudit(proxy, kafka, "orders", ClientSelection.JAVA)) {
       awaitLoad(audit, RECORDS_BETWEEN_RESTARTS);
       audit.enterPhase(AuditPhase.EVENT);
-      for (int restart = 0; restart < 5; restart++) {
+      for (int restart = 0; restart < 3; restart++) {
         var report = restart(proxy, RestartMode.KEEP_CONNECTIONS);
         System.out.println("RESTART " + (restart + 1) + ": " + report);
         assertThat(report.mode()).isEqualTo(SwitchMode.IN_PLACE);

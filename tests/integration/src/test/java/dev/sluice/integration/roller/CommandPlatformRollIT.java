@@ -59,8 +59,14 @@ class CommandPlatformRollIT {
     var lastEntry = lastJournalEntry(harness);
     assertThat(lastEntry.path("how").asText()).isEqualTo("halted");
     assertThat(lastEntry.path("sentence").asText()).contains("node " + downNodeId);
-    assertThat(harness.status())
-        .contains(" halted: " + lastEntry.path("sentence").asText().replaceFirst("^halted: ", ""));
+    // The journal has fractional seconds, but the command prints whole ones.
+    var reason =
+        lastEntry
+            .path("sentence")
+            .asText()
+            .replaceFirst("^halted: ", "")
+            .replaceAll("\\.\\d+Z", "Z");
+    assertThat(harness.status()).contains(" halted: " + reason);
     return downNodeId;
   }
 

@@ -2,6 +2,7 @@ package dev.sluice.integration.roller;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.RollTestHarness;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rolls an idle cluster behind the proxy. {@link RollUnderLoadIT} is more thorough but slower. */
+@Tag("smoke")
 class RollSmokeIT {
 
   private static final Duration ROLL_TIMEOUT = Duration.ofMinutes(5);
