@@ -17,6 +17,8 @@
   <logger name="org.apache.kafka" level="WARN"/>
   <!-- Repeats, on every retry, the errors that Sluice reports when the request fails. -->
   <logger name="org.apache.kafka.clients.admin.internals.AdminMetadataManager" level="ERROR"/>
+  <!-- Logs unredacted login and keystore errors, which Sluice reports itself. -->
+  <logger name="org.apache.kafka.common.security" level="OFF"/>
   <root level="${SLUICE_LOG_LEVEL:-INFO}">
     <appender-ref ref="console"/>
   </root>
