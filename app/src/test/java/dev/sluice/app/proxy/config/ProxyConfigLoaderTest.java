@@ -332,6 +332,12 @@ class ProxyConfigLoaderTest {
   }
 
   @Test
+  void shouldAcceptShutdownDelayOfZero() {
+    var config = loadValid("shutdown: { delay: 0s }\n" + MINIMAL_CONFIG).proxy();
+    assertThat(config.shutdown().delay()).isZero();
+  }
+
+  @Test
   void shouldClosePortsFirstOnlyWhenConfigured() {
     var yaml = "shutdown: { closePortsFirst: true }\n" + MINIMAL_CONFIG;
 

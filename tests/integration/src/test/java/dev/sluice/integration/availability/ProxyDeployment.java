@@ -163,7 +163,7 @@ final class ProxyDeployment implements AutoCloseable {
     try (var _ = new ServerSocket(usedPort, 1, InetAddress.getByName(hosts.getFirst()))) {
       var next = launch(0, config(0) + virtualCluster("payments", 0, usedPort), "--take-over");
       next.awaitExit();
-      assertThat(next.output()).contains(usedPort + " ").contains("in use");
+      assertThat(next.output()).contains(String.valueOf(usedPort), "in use");
       assertThat(awaitExit(next)).as("exit status of the failed take-over").isNotZero();
     }
     assertThat(instances.getFirst().exitsWithin(Duration.ZERO)).as("old process exited").isFalse();
@@ -251,7 +251,7 @@ final class ProxyDeployment implements AutoCloseable {
         Long.parseLong(line.findPath("durationMs").asText()),
         outcomes,
         forced.find() ? Long.parseLong(forced.group(1)) : 0,
-        line.findPath("lateConnections").asLong());
+        Long.parseLong(line.findPath("lateConnections").asText()));
   }
 
   private void saveLogAndClose(SluiceProcess process) throws IOException {
