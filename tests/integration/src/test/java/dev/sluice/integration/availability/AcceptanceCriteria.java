@@ -61,17 +61,7 @@ final class AcceptanceCriteria {
           criteria.violations.add("no late connections, so the test does not exercise the delay");
         }
       }
-      case RESTART, FIRST_CONNECTION -> {}
-    }
-    return criteria.violations;
-  }
-
-  /** Returns only the violations that an overloaded machine cannot cause. */
-  static List<String> loadIndependentViolations(ScenarioResult result) {
-    var criteria = new AcceptanceCriteria(result);
-    criteria.checkDelivery();
-    if (result.scenario() == Scenario.TAKE_OVER) {
-      criteria.requireNone("refused connections", result.connections().refused());
+      case RESTART, FIRST_CONNECTION, MIXED -> {}
     }
     return criteria.violations;
   }
@@ -87,11 +77,11 @@ final class AcceptanceCriteria {
               client.baselinePauseMs()
                   + (client.usesJava() ? MAX_ADDED_JAVA_PAUSE_MS : MAX_ADDED_PAUSE_MS));
       case SIGKILL -> Optional.of(MAX_CRASH_PAUSE_MS);
-      case NO_DELAY, RESTART, FIRST_CONNECTION -> Optional.empty();
+      case NO_DELAY, RESTART, FIRST_CONNECTION, MIXED -> Optional.empty();
     };
   }
 
-  /** Checks the guarantees that hold however a process ends. */
+  /** Checks the guarantees that hold however a process ends, and on an overloaded machine too. */
   private void checkDelivery() {
     for (var client : result.clients()) {
       var name = client.client();

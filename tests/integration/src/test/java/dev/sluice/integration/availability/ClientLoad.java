@@ -56,8 +56,11 @@ final class ClientLoad implements AutoCloseable {
 
   private static final int VALUE_BYTES = 200;
 
-  /** kcat reads its input in blocks of 1 KiB, so it would hold back smaller records. */
-  private static final int KCAT_VALUE_BYTES = 1_100;
+  /**
+   * kcat reads its input in blocks of 1 KiB and reports deliveries only between blocks, so it lags
+   * with smaller or fewer records.
+   */
+  private static final LoadProfile KCAT_LOAD = new LoadProfile(20, 1_100);
 
   private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(100);
   private static final Duration LOGGED_PAUSE = Duration.ofSeconds(1);
@@ -115,8 +118,7 @@ final class ClientLoad implements AutoCloseable {
     }
     // One audit each, because an audit starts and stops its clients one at a time.
     for (var type : options.clients().externalClients()) {
-      int valueBytes = type == ExternalClientType.KCAT ? KCAT_VALUE_BYTES : VALUE_BYTES;
-      var own = config.withLoad(new LoadProfile(options.recordsPerSecond(), valueBytes));
+      var own = type == ExternalClientType.KCAT ? config.withLoad(KCAT_LOAD) : config;
       tasks.add(() -> startAudit("", CURRENT_CLIENTS, own, List.of(type.clientName())));
     }
     var _ = runAll(tasks);

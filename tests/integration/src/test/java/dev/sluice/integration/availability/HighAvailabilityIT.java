@@ -15,7 +15,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -59,7 +58,7 @@ class HighAvailabilityIT {
   void shouldNotLoseRecordsWhenInstancesAreReplaced(LocalCluster kafka) throws Exception {
     var options =
         new RunOptions(
-            1,
+            0,
             ClientSelection.parse("java-idempotent,java-classic"),
             List.of(KafkaVersion.V4_4),
             100,
@@ -67,16 +66,8 @@ class HighAvailabilityIT {
             Duration.ZERO,
             Duration.ZERO,
             "");
-    var violations = new ArrayList<String>();
-    for (var scenario : List.of(Scenario.REPLACEMENT, Scenario.SIGKILL, Scenario.TAKE_OVER)) {
-      violations.addAll(
-          run(
-              "short",
-              scenario,
-              new TargetCluster.Plaintext(kafka),
-              options,
-              AcceptanceCriteria::loadIndependentViolations));
-    }
+
+    var violations = run("short", Scenario.MIXED, new TargetCluster.Plaintext(kafka), options);
 
     assertThat(violations).as("violated criteria; see %s", OUTPUT).isEmpty();
   }
@@ -114,9 +105,9 @@ class HighAvailabilityIT {
     var options = RunOptions.fromSystemProperties("-XX:AOTCache=" + cache);
     var violations = new ArrayList<String>();
     for (var scenario :
-        RunOptions.select("ha.scenarios", List.of(Scenario.values()), Scenario::id)) {
+        RunOptions.select("ha.scenarios", Scenario.ACCEPTANCE, Scenario::id)) {
       if (scenario != Scenario.FIRST_CONNECTION || target instanceof TargetCluster.Secured) {
-        violations.addAll(run(mode, scenario, target, options, AcceptanceCriteria::violations));
+        violations.addAll(run(mode, scenario, target, options));
       }
     }
     return violations;
@@ -126,8 +117,7 @@ class HighAvailabilityIT {
       String mode,
       Scenario scenario,
       TargetCluster target,
-      RunOptions options,
-      Function<ScenarioResult, List<String>> criteria)
+      RunOptions options)
       throws IOException {
     var name = mode + "-" + scenario.id();
     var directory = Files.createDirectories(OUTPUT.resolve(name));
@@ -137,7 +127,7 @@ class HighAvailabilityIT {
       }
     }
     var result = new ScenarioRunner(scenario, target, options, directory).run();
-    var violations = criteria.apply(result);
+    var violations = AcceptanceCriteria.violations(result);
     System.out.println(ScenarioReport.write(directory, result, violations));
     result.skipped().forEach(client -> System.err.println("SKIPPED: " + client));
     return violations.stream().map(violation -> name + ": " + violation).toList();

@@ -1,6 +1,8 @@
 package dev.sluice.integration.availability;
 
+import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 
 /** The ways in which a test replaces proxy processes. */
 enum Scenario {
@@ -15,7 +17,12 @@ enum Scenario {
   /** Control case: SIGKILL and restart of a single instance. */
   RESTART(5, false),
   /** New instances on the secured cluster whose first connection is to a broker's port. */
-  FIRST_CONNECTION(3, false);
+  FIRST_CONNECTION(3, false),
+  /** The short version: one replacement, one SIGKILL and one take-over behind HAProxy. */
+  MIXED(3, true);
+
+  /** The scenarios of the full run. */
+  static final List<Scenario> ACCEPTANCE = Stream.of(values()).filter(s -> s != MIXED).toList();
 
   private final int defaultEvents;
   private final boolean loadBalanced;

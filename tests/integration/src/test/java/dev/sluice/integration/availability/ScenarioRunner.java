@@ -149,11 +149,27 @@ final class ScenarioRunner {
         case REPLACEMENT, NO_DELAY -> proxies.replace(completedEvents, "TERM");
         case SIGKILL, RESTART -> proxies.replace(completedEvents, "KILL");
         case TAKE_OVER -> proxies.takeOver();
+        case MIXED -> runMixedEvent(proxies);
         case FIRST_CONNECTION -> throw new IllegalStateException("Runs without clients");
       }
       load.awaitRecords(RECORDS_AFTER_EVENT);
       // Spaces the events, so that one pause does not span two of them.
       Thread.sleep(options.eventInterval().minusNanos(System.nanoTime() - startNanos));
+    }
+  }
+
+  /** Each event moves the clients to the instance that the next one replaces. */
+  private void runMixedEvent(ProxyDeployment proxies) throws Exception {
+    switch (completedEvents) {
+      case 0 -> proxies.replace(0, "TERM");
+      case 1 -> proxies.replace(1, "KILL");
+      default -> {
+        long before = proxies.failedLoadBalancerAttempts();
+        proxies.takeOver();
+        assertThat(proxies.failedLoadBalancerAttempts() - before)
+            .as("connections refused during the take-over")
+            .isZero();
+      }
     }
   }
 
