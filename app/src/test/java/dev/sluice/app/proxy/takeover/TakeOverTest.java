@@ -431,7 +431,7 @@ class TakeOverTest {
   }
 
   private InetSocketAddress managementAddress() {
-    return new InetSocketAddress("127.0.0.1", managementPort);
+    return new InetSocketAddress(InetAddress.getLoopbackAddress(), managementPort);
   }
 
   private TakeOverConnection connectToTakeOverSocket() throws IOException {
@@ -466,7 +466,9 @@ class TakeOverTest {
     var descriptors = Path.of("/proc/self/fd");
     var inodes = new ArrayList<String>();
     for (int port : List.of(managementPort, orders, orders + 1)) {
-      var listener = SocketDescriptors.findListener(new InetSocketAddress("127.0.0.1", port));
+      var listener =
+          SocketDescriptors.findListener(
+              new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
       inodes.add(readLink(descriptors.resolve(String.valueOf(listener.intValue()))));
     }
     try (var entries = Files.list(descriptors)) {

@@ -79,6 +79,24 @@ class SniPortTest {
   }
 
   @Test
+  void shouldServeClientHelloThatArrivesAfterTakeOver() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy = start(cluster(ONE, broker));
+        var slowClient = TestSocket.connect(address)) {
+      try (var later = tls.connect(address, "one.example")) {
+        later.startHandshake(); // Connections are accepted in order.
+      }
+      proxy.proxy().takeOver().closeListeners().toCompletableFuture().join();
+      ProxyFixture.assertRefusedAt(address);
+
+      try (var client = new TestSocket(tls.wrap(slowClient.socket(), address, "one.example"))) {
+        assertThat(client.write(KafkaFrames.heartbeat(1)).readFrame())
+            .isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)));
+      }
+    }
+  }
+
+  @Test
   void shouldSendAlertAndLogKnownHostsForUnknownHost() throws Exception {
     try (var broker = StubBroker.echo();
         var proxy = start(cluster(ONE, broker), cluster(TWO, broker));
