@@ -1,6 +1,7 @@
 package dev.sluice.proxy;
 
 import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.proxy.cluster.VirtualCluster;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.listener.ListeningSockets;
@@ -94,11 +95,18 @@ public final class TakeOverControl {
   /**
    * In the new process, completes once all virtual clusters are prepared, with the inherited ports
    * that the configuration does not use. Fails if a virtual cluster fails, whatever the failure
-   * policy, or if the proxy is stopped.
+   * policy, or if the proxy is stopped. From then on, each status shows the health of the brokers.
    */
   public CompletionStage<List<Integer>> whenPrepared() {
     return executor.compose(
-        () -> clusters.whenPrepared().thenApply(_ -> sockets.closeUnusedInherited()));
+        () ->
+            clusters
+                .whenPrepared()
+                .thenApply(
+                    _ -> {
+                      clusters.clusters().values().forEach(VirtualCluster::startHealthChecks);
+                      return sockets.closeUnusedInherited();
+                    }));
   }
 
   /** In the new process, starts accepting connections. Call after {@link #whenPrepared}. */

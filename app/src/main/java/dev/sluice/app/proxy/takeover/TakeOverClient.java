@@ -10,6 +10,7 @@ import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.TakeOverControl;
 import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.net.Transport;
+import dev.sluice.proxy.upstream.BrokerHealth;
 import io.netty.channel.unix.FileDescriptor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -22,6 +23,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,7 +37,7 @@ import org.slf4j.LoggerFactory;
 public final class TakeOverClient implements AutoCloseable {
 
   /** Together these are shorter than the old process's timeout, so that errors name the cause. */
-  private static final Duration PREPARE_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration PREPARE_TIMEOUT = Duration.ofSeconds(15);
 
   private static final Duration READY_TIMEOUT = Duration.ofSeconds(5);
 
@@ -180,6 +182,7 @@ public final class TakeOverClient implements AutoCloseable {
    */
   public void complete(Proxy proxy, ManagementServer management) throws InterruptedException {
     var unusedPorts = await(proxy.takeOver().whenPrepared());
+    checkTargetClusters(proxy);
     try {
       exchange(connection, TakeOverMessage.of(MessageType.PREPARED), MessageType.PROCEED);
       await(proxy.takeOver().startAccepting());
@@ -207,6 +210,48 @@ public final class TakeOverClient implements AutoCloseable {
       throw new TakeOverException(
           "The virtual clusters did not initialize within " + PREPARE_TIMEOUT.toSeconds() + "s.");
     }
+  }
+
+  /**
+   * Fails, before any client is accepted, if this process could not serve the clients that the old
+   * one serves. An outage that affects both does not prevent a take-over.
+   */
+  private void checkTargetClusters(Proxy proxy) throws InterruptedException {
+    long deadlineNanos = System.nanoTime() + READY_TIMEOUT.toNanos();
+    for (var name : offer.connectedClusters()) {
+      var status = proxy.virtualCluster(name);
+      while (status.isPresent() && !status.get().upstream().isAnyReachable()) {
+        var brokers = status.get().upstream().brokers();
+        if (System.nanoTime() - deadlineNanos > 0
+            || (!brokers.isEmpty() && brokers.stream().allMatch(BrokerHealth::isUnreachable))) {
+          throw new TakeOverException(
+              "Virtual cluster %s cannot reach any broker, although the running proxy can (%s). Check its targetCluster."
+                  .formatted(name, describeErrors(brokers)));
+        }
+        Thread.sleep(POLL_INTERVAL);
+        status = proxy.virtualCluster(name);
+      }
+    }
+    for (var name : offer.readyClusters()) {
+      var error = proxy.virtualCluster(name).flatMap(status -> status.discovery().error());
+      if (error.isPresent()) {
+        throw new TakeOverException(
+            "Virtual cluster %s cannot discover its brokers: %s.".formatted(name, error.get()));
+      }
+    }
+  }
+
+  private static String describeErrors(List<BrokerHealth> brokers) {
+    return brokers.stream()
+        .map(
+            broker ->
+                broker.address()
+                    + ": "
+                    + broker
+                        .lastError()
+                        .map(BrokerHealth.ProbeError::message)
+                        .orElse("no response"))
+        .collect(Collectors.joining("; "));
   }
 
   /** Readiness may depend on the brokers, and a load balancer must not see it change. */

@@ -45,12 +45,14 @@ record TakeOverMessage(
    * @param socketCount the number of descriptors that follow the management socket
    * @param ready whether {@code /readyz} returns 200
    * @param readyClusters the virtual clusters for which {@code /readyz/NAME} returns 200
+   * @param connectedClusters the virtual clusters that can reach at least one broker
    * @param drained the virtual clusters that the operator has stopped
    */
   record Offer(
       int socketCount,
       boolean ready,
       List<String> readyClusters,
+      List<String> connectedClusters,
       List<RoutingSnapshot> routing,
       List<String> drained) {}
 

@@ -209,6 +209,11 @@ public final class TakeOverServer implements AutoCloseable {
             .map(VirtualClusterLifecycle::name)
             .filter(name -> management.readiness(name).ready())
             .toList();
+    var connectedClusters =
+        proxy.virtualClusters().stream()
+            .filter(status -> status.upstream().isAnyReachable())
+            .map(status -> status.lifecycle().name())
+            .toList();
     var copies = new ArrayList<FileDescriptor>();
     try {
       copies.add(SocketDescriptors.duplicate(SocketDescriptors.findListener(managementAddress())));
@@ -223,6 +228,7 @@ public final class TakeOverServer implements AutoCloseable {
                   state.sockets().size(),
                   management.readiness().ready(),
                   readyClusters,
+                  connectedClusters,
                   state.routing(),
                   drained)));
       for (var copy : copies) {

@@ -155,6 +155,26 @@ class TakeOverTest {
   }
 
   @Test
+  void shouldAcceptNothingWhenNewConfigurationCannotReachKafka() throws Exception {
+    var old = start(config("", cluster("orders", orders)));
+    await()
+        .until(
+            () -> old.proxy().virtualCluster("orders").orElseThrow().upstream().isAnyReachable());
+    var closedPort = "127.0.0.1:" + audit;
+    var mistyped =
+        cluster("orders", orders).replace("127.0.0.1:" + broker.getLocalPort(), closedPort);
+
+    var server = begin(config("", mistyped));
+
+    assertThatThrownBy(server::completeTakeOver)
+        .isInstanceOf(TakeOverException.class)
+        .hasMessageContainingAll("orders cannot reach any broker", closedPort);
+    assertThat(server.proxy().virtualCluster("orders").orElseThrow().lastDrain()).isEmpty();
+    assertThat(old.proxy().isStopping()).isFalse();
+    assertServes(orders);
+  }
+
+  @Test
   void shouldAcceptNothingBeforeOldProcessConfirms() throws Exception {
     var old = start(config("", cluster("orders", orders)));
     var server = begin(config("", cluster("renamed", orders)));
@@ -256,7 +276,7 @@ class TakeOverTest {
     var json =
         """
         {"version": 1, "type": "OFFER", "addedLater": true, "offer": {
-          "socketCount": 3, "ready": true, "readyClusters": ["orders"], "drained": ["audit"], "routing": [{
+          "socketCount": 3, "ready": true, "readyClusters": ["orders"], "connectedClusters": [], "drained": ["audit"], "routing": [{
             "virtualCluster": "orders", "bootstrapServers": [{"host": "kafka", "port": 9092}],
             "brokers": {"7": {"host": "kafka-7", "port": 9092}},
             "nodeIdsByPort": {"local": {"9200": 7}}}]}}
@@ -272,7 +292,7 @@ class TakeOverTest {
         .isEqualTo(
             TakeOverMessage.of(
                 new TakeOverMessage.Offer(
-                    3, true, List.of("orders"), List.of(routing), List.of("audit"))));
+                    3, true, List.of("orders"), List.of(), List.of(routing), List.of("audit"))));
   }
 
   @Test

@@ -183,6 +183,11 @@ public final class VirtualCluster {
                 .log("Closed additional connections that were not logged individually"));
   }
 
+  /** Starts probing the brokers of a generation that is prepared but does not serve yet. */
+  public void startHealthChecks() {
+    healthMonitor.start(generations.get(lifecycle().generation()).upstream());
+  }
+
   private void updatePortMetrics() {
     var advertised = new HashMap<>(generations.advertisedBrokers(lifecycle().generation()));
     config().gateways().stream()

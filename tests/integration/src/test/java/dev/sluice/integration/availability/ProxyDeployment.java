@@ -184,6 +184,7 @@ final class ProxyDeployment implements AutoCloseable {
   private String virtualCluster(String name, int instance, int port) {
     return """
           - name: %s
+            drain: { throttleTime: 200ms }
             targetCluster: %s
             gateways:
               - name: shared
