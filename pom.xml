@@ -609,7 +609,7 @@
     <profile>
       <id>integration</id>
       <properties>
-        <tests.excluded>acceptance,smoke</tests.excluded>
+        <tests.excluded>acceptance</tests.excluded>
       </properties>
     </profile>
     <!-- Runs every test. Declared last so that it overrides the integration profile. -->

@@ -1,5 +1,6 @@
 package dev.sluice.integration.roller;
 
+import org.apache.kafka.common.TopicPartition;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.integration.fixture.EmbeddedProxy;
@@ -10,12 +11,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rolls an idle cluster behind the proxy. {@link RollUnderLoadIT} is more thorough but slower. */
-@Tag("smoke")
 class RollSmokeIT {
 
   private static final Duration ROLL_TIMEOUT = Duration.ofMinutes(5);
@@ -41,7 +40,11 @@ class RollSmokeIT {
 
       assertThat(harness.startCounts().values()).containsOnly(2);
       try (var consumer = clients.consumer(topic, Map.of())) {
-        consumer.subscribe(List.of(topic));
+        // Joining a group while its coordinator moves can take a whole session timeout.
+        var partitions = consumer.partitionsFor(topic).stream()
+            .map(partition -> new TopicPartition(topic, partition.partition())).toList();
+        consumer.assign(partitions);
+        consumer.seekToBeginning(partitions);
         assertThat(JavaClients.consume(consumer, RECORDS)).hasSize(RECORDS).doesNotHaveDuplicates();
       }
     }
