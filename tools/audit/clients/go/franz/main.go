@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"sluice/audit/clients/harness"
@@ -32,9 +33,16 @@ func securityOptions(security *harness.Security) []kgo.Opt {
 		return nil
 	}
 	options := []kgo.Opt{kgo.DialTLSConfig(security.TLS())}
-	if security.UsesScram() {
+	switch security.Mechanism {
+	case "":
+	case "PLAIN":
+		auth := plain.Auth{User: security.User, Pass: security.Password}
+		options = append(options, kgo.SASL(auth.AsMechanism()))
+	case "SCRAM-SHA-256":
 		auth := scram.Auth{User: security.User, Pass: security.Password}
 		options = append(options, kgo.SASL(auth.AsSha256Mechanism()))
+	default:
+		panic("unsupported SASL mechanism: " + security.Mechanism)
 	}
 	return options
 }

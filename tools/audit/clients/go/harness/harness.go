@@ -45,14 +45,6 @@ func (security *Security) TLS() *tls.Config {
 	return config
 }
 
-// UsesScram reports whether to authenticate with SCRAM-SHA-256, the only supported mechanism.
-func (security *Security) UsesScram() bool {
-	if security.Mechanism != "" && security.Mechanism != "SCRAM-SHA-256" {
-		panic("unsupported SASL mechanism: " + security.Mechanism)
-	}
-	return security.Mechanism != ""
-}
-
 // Task holds the parameters of the start command. Stopped is closed by the stop command.
 type Task struct {
 	Role      string    `json:"role"`

@@ -33,7 +33,7 @@ func newConfig(task *harness.Task) *sarama.Config {
 	if security := task.Security; security != nil {
 		config.Net.TLS.Enable = true
 		config.Net.TLS.Config = security.TLS()
-		config.Net.SASL.Enable = security.UsesScram()
+		config.Net.SASL.Enable = security.Mechanism != ""
 		config.Net.SASL.Mechanism = sarama.SASLMechanism(security.Mechanism)
 		config.Net.SASL.User = security.User
 		config.Net.SASL.Password = security.Password
