@@ -122,7 +122,11 @@ public final class StatusCommand implements Callable<Integer> {
       return formatTable(List.of(cluster), details);
     }
     var proxy = Json.fromTree(status, ProxyJson.class);
-    return formatTable(proxy.virtualClusters(), List.of(formatConfigSource(proxy.configuration())));
+    var footer = new ArrayList<>(List.of(formatConfigSource(proxy.configuration())));
+    if (proxy.shuttingDown()) {
+      footer.addFirst("The proxy is shutting down and reports that it is not ready.");
+    }
+    return formatTable(proxy.virtualClusters(), footer);
   }
 
   private List<String> formatTable(List<VirtualClusterJson> clusters, List<String> footer) {

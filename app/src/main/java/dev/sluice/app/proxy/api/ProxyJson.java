@@ -10,6 +10,7 @@ import java.util.List;
 public record ProxyJson(
     String state,
     boolean ready,
+    boolean shuttingDown,
     List<String> reasons,
     List<VirtualClusterJson> virtualClusters,
     Configuration configuration) {
@@ -24,6 +25,7 @@ public record ProxyJson(
     return new ProxyJson(
         proxy.state().label(),
         readiness.ready(),
+        proxy.isStopping(),
         readiness.reasons(),
         proxy.virtualClusters().stream()
             .map(status -> VirtualClusterJson.withHistory(status, LISTED_TRANSITIONS))

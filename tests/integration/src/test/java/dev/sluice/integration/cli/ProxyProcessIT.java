@@ -60,19 +60,18 @@ class ProxyProcessIT {
   }
 
   @Test
-  void shouldExitImmediatelyOnSecondSigterm() throws Exception {
-    try (var proxy = startProxy();
-        var client = new Socket(InetAddress.getLoopbackAddress(), port)) {
-      client.getOutputStream().write(apiVersionsRequest());
-      await("the request is in flight")
-          .atMost(TIMEOUT)
-          .until(
-              () -> get("/metrics").contains("requests_in_flight{virtual_cluster=\"orders\"} 1.0"));
-
+  void shouldServeDuringShutdownDelayAndExitImmediatelyOnSecondSigterm() throws Exception {
+    try (var proxy = startProxy("shutdown: { delay: 1h }\n")) {
       proxy.signal("TERM");
       await("the proxy is shutting down")
           .atMost(TIMEOUT)
           .until(() -> get("/readyz").contains("is shutting down"));
+      assertThat(get("/readyz/orders")).contains("\"ready\":false");
+      try (var status =
+          SluiceProcess.start("status", "--management-url", "http://127.0.0.1:" + (port + 2))) {
+        assertThat(status.awaitExit()).isZero();
+        assertThat(status.stdout()).contains("serving", "The proxy is shutting down");
+      }
       proxy.signal("TERM");
 
       assertThat(proxy.awaitExit()).as(proxy.output()).isEqualTo(128 + 15);
