@@ -72,7 +72,14 @@ class ReloadCoordinatorTest {
         .as("new components must be added to ConfigFingerprinter")
         .extracting(java.lang.reflect.RecordComponent::getName)
         .containsExactly(
-            "name", "drain", "bootstrapServers", "gateways", "limits", "filters", "upstreamTls", "discoveryProperties");
+            "name",
+            "drain",
+            "bootstrapServers",
+            "gateways",
+            "limits",
+            "filters",
+            "upstreamTls",
+            "discoveryProperties");
   }
 
   @Test

@@ -104,8 +104,7 @@ class HighAvailabilityIT {
         ProxyDeployment.createAotCache(target, Files.createDirectory(tempDirectory.resolve(mode)));
     var options = RunOptions.fromSystemProperties("-XX:AOTCache=" + cache);
     var violations = new ArrayList<String>();
-    for (var scenario :
-        RunOptions.select("ha.scenarios", Scenario.ACCEPTANCE, Scenario::id)) {
+    for (var scenario : RunOptions.select("ha.scenarios", Scenario.ACCEPTANCE, Scenario::id)) {
       if (scenario != Scenario.FIRST_CONNECTION || target instanceof TargetCluster.Secured) {
         violations.addAll(run(mode, scenario, target, options));
       }
@@ -114,11 +113,7 @@ class HighAvailabilityIT {
   }
 
   private static List<String> run(
-      String mode,
-      Scenario scenario,
-      TargetCluster target,
-      RunOptions options)
-      throws IOException {
+      String mode, Scenario scenario, TargetCluster target, RunOptions options) throws IOException {
     var name = mode + "-" + scenario.id();
     var directory = Files.createDirectories(OUTPUT.resolve(name));
     try (var oldFiles = Files.newDirectoryStream(directory)) {

@@ -1,6 +1,5 @@
 package dev.sluice.integration.roller;
 
-import org.apache.kafka.common.TopicPartition;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.integration.fixture.EmbeddedProxy;
@@ -11,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -41,8 +41,10 @@ class RollSmokeIT {
       assertThat(harness.startCounts().values()).containsOnly(2);
       try (var consumer = clients.consumer(topic, Map.of())) {
         // Joining a group while its coordinator moves can take a whole session timeout.
-        var partitions = consumer.partitionsFor(topic).stream()
-            .map(partition -> new TopicPartition(topic, partition.partition())).toList();
+        var partitions =
+            consumer.partitionsFor(topic).stream()
+                .map(partition -> new TopicPartition(topic, partition.partition()))
+                .toList();
         consumer.assign(partitions);
         consumer.seekToBeginning(partitions);
         assertThat(JavaClients.consume(consumer, RECORDS)).hasSize(RECORDS).doesNotHaveDuplicates();
