@@ -67,7 +67,7 @@ final class AcceptanceCriteria {
   }
 
   /** Returns the longest pause that the timing criteria allow, if they limit it. */
-  static Optional<Long> maxPauseMs(Scenario scenario, ClientResult client) {
+  static Optional<Long> maxPauseMs(ScenarioType scenario, ClientResult client) {
     if (client.client().startsWith("kafkajs")) {
       return Optional.empty();
     }

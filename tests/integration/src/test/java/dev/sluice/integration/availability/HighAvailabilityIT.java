@@ -67,7 +67,7 @@ class HighAvailabilityIT {
             Duration.ZERO,
             "");
 
-    var violations = run("short", Scenario.MIXED, new TargetCluster.Plaintext(kafka), options);
+    var violations = run("short", ScenarioType.MIXED, new TargetCluster.Plaintext(kafka), options);
 
     assertThat(violations).as("violated criteria; see %s", OUTPUT).isEmpty();
   }
@@ -104,8 +104,9 @@ class HighAvailabilityIT {
         ProxyDeployment.createAotCache(target, Files.createDirectory(tempDirectory.resolve(mode)));
     var options = RunOptions.fromSystemProperties("-XX:AOTCache=" + cache);
     var violations = new ArrayList<String>();
-    for (var scenario : RunOptions.select("ha.scenarios", Scenario.ACCEPTANCE, Scenario::id)) {
-      if (scenario != Scenario.FIRST_CONNECTION || target instanceof TargetCluster.Secured) {
+    for (var scenario :
+        RunOptions.select("ha.scenarios", ScenarioType.ACCEPTANCE, ScenarioType::id)) {
+      if (scenario != ScenarioType.FIRST_CONNECTION || target instanceof TargetCluster.Secured) {
         violations.addAll(run(mode, scenario, target, options));
       }
     }
@@ -113,7 +114,8 @@ class HighAvailabilityIT {
   }
 
   private static List<String> run(
-      String mode, Scenario scenario, TargetCluster target, RunOptions options) throws IOException {
+      String mode, ScenarioType scenario, TargetCluster target, RunOptions options)
+      throws IOException {
     var name = mode + "-" + scenario.id();
     var directory = Files.createDirectories(OUTPUT.resolve(name));
     try (var oldFiles = Files.newDirectoryStream(directory)) {

@@ -26,7 +26,7 @@ final class ScenarioReport {
             new TreeMap<>(Map.of("result", result, "violations", violations)));
     var lines = new ArrayList<String>();
     lines.add("## %s: %d events%n".formatted(directory.getFileName(), result.events()));
-    if (result.scenario() == Scenario.FIRST_CONNECTION) {
+    if (result.scenario() == ScenarioType.FIRST_CONNECTION) {
       addFirstResponses(lines, result);
     } else {
       addClients(lines, result);

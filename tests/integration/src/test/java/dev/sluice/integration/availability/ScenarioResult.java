@@ -11,7 +11,7 @@ import java.util.List;
  * @param failures the steps of the scenario that failed
  */
 record ScenarioResult(
-    Scenario scenario,
+    ScenarioType scenario,
     int events,
     List<ClientResult> clients,
     Connections connections,

@@ -23,7 +23,7 @@ final class ScenarioRunner {
   private static final Duration TAKE_OVER_PROBE_PAUSE = Duration.ofMillis(20);
   private static final int RECORDS_AFTER_EVENT = 10;
 
-  private final Scenario scenario;
+  private final ScenarioType scenario;
   private final TargetCluster target;
   private final RunOptions options;
   private final Path directory;
@@ -39,7 +39,7 @@ final class ScenarioRunner {
     void run() throws Exception;
   }
 
-  ScenarioRunner(Scenario scenario, TargetCluster target, RunOptions options, Path directory) {
+  ScenarioRunner(ScenarioType scenario, TargetCluster target, RunOptions options, Path directory) {
     this.scenario = scenario;
     this.target = target;
     this.options = options;
@@ -48,7 +48,7 @@ final class ScenarioRunner {
 
   /** Runs the scenario. A step that fails is part of the result. */
   ScenarioResult run() throws IOException {
-    var delay = scenario == Scenario.NO_DELAY ? Duration.ZERO : options.shutdownDelay();
+    var delay = scenario == ScenarioType.NO_DELAY ? Duration.ZERO : options.shutdownDelay();
     try (var timeline = new Timeline(directory.resolve("timeline.log"));
         var proxies =
             new ProxyDeployment(
@@ -62,7 +62,7 @@ final class ScenarioRunner {
           "the scenario",
           () -> {
             proxies.start();
-            if (scenario == Scenario.FIRST_CONNECTION) {
+            if (scenario == ScenarioType.FIRST_CONNECTION) {
               connectToNewInstances(proxies, (TargetCluster.Secured) target);
             } else {
               runUnderLoad(proxies, timeline);
@@ -102,7 +102,7 @@ final class ScenarioRunner {
         startProbes(probe, proxies);
         Thread.sleep(options.baseline()); // The baseline is a measurement period.
         load.beginEvents();
-        if (scenario == Scenario.TAKE_OVER) {
+        if (scenario == ScenarioType.TAKE_OVER) {
           attempt("the check of a failed take-over", () -> failTakeOver(proxies, load));
         }
         attempt("an event", () -> runEvents(proxies, load, timeline));
@@ -119,7 +119,7 @@ final class ScenarioRunner {
   }
 
   private void startProbes(ConnectionProbe probe, ProxyDeployment proxies) {
-    boolean takeOver = scenario == Scenario.TAKE_OVER;
+    boolean takeOver = scenario == ScenarioType.TAKE_OVER;
     var count = new AtomicLong();
     probe.start(
         "gateway",

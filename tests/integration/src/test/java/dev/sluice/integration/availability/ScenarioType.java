@@ -5,7 +5,7 @@ import java.util.Locale;
 import java.util.stream.Stream;
 
 /** The ways in which a test replaces proxy processes. */
-enum Scenario {
+enum ScenarioType {
   /** SIGTERM and a new process, alternating between two instances behind HAProxy. */
   REPLACEMENT(50, true),
   /** The same with SIGKILL. */
@@ -22,12 +22,12 @@ enum Scenario {
   MIXED(3, true);
 
   /** The scenarios of the full run. */
-  static final List<Scenario> ACCEPTANCE = Stream.of(values()).filter(s -> s != MIXED).toList();
+  static final List<ScenarioType> ACCEPTANCE = Stream.of(values()).filter(s -> s != MIXED).toList();
 
   private final int defaultEvents;
   private final boolean loadBalanced;
 
-  Scenario(int defaultEvents, boolean loadBalanced) {
+  ScenarioType(int defaultEvents, boolean loadBalanced) {
     this.defaultEvents = defaultEvents;
     this.loadBalanced = loadBalanced;
   }
