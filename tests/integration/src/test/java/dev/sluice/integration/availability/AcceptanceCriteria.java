@@ -32,6 +32,8 @@ final class AcceptanceCriteria {
       Map.of(
           "java-classic", Pattern.compile("^RetriableCommitFailedException"),
           "java-consumer", Pattern.compile("^RetriableCommitFailedException"),
+          // Closing the connection ends the share session, which fails pending acknowledgements.
+          "java-share", Pattern.compile("^(Disconnect|Network|ShareSessionNotFound)Exception"),
           "sarama-reader", Pattern.compile("^kafka: error while consuming"),
           "kafkajs-reader", Pattern.compile("^crash: "));
 

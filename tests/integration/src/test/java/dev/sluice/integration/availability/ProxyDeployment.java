@@ -184,7 +184,7 @@ final class ProxyDeployment implements AutoCloseable {
   private String virtualCluster(String name, int instance, int port) {
     return """
           - name: %s
-            drain: { throttleTime: 200ms }
+            drain: { throttleTime: 200ms, reconnectWait: 1s }
             targetCluster: %s
             gateways:
               - name: shared
