@@ -9,7 +9,8 @@ from harness import Task, RateLimiter, RebalanceReporter, emit, librdkafka_secur
 
 
 def start_kcat(task, *arguments, **pipes):
-    settings = ["-b", task.bootstrap, "-X", "client.id=" + task.client]
+    # Without -E, kcat exits when all its connections are down, and its later records cannot be checked.
+    settings = ["-E", "-b", task.bootstrap, "-X", "client.id=" + task.client]
     for name, value in librdkafka_security_config(task.security).items():
         settings += ["-X", name + "=" + value]
     return subprocess.Popen(
@@ -29,6 +30,8 @@ def forward_log_line(line):
         if level <= 4:
             text = line.split("|", 3)[-1]
             emit("log", level="ERROR" if level <= 3 else "WARN", text=text.strip())
+    elif line.startswith("% ERROR") and "All broker connections are down" in line:
+        emit("exception", text="all broker connections are down, which ends kcat without -E")
     elif line.startswith("% ERROR") or line.startswith("% FATAL"):
         emit("log", level="ERROR", text=line.strip())
 
