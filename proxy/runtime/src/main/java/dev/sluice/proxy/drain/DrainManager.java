@@ -104,7 +104,7 @@ public final class DrainManager {
    */
   public boolean serveLateConnections(Supplier<Future<?>> closePorts) {
     return Objects.requireNonNull(activeDrain)
-        .serveLateConnections(network.clock().instant(), closePorts);
+        .serveLateConnections(closePorts);
   }
 
   /** Makes the active drain close the ports that it has kept open for late connections. */

@@ -125,7 +125,7 @@ public final class DrainOperation
    *
    * @return false if this was already requested
    */
-  boolean serveLateConnections(Instant now, Supplier<Future<?>> closePorts) {
+  boolean serveLateConnections(Supplier<Future<?>> closePorts) {
     if (lateConnections != null) {
       return false;
     }
@@ -133,7 +133,7 @@ public final class DrainOperation
         new LateConnections(
             connections().toList(), closePorts, this::drainLateConnections, controlExecutor);
     lateConnections = late;
-    late.onDrainTimeout(new Window(now, deadline).timeout());
+    late.schedulePortClose(options);
     return true;
   }
 
@@ -159,11 +159,11 @@ public final class DrainOperation
 
   void tightenDeadline(Window window) {
     deadline = window.deadline();
+    options = createOptions(window.timeout());
     var late = lateConnections;
     if (late != null) {
-      late.onDrainTimeout(window.timeout());
+      late.schedulePortClose(options);
     }
-    options = createOptions(window.timeout());
     scheduler.tightenDeadline(options);
     connections().forEach(connection -> connection.tightenDeadline(options));
   }

@@ -1,9 +1,10 @@
 package dev.sluice.proxy.drain;
 
+import dev.sluice.lifecycle.quiesce.QuiesceOptions;
+import dev.sluice.lifecycle.quiesce.DrainOrder;
 import dev.sluice.proxy.connection.ClientConnection;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
-import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -19,7 +20,7 @@ import java.util.function.Supplier;
  * <p>A load balancer can send new connections until it notices that the instance is unready. If
  * they waited unread, their clients would stall, and {@code acks=0} records would be lost. They are
  * therefore served, but not drained yet, because their clients might come back once more. The ports
- * close when the initial connections are gone, or when half of the drain timeout has passed.
+ * close when the initial connections are gone, or when half of the time for graceful closes has passed.
  *
  * <p>Use only on the control thread.
  */
@@ -62,8 +63,9 @@ final class LateConnections {
   }
 
   /** Makes sure that the ports close early enough to drain the late connections in time. */
-  void onDrainTimeout(Duration remaining) {
-    long delayNanos = initialConnections.isEmpty() ? 0 : remaining.toNanos() / 2;
+  void schedulePortClose(QuiesceOptions options) {
+    long availableNanos = DrainOrder.quiesceAllDeadline(options) - System.nanoTime();
+    long delayNanos = initialConnections.isEmpty() ? 0 : Math.max(0, availableNanos / 2);
     timers.add(controlExecutor.schedule(this::closePorts, delayNanos, TimeUnit.NANOSECONDS));
   }
 

@@ -110,7 +110,7 @@ record ClientImpact(List<SortedMap<String, IntervalIncidents>> intervals, AuditR
    * closes.
    *
    * <p>The sarama consumer reports every disconnect, the kafkajs consumer restarts from its last
-   * commit when it runs out of retries, and kcat exits when all its connections are down.
+   * commit when it runs out of retries, and kcat reports when all its connections are down.
    */
   List<String> externalViolationsAfterClose() {
     var violations = violationsIgnoringExceptions();
