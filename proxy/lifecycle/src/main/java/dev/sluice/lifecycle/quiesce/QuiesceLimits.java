@@ -41,6 +41,12 @@ public final class QuiesceLimits {
    */
   public static final int IDLE_THROTTLE_PERIODS = 5;
 
+  /**
+   * Added to the idle timeout, so that it is not a round number. Applications often send at round
+   * intervals, and their next request would otherwise be in transit just as the connection closes.
+   */
+  public static final Duration IDLE_TIMEOUT_OFFSET = Duration.ofMillis(70);
+
   /** The maximum time to wait for a fetch response while reads are suspended. */
   public static final Duration SUSPENDED_FETCH_TIMEOUT = Duration.ofMillis(50);
 

@@ -368,7 +368,7 @@ final class QuiescePhaseRules {
       long resumesAt = until + builder.client.inTransitNanos();
       since = resumesAt - since > 0 ? resumesAt : since;
     }
-    return since + idleTimeoutNanos(builder);
+    return since + idleTimeoutNanos(builder) + QuiesceLimits.IDLE_TIMEOUT_OFFSET.toNanos();
   }
 
   private static void maybeForceClose(QuiesceResultBuilder builder) {

@@ -76,11 +76,11 @@ final class QuiesceSamples {
             .quiesce(SWITCH_AND_RECONNECT)
             .handle(new QuiesceEvent.SwitchCompleted(NOW - NANOS_PER_MS, true))
             .state());
-    var halfClosed = newDriver().idleFor(500).quiesce(THROTTLE_AND_CLOSE);
+    var halfClosed = newDriver().idleFor(570).quiesce(THROTTLE_AND_CLOSE);
     states.put("half closed", halfClosed.state());
     states.put(
         "half closed, output acknowledged",
-        newDriver().idleFor(500).quiesce(THROTTLE_AND_CLOSE).acknowledgeOutput().state());
+        newDriver().idleFor(570).quiesce(THROTTLE_AND_CLOSE).acknowledgeOutput().state());
     states.put("closed", halfClosed.handle(new QuiesceEvent.ClientDisconnected(NOW)).state());
     return states;
   }

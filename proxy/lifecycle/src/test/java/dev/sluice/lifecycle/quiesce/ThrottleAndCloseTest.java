@@ -27,15 +27,21 @@ class ThrottleAndCloseTest {
   @Test
   void shouldHalfCloseIdleConnectionImmediately() {
     driver
-        .idleFor(500)
+        .idleFor(570)
         .quiesce(THROTTLE_AND_CLOSE)
         .assertActions(SHUTDOWN_OUTPUT)
         .assertReason(QuiesceReason.IDLE);
   }
 
   @Test
+  void shouldNotCloseWhenRequestAtRoundIntervalIsInTransit() {
+    driver.idleFor(400).quiesce(THROTTLE_AND_CLOSE).fireTimerAt(100).assertNoActions();
+    driver.at(120).readRequest(produce(1)).receiveResponse(1).assertActions(throttleResponse(1));
+  }
+
+  @Test
   void shouldCloseAfterCommitThatIsDueSoon() {
-    driver.idleFor(500).expectingCommitAt(20).quiesce(THROTTLE_AND_CLOSE).assertNoActions();
+    driver.idleFor(570).expectingCommitAt(20).quiesce(THROTTLE_AND_CLOSE).assertNoActions();
     driver.at(5).readRequest(produce(1)).receiveResponse(1).assertActions(forwardResponse(1));
     driver.queueResponse(1).writeResponse(1).fireTimerAt(600).assertNoActions();
     driver.at(700).readRequest(QuiesceTestDriver.offsetCommit(2));
@@ -45,14 +51,14 @@ class ThrottleAndCloseTest {
 
   @Test
   void shouldStopWaitingForOverdueCommit() {
-    driver.idleFor(500).expectingCommitAt(20).quiesce(THROTTLE_AND_CLOSE).assertTimerAt(1_020);
+    driver.idleFor(570).expectingCommitAt(20).quiesce(THROTTLE_AND_CLOSE).assertTimerAt(1_020);
     driver.fireTimerAt(1_020).assertActions(SHUTDOWN_OUTPUT);
   }
 
   @Test
   void shouldNotWaitForDistantCommit() {
     driver
-        .idleFor(500)
+        .idleFor(570)
         .expectingCommitAt(4_500)
         .quiesce(THROTTLE_AND_CLOSE)
         .assertActions(SHUTDOWN_OUTPUT);
@@ -61,7 +67,7 @@ class ThrottleAndCloseTest {
   @Test
   void shouldWaitForIdleTimeoutAfterRecentActivity() {
     driver
-        .idleFor(300)
+        .idleFor(370)
         .quiesce(THROTTLE_AND_CLOSE)
         .assertNoActions()
         .assertPhase(QuiescePhase.AWAITING_THROTTLE);
@@ -279,7 +285,7 @@ class ThrottleAndCloseTest {
 
   @Test
   void shouldStayOpenUntilAcksZeroRequestIsWritten() {
-    driver.withAcksZero(1).idleFor(500).quiesce(THROTTLE_AND_CLOSE).assertNoActions();
+    driver.withAcksZero(1).idleFor(570).quiesce(THROTTLE_AND_CLOSE).assertNoActions();
     driver
         .at(5)
         .handle(new QuiesceEvent.AcksZeroWritten(driver.now(), 1))
@@ -469,7 +475,7 @@ class ThrottleAndCloseTest {
 
   @Test
   void shouldDiscardAndCountRequestAfterHalfClose() {
-    driver.idleFor(500).quiesce(THROTTLE_AND_CLOSE);
+    driver.idleFor(570).quiesce(THROTTLE_AND_CLOSE);
     driver.at(1).readRequest(produce(1)).assertActions(new QuiesceAction.Discard());
     driver
         .at(2)
@@ -484,7 +490,7 @@ class ThrottleAndCloseTest {
 
   @Test
   void shouldForwardAcksZeroRequestAfterHalfClose() {
-    driver.idleFor(500).quiesce(THROTTLE_AND_CLOSE);
+    driver.idleFor(570).quiesce(THROTTLE_AND_CLOSE);
     driver
         .at(1)
         .handle(new QuiesceEvent.AcksZeroRead(driver.now()))
@@ -496,7 +502,7 @@ class ThrottleAndCloseTest {
 
   @Test
   void shouldCloseAfterHalfCloseTimeout() {
-    driver.idleFor(500).quiesce(THROTTLE_AND_CLOSE).assertTimerAt(500).acknowledgeOutput();
+    driver.idleFor(570).quiesce(THROTTLE_AND_CLOSE).assertTimerAt(500).acknowledgeOutput();
     driver.fireTimerAt(499).assertNoActions();
     driver.fireTimerAt(500).assertActions(CLOSE).assertReason(QuiesceReason.HALF_CLOSE_TIMED_OUT);
     assertThat(driver.report().count(QuiesceOutcome.QUIESCED)).isEqualTo(1);
@@ -504,7 +510,7 @@ class ThrottleAndCloseTest {
 
   @Test
   void shouldStayHalfClosedUntilOutputIsAcknowledged() {
-    driver.idleFor(500).quiesce(THROTTLE_AND_CLOSE);
+    driver.idleFor(570).quiesce(THROTTLE_AND_CLOSE);
     driver.fireTimerAt(7_000).assertNoActions().assertTimerAt(7_500);
     driver.at(7_500).acknowledgeOutput().assertActions(CLOSE);
     assertThat(driver.report().count(QuiesceOutcome.QUIESCED)).isEqualTo(1);
@@ -512,7 +518,7 @@ class ThrottleAndCloseTest {
 
   @Test
   void shouldRestartHalfCloseTimeoutWhenAcksZeroRequestIsWritten() {
-    driver.idleFor(500).quiesce(THROTTLE_AND_CLOSE).acknowledgeOutput();
+    driver.idleFor(570).quiesce(THROTTLE_AND_CLOSE).acknowledgeOutput();
     driver.at(400).handle(new QuiesceEvent.AcksZeroRead(driver.now()));
     driver.fireTimerAt(6_000).assertNoActions();
     driver.handle(new QuiesceEvent.AcksZeroWritten(driver.now(), 1)).assertNoActions();
@@ -523,7 +529,7 @@ class ThrottleAndCloseTest {
 
   @Test
   void shouldReportHalfClosedConnectionThatHeldUpDrainAsForced() {
-    driver.idleFor(500).quiesce(THROTTLE_AND_CLOSE);
+    driver.idleFor(570).quiesce(THROTTLE_AND_CLOSE);
     driver.fireTimerAt(QuiesceTestDriver.DEADLINE_MS).assertActions(CLOSE);
     assertThat(driver.report().outcomes()).isEqualTo(Map.of(QuiesceOutcome.FORCED, 1));
   }

@@ -34,6 +34,8 @@ final class AcceptanceCriteria {
           "java-consumer", Pattern.compile("^RetriableCommitFailedException"),
           // Closing the connection ends the share session, which fails pending acknowledgements.
           "java-share", Pattern.compile("^(Disconnect|Network|ShareSessionNotFound)Exception"),
+          // It produces to one partition, so it has only one connection.
+          "kcat", Pattern.compile("^all broker connections are down"),
           "sarama-reader", Pattern.compile("^kafka: error while consuming"),
           "kafkajs-reader", Pattern.compile("^crash: "));
 
