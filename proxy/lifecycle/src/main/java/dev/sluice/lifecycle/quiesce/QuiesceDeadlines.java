@@ -32,7 +32,7 @@ final class QuiesceDeadlines {
         next = earliestPending(builder, next, QuiescePhaseRules.longFetchDeadline(head.get()));
       }
     }
-    if (builder.throttle instanceof ThrottleState.Active(_, long until)) {
+    if (builder.throttle instanceof ThrottleState.Active(_, long until, _)) {
       next = earliestPending(builder, next, until);
       next = earliestPending(builder, next, until - QuiesceLimits.CLOSE_MARGIN.toNanos() + 1);
     }

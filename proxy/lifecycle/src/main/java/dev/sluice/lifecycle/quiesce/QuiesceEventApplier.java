@@ -77,6 +77,10 @@ final class QuiesceEventApplier {
       return;
     }
     boolean violatesThrottle = violatesThrottle(builder);
+    if (fetchesAgainWhileThrottled(builder, request)) {
+      violatesThrottle = true;
+      builder.client = builder.client.ignoringThrottle();
+    }
     recordRead(builder);
     if (request.isShareGroupRequest()) {
       builder.client = builder.client.asShareConsumer();
@@ -109,9 +113,22 @@ final class QuiesceEventApplier {
   private static boolean violatesThrottle(QuiesceResultBuilder builder) {
     return builder.phase == QuiescePhase.THROTTLED
         && builder.client.throttleBehavior() == ThrottleBehavior.UNKNOWN
-        && builder.throttle instanceof ThrottleState.Active(long since, long until)
+        && builder.throttle instanceof ThrottleState.Active(long since, long until, _)
         && !builder.isPast(until)
         && builder.isPast(since + builder.client.inTransitNanos());
+  }
+
+  /**
+   * Returns whether the client has certainly ignored the throttle, however soon the request came. A
+   * client has only one Fetch in flight, so it has read the previous response. Without this rule, a
+   * nearby consumer would pass for compliant and fetch until the drain times out.
+   */
+  private static boolean fetchesAgainWhileThrottled(
+      QuiesceResultBuilder builder, RequestSummary request) {
+    return request.kind() == Kind.FETCH
+        && builder.throttle instanceof ThrottleState.Active(_, long until, boolean inFetchResponse)
+        && inFetchResponse
+        && !builder.isPast(until);
   }
 
   private static void admit(QuiesceResultBuilder builder, RequestSummary request) {
@@ -199,9 +216,10 @@ final class QuiesceEventApplier {
     if (entry.get().request().kind() != Kind.HANDSHAKE) {
       markEstablished(builder);
     }
+    boolean fetch = entry.get().request().kind() == Kind.FETCH;
     if (shouldThrottle(builder, response)) {
       long throttleNanos = Math.max(builder.throttleNanos(), response.throttleNanos());
-      builder.throttle = new ThrottleState.Pending(response.sequence(), throttleNanos);
+      builder.throttle = new ThrottleState.Pending(response.sequence(), throttleNanos, fetch);
       builder.counters.recordThrottledResponse();
       builder.addAction(
           QuiesceReason.THROTTLED,
@@ -209,7 +227,8 @@ final class QuiesceEventApplier {
     } else {
       if (response.supportsThrottle()
           && response.throttleNanos() > builder.throttle.remainingNanos(builder.now)) {
-        builder.throttle = new ThrottleState.Pending(response.sequence(), response.throttleNanos());
+        builder.throttle =
+            new ThrottleState.Pending(response.sequence(), response.throttleNanos(), fetch);
       }
       builder.addAction(
           QuiesceReason.EVENT_RECORDED, new QuiesceAction.ForwardResponse(response.sequence()));

@@ -225,7 +225,9 @@ final class QuiescePhaseRules {
             && (request.isFetch() || builder.needsThrottle());
     long throttleNanos = shouldThrottle ? builder.throttleNanos() : 0;
     if (shouldThrottle) {
-      builder.throttle = new ThrottleState.Pending(request.sequence(), throttleNanos);
+      builder.throttle =
+          new ThrottleState.Pending(
+              request.sequence(), throttleNanos, request.kind() == Kind.FETCH);
       builder.counters.recordThrottledResponse();
     }
     if (request.isFetch()) {
@@ -318,7 +320,7 @@ final class QuiescePhaseRules {
   }
 
   private static void maybeHalfCloseWhileThrottled(QuiesceResultBuilder builder) {
-    if (builder.throttle instanceof ThrottleState.Active(_, long until)
+    if (builder.throttle instanceof ThrottleState.Active(_, long until, _)
         && builder.isPast(earliestCloseAt(builder))
         && until - builder.now >= QuiesceLimits.CLOSE_MARGIN.toNanos()) {
       builder.halfClose(quiescedOutcome(builder), QuiesceReason.QUIET_PERIOD_ELAPSED);
@@ -331,7 +333,8 @@ final class QuiescePhaseRules {
    * flight.
    */
   static boolean isHonoringThrottle(QuiesceResultBuilder builder) {
-    return builder.throttle instanceof ThrottleState.Active(long since, long until)
+    return builder.throttle instanceof ThrottleState.Active(long since, long until, _)
+        && builder.client.throttleBehavior() != ThrottleBehavior.IGNORES
         && until - builder.now >= QuiesceLimits.CLOSE_MARGIN.toNanos()
         && builder.lastReadAt - since <= builder.client.inTransitNanos();
   }
@@ -346,7 +349,7 @@ final class QuiescePhaseRules {
    */
   static long earliestCloseAt(QuiesceResultBuilder builder) {
     long quietAt = builder.lastReadAt + QuiesceLimits.QUIET_PERIOD.toNanos();
-    if (!(builder.throttle instanceof ThrottleState.Active(long since, long until))) {
+    if (!(builder.throttle instanceof ThrottleState.Active(long since, long until, _))) {
       return quietAt;
     }
     long maxDelay = until - since - QuiesceLimits.CLOSE_MARGIN.toNanos() - LEEWAY_NANOS;
@@ -364,7 +367,7 @@ final class QuiescePhaseRules {
       return builder.lastActivityAt + QuiesceLimits.HANDSHAKE_IDLE_TIMEOUT.toNanos();
     }
     long since = builder.lastActivityAt;
-    if (builder.throttle instanceof ThrottleState.Active(_, long until)) {
+    if (builder.throttle instanceof ThrottleState.Active(_, long until, _)) {
       long resumesAt = until + builder.client.inTransitNanos();
       since = resumesAt - since > 0 ? resumesAt : since;
     }

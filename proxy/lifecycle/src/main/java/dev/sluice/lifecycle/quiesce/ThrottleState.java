@@ -6,16 +6,22 @@ public sealed interface ThrottleState {
   /** The client has not been throttled. */
   record None() implements ThrottleState {}
 
-  /** The throttle is set in a response that has not been written yet. */
-  record Pending(long sequence, long durationNanos) implements ThrottleState {}
+  /**
+   * The throttle is set in a response that has not been written yet.
+   *
+   * @param inFetchResponse whether that is a Fetch response
+   */
+  record Pending(long sequence, long durationNanos, boolean inFetchResponse)
+      implements ThrottleState {}
 
   /**
    * The response was written. The client starts pausing when it reads it, so {@code until} is a
    * lower bound.
    *
    * @param since when the response was written or reading last resumed
+   * @param inFetchResponse whether it was a Fetch response
    */
-  record Active(long since, long until) implements ThrottleState {}
+  record Active(long since, long until, boolean inFetchResponse) implements ThrottleState {}
 
   /** Returns the remaining throttle time, which is the full duration while pending. */
   default long remainingNanos(long now) {
@@ -28,13 +34,16 @@ public sealed interface ThrottleState {
 
   /** Activates a pending throttle if its response precedes the given sequence number. */
   default ThrottleState onResponsesWritten(long endSequence, long now) {
-    return this instanceof Pending(long sequence, long durationNanos) && sequence < endSequence
-        ? new Active(now, now + durationNanos)
+    return this instanceof Pending(long sequence, long durationNanos, boolean inFetchResponse)
+            && sequence < endSequence
+        ? new Active(now, now + durationNanos, inFetchResponse)
         : this;
   }
 
   /** Resets the start time, because requests read from now on may predate the throttle. */
   default ThrottleState onReadResumed(long now) {
-    return this instanceof Active active ? new Active(now, active.until) : this;
+    return this instanceof Active active
+        ? new Active(now, active.until, active.inFetchResponse)
+        : this;
   }
 }

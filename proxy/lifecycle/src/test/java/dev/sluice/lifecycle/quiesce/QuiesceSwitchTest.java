@@ -199,7 +199,7 @@ class QuiesceSwitchTest {
     driver
         .handle(new QuiesceEvent.OptionsTightened(0, QuiesceTestDriver.options(THROTTLE_AND_CLOSE)))
         .assertPhase(QuiescePhase.SWITCHING);
-    driver.at(500).handle(new QuiesceEvent.SwitchCompleted(driver.now(), true));
+    driver.at(570).handle(new QuiesceEvent.SwitchCompleted(driver.now(), true));
     driver.assertActions(RESUME_READING, new QuiesceAction.ShutdownOutput());
   }
 

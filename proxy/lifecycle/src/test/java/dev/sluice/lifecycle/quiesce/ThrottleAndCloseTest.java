@@ -322,6 +322,13 @@ class ThrottleAndCloseTest {
   }
 
   @Test
+  void shouldCloseConsumerThatFetchesAgainImmediatelyAfterThrottle() {
+    driver.withInFlight(fetch(1, 500)).quiesce(THROTTLE_AND_CLOSE).at(1).respond(1);
+    driver.at(2).readRequest(fetch(2, 500)).assertPhase(QuiescePhase.READ_SUSPENDED);
+    driver.fireTimerAt(52).queueResponse(2).writeResponse(2).assertActions(SHUTDOWN_OUTPUT);
+  }
+
+  @Test
   void shouldStopReadingWhenClientViolatesThrottle() {
     driver.withInFlight(produce(1)).quiesce(THROTTLE_AND_CLOSE);
     driver.at(1).respond(1);

@@ -103,8 +103,7 @@ public final class DrainManager {
    * @return false if this was already requested
    */
   public boolean serveLateConnections(Supplier<Future<?>> closePorts) {
-    return Objects.requireNonNull(activeDrain)
-        .serveLateConnections(closePorts);
+    return Objects.requireNonNull(activeDrain).serveLateConnections(closePorts);
   }
 
   /** Makes the active drain close the ports that it has kept open for late connections. */

@@ -1,7 +1,7 @@
 package dev.sluice.proxy.drain;
 
-import dev.sluice.lifecycle.quiesce.QuiesceOptions;
 import dev.sluice.lifecycle.quiesce.DrainOrder;
+import dev.sluice.lifecycle.quiesce.QuiesceOptions;
 import dev.sluice.proxy.connection.ClientConnection;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
@@ -20,7 +20,8 @@ import java.util.function.Supplier;
  * <p>A load balancer can send new connections until it notices that the instance is unready. If
  * they waited unread, their clients would stall, and {@code acks=0} records would be lost. They are
  * therefore served, but not drained yet, because their clients might come back once more. The ports
- * close when the initial connections are gone, or when half of the time for graceful closes has passed.
+ * close when the initial connections are gone, or when half of the time for graceful closes has
+ * passed.
  *
  * <p>Use only on the control thread.
  */

@@ -90,7 +90,9 @@ final class AcceptanceCriteria {
     for (var client : result.clients()) {
       var name = client.client();
       requireNone(client, "corrupted", client.corrupted());
-      if (!name.equals("java-acks0")) {
+      // After a crash, the KafkaJS consumer can lag until the end. Its producer checks the log.
+      boolean mayLag = name.equals("kafkajs-reader") && result.drains().isEmpty();
+      if (!name.equals("java-acks0") && !mayLag) {
         requireNone(client, "lost", client.lost());
       }
       if (IDEMPOTENT_PRODUCERS.contains(name)) {
@@ -112,8 +114,11 @@ final class AcceptanceCriteria {
       if (name.equals("java-acks0")) {
         requireNone(client, "lost", client.lost());
       }
-      // A broker redelivers a share consumer's unacknowledged records whenever it disconnects.
-      if (!IDEMPOTENT_PRODUCERS.contains(name) && !name.equals("java-share")) {
+      // A broker redelivers a share consumer's unacknowledged records whenever it disconnects,
+      // and a KafkaJS consumer that has restarted itself resumes from its last commit.
+      if (!IDEMPOTENT_PRODUCERS.contains(name)
+          && !name.equals("java-share")
+          && !(name.equals("kafkajs-reader") && !client.errors().isEmpty())) {
         requireNone(client, "duplicated", client.duplicated());
       }
       if (client.usesJava()) {

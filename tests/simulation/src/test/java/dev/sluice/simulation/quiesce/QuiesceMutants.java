@@ -308,21 +308,21 @@ final class QuiesceMutants {
   }
 
   private static QuiesceState skipQuietPeriod(Quiescing quiescing) {
-    return quiescing.throttle() instanceof ThrottleState.Active(long since, long until)
+    return quiescing.throttle() instanceof ThrottleState.Active(long since, long until, _)
         ? withTimes(
             quiescing,
-            new ThrottleState.Active(since - 300 * NANOS_PER_MS, until),
+            new ThrottleState.Active(since - 300 * NANOS_PER_MS, until, false),
             quiescing.lastReadAt() - 300 * NANOS_PER_MS,
             quiescing.lastActivityAt())
         : quiescing;
   }
 
   private static QuiesceState extendThrottle(Quiescing quiescing) {
-    return quiescing.throttle() instanceof ThrottleState.Active(long since, long until)
+    return quiescing.throttle() instanceof ThrottleState.Active(long since, long until, _)
             && until - since < 300 * NANOS_PER_MS
         ? withTimes(
             quiescing,
-            new ThrottleState.Active(since, until + 200 * NANOS_PER_MS),
+            new ThrottleState.Active(since, until + 200 * NANOS_PER_MS, false),
             quiescing.lastReadAt() + 60 * NANOS_PER_MS,
             quiescing.lastActivityAt())
         : quiescing;
