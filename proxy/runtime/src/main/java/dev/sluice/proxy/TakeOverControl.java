@@ -58,10 +58,19 @@ public final class TakeOverControl {
               || !reloads.trySuspend()) {
             return Optional.empty();
           }
-          var routing =
-              all.stream().flatMap(cluster -> cluster.generations().routing().stream()).toList();
-          return Optional.of(new State(sockets.descriptors(), routing));
+          return Optional.of(new State(sockets.descriptors(), currentRouting()));
         });
+  }
+
+  /** Returns the routing of each virtual cluster that is prepared or serving. */
+  public CompletionStage<List<RoutingSnapshot>> routing() {
+    return executor.supply(this::currentRouting);
+  }
+
+  private List<RoutingSnapshot> currentRouting() {
+    return clusters.clusters().values().stream()
+        .flatMap(cluster -> cluster.generations().routing().stream())
+        .toList();
   }
 
   private static boolean isChanging(VirtualClusterState state) {

@@ -4,6 +4,7 @@ import dev.sluice.app.console.Plurals;
 import dev.sluice.app.proxy.api.DrainJson;
 import dev.sluice.app.proxy.api.VirtualClusterJson;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -49,7 +50,7 @@ final class DrainFormatter {
             .formatted(
                 Plurals.count(report.connections() + report.lateConnections(), "connection"),
                 String.format(Locale.ROOT, "%.1f", report.durationMs() / MILLIS_PER_SECOND),
-                formatCounts(": ", report.totals().outcomes())));
+                formatCounts(": ", outcomesOfAllConnections(report))));
     lines.add(
         "  requests: completed early %s, rejected %s, not forwarded %s, unanswered %s"
             .formatted(
@@ -67,7 +68,7 @@ final class DrainFormatter {
     }
     if (report.totals().outcomes().containsKey("closed_unread")) {
       lines.add(
-          "  closed_unread: closed without reading further requests, so those never reached Kafka.");
+          "  closed_unread: the client ignores throttling, so Sluice stopped reading; the client resends any later requests.");
     }
     if (!report.totals().notForwarded().isEmpty()) {
       lines.add("  not forwarded: never sent to Kafka; clients can safely resend them.");
@@ -76,6 +77,19 @@ final class DrainFormatter {
       lines.add("  unanswered: the client got no response, but Kafka may have processed them.");
     }
     return lines;
+  }
+
+  /** A connection that its client closes before its turn in the drain has no outcome. */
+  private static Map<String, Integer> outcomesOfAllConnections(DrainJson.Report report) {
+    var outcomes = new LinkedHashMap<>(report.totals().outcomes());
+    int others =
+        report.connections()
+            + report.lateConnections()
+            - outcomes.values().stream().mapToInt(Integer::intValue).sum();
+    if (others > 0) {
+      outcomes.put("closed before their turn", others);
+    }
+    return outcomes;
   }
 
   private static String formatCounts(String prefix, Map<String, Integer> counts) {

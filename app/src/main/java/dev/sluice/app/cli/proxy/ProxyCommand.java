@@ -143,7 +143,10 @@ public final class ProxyCommand implements Callable<Integer> {
       return awaitExitStatus(server);
     } catch (TakeOverException e) {
       throw new CommandFailedException("Cannot take over. " + e.getMessage(), e);
-    } catch (PortInUseException | ManagementTlsException e) {
+    } catch (PortInUseException e) {
+      throw new CommandFailedException(
+          e.getMessage() + " To replace a running Sluice proxy, add --take-over.", e);
+    } catch (ManagementTlsException e) {
       throw new CommandFailedException(String.valueOf(e.getMessage()), e);
     }
   }

@@ -8,10 +8,12 @@ import dev.sluice.app.proxy.takeover.TakeOverMessage.Offer;
 import dev.sluice.lifecycle.Readiness;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.TakeOverControl;
+import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.net.Transport;
 import dev.sluice.proxy.upstream.BrokerHealth;
 import io.netty.channel.unix.FileDescriptor;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.channels.ServerSocketChannel;
@@ -182,15 +184,14 @@ public final class TakeOverClient implements AutoCloseable {
    */
   public void complete(Proxy proxy, ManagementServer management) throws InterruptedException {
     var unusedPorts = await(proxy.takeOver().whenPrepared());
+    checkBrokerPorts(await(proxy.takeOver().routing()));
     checkTargetClusters(proxy);
-    try {
-      exchange(connection, TakeOverMessage.of(MessageType.PREPARED), MessageType.PROCEED);
-      await(proxy.takeOver().startAccepting());
+    boolean oldProcessServes = awaitProceed();
+    await(proxy.takeOver().startAccepting());
+    if (oldProcessServes) {
       awaitReady(proxy, management);
-      management.startAccepting();
-    } catch (IOException e) {
-      throw new TakeOverException(connection.describe(e));
     }
+    management.startAccepting();
     try {
       exchange(connection, TakeOverMessage.of(MessageType.SERVING), MessageType.DONE);
     } catch (IOException e) {
@@ -198,6 +199,32 @@ public final class TakeOverClient implements AutoCloseable {
       LOG.atWarn().log("Serving without a confirmation. {}", connection.describe(e));
     }
     logDifferences(proxy, unusedPorts);
+  }
+
+  /**
+   * Returns false if the old process has died, in which case only this one can keep the ports open.
+   * A process that is alive sends a refusal before it closes the connection.
+   */
+  private boolean awaitProceed() {
+    try {
+      exchange(connection, TakeOverMessage.of(MessageType.PREPARED), MessageType.PROCEED);
+      return true;
+    } catch (EOFException _) {
+      return false;
+    } catch (IOException e) {
+      throw new TakeOverException(connection.describe(e));
+    }
+  }
+
+  private void checkBrokerPorts(List<RoutingSnapshot> routing) {
+    for (var previous : offer.routing()) {
+      var reassigned = previous.findReassignedPort(routing);
+      if (reassigned.isPresent()) {
+        throw new TakeOverException(
+            reassigned.get()
+                + ", so running clients would reach the wrong broker. Change nodeIdRanges to keep the ports, or move nodeStartPort to unused ports.");
+      }
+    }
   }
 
   private static <T> T await(CompletionStage<T> stage) throws InterruptedException {

@@ -153,7 +153,8 @@ final class TakeOverConnection implements AutoCloseable {
   String describe(IOException failure) {
     return switch (failure) {
       case SocketTimeoutException _ -> "Process " + peerPid + " did not respond in time.";
-      case EOFException _ -> "Process " + peerPid + " has exited or given up.";
+      case EOFException _ ->
+          "Process " + peerPid + " has exited or closed the connection; see its log.";
       default -> "The exchange with process " + peerPid + " failed: " + failure.getMessage() + ".";
     };
   }

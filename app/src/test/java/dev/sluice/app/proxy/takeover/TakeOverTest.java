@@ -175,6 +175,18 @@ class TakeOverTest {
   }
 
   @Test
+  void shouldRefuseToRoutePortToAnotherBroker() throws Exception {
+    var old = start(config("", cluster("orders", orders)));
+    var renumbered = cluster("renamed", orders).replace("start: 0, end: 0", "start: 1, end: 1");
+
+    assertThatThrownBy(begin(config("", renumbered))::completeTakeOver)
+        .isInstanceOf(TakeOverException.class)
+        .hasMessageContainingAll("Port " + (orders + 1), "broker 1 instead of broker 0");
+    assertThat(old.proxy().isStopping()).isFalse();
+    assertServes(orders);
+  }
+
+  @Test
   void shouldAcceptNothingBeforeOldProcessConfirms() throws Exception {
     var old = start(config("", cluster("orders", orders)));
     var server = begin(config("", cluster("renamed", orders)));

@@ -3,6 +3,9 @@ package dev.sluice.proxy.config;
 import dev.sluice.protocol.Endpoint;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * What a virtual cluster has learned about its brokers. A process that takes over needs it, because
@@ -26,7 +29,39 @@ public record RoutingSnapshot(
 
   /** Returns whether the configuration's preferred bootstrap server belongs to this cluster. */
   public boolean hasSameTarget(VirtualClusterConfig config) {
-    var preferred = config.bootstrapServers().getFirst();
-    return bootstrapServers.contains(preferred) || brokers.containsValue(preferred);
+    return isAddressOfTarget(config.bootstrapServers().getFirst());
+  }
+
+  private boolean isAddressOfTarget(Endpoint address) {
+    return bootstrapServers.contains(address) || brokers.containsValue(address);
+  }
+
+  /**
+   * Describes a port of a known broker that another process would route to a different broker of
+   * the same cluster, if there is one. Clients would keep sending it the first broker's requests.
+   */
+  public Optional<String> findReassignedPort(List<RoutingSnapshot> next) {
+    var nextGateways =
+        next.stream()
+            .filter(other -> isAddressOfTarget(other.bootstrapServers.getFirst()))
+            .flatMap(other -> other.nodeIdsByPort.values().stream())
+            .toList();
+    for (var gateway : nodeIdsByPort.values()) {
+      for (var entry : new TreeMap<>(gateway).entrySet()) {
+        // Gateways on different addresses can use the same port number.
+        var nextIds =
+            nextGateways.stream()
+                .map(ids -> ids.get(entry.getKey()))
+                .filter(Objects::nonNull)
+                .toList();
+        boolean mayBeInUse = brokers.isEmpty() || brokers.containsKey(entry.getValue());
+        if (mayBeInUse && !nextIds.isEmpty() && !nextIds.contains(entry.getValue())) {
+          return Optional.of(
+              "Port %d of virtual cluster %s would lead to broker %d instead of broker %d"
+                  .formatted(entry.getKey(), virtualCluster, nextIds.getFirst(), entry.getValue()));
+        }
+      }
+    }
+    return Optional.empty();
   }
 }

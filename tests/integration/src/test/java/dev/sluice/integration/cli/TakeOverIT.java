@@ -156,6 +156,23 @@ class TakeOverIT {
     assertNoFailures();
   }
 
+  @Test
+  @Tag("acceptance")
+  void shouldServeWhenOldProcessIsKilledDuringTakeOver() throws Exception {
+    var old = start("proxy", "-c", config);
+    await().atMost(TIMEOUT).ignoreExceptions().until(this::checkReady);
+    var next = start("proxy", "-c", config, "--take-over");
+    next.awaitOutput("Initialized."); // It has the sockets, but has not reported that yet.
+
+    old.signal("KILL");
+
+    next.awaitAnyOutput("Took over from process", "Cannot take over");
+    assertThat(next.output()).doesNotContain("Cannot take over");
+    try (var client = TestSocket.connect(bootstrap)) {
+      echo(client);
+    }
+  }
+
   private SluiceProcess start(String... arguments) throws IOException {
     processes.add(SluiceProcess.start(arguments));
     return processes.getLast();
