@@ -191,7 +191,11 @@ public final class TakeOverClient implements AutoCloseable {
     if (oldProcessServes) {
       awaitReady(proxy, management);
     }
-    management.startAccepting();
+    try {
+      management.startAccepting();
+    } catch (IOException e) {
+      throw new TakeOverException("Cannot start the management API: " + e.getMessage() + ".");
+    }
     try {
       exchange(connection, TakeOverMessage.of(MessageType.SERVING), MessageType.DONE);
     } catch (IOException e) {

@@ -2,6 +2,7 @@ package dev.sluice.app.proxy.takeover;
 
 import dev.sluice.app.http.Json;
 import io.netty.channel.unix.DomainSocketAddress;
+import io.netty.channel.unix.Errors;
 import io.netty.channel.unix.FileDescriptor;
 import io.netty.channel.unix.Socket;
 import java.io.EOFException;
@@ -117,7 +118,13 @@ final class TakeOverConnection implements AutoCloseable {
   private ByteBuffer read(int length, Runnable whileWaiting) throws IOException {
     var buffer = ByteBuffer.allocateDirect(length);
     for (int received = 0; received < length; ) {
-      int count = socket.read(buffer, received, length);
+      int count;
+      try {
+        count = socket.read(buffer, received, length);
+      } catch (Errors.NativeIoException e) {
+        // A peer that exits without reading a message resets the connection.
+        throw e.expectedErr() == Errors.ERRNO_ECONNRESET_NEGATIVE ? new EOFException() : e;
+      }
       if (count < 0) {
         throw new EOFException();
       }
