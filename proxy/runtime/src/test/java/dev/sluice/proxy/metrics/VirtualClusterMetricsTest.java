@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.lifecycle.quiesce.QuiesceReport;
+import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.StubBroker;
@@ -56,6 +57,8 @@ class VirtualClusterMetricsTest {
     }
     metrics.recordDrain(Duration.ofMillis(1));
     new CertificateMetrics(registry, "one").update(Map.of("tls", Instant.EPOCH));
+    new BrokerPortMetrics(registry, "one")
+        .update(Map.of("local", new TreeMap<>(Map.of(1, new Endpoint("a", 1)))));
     new BrokerHealthMetrics(registry, "one")
         .update(
             List.of(
