@@ -156,7 +156,9 @@
                 <include>dev/sluice/proxy/ConfigOverrides*.class</include>
                 <include>dev/sluice/proxy/KafkaFrames*.class</include>
                 <include>dev/sluice/proxy/ProxyOperations*.class</include>
+                <include>dev/sluice/proxy/ProxyTlsFixture*.class</include>
                 <include>dev/sluice/proxy/ReloadSteps*.class</include>
+                <include>dev/sluice/proxy/StubBroker*.class</include>
                 <include>dev/sluice/proxy/TestSocket*.class</include>
               </includes>
             </configuration>
