@@ -248,6 +248,8 @@ class GracefulShutdownIT {
     return """
           - name: %s
             drainTimeout: %ds
+            # A client that stalls for half of this time can send a request that crosses the close.
+            drain: { throttleTime: 200ms }
             targetCluster: { bootstrapServers: "%s" }
             gateways:
               - name: local
