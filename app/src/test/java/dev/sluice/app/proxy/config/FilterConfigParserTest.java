@@ -91,7 +91,7 @@ class FilterConfigParserTest {
             "f:2:43: filterDefinitions[0].config: missing required key 'prefix'",
             "f:2:54: filterDefinitions[0].config.prefixx: unknown key 'prefixx'; did you mean"
                 + " 'prefix'?",
-            "f:3:53: filterDefinitions[1].config.prefix: must be 1 to 200 characters that are legal in a topic name: letters, digits, '.', '_' and '-', but is 'team a'",
+            "f:3:53: filterDefinitions[1].config.prefix: must be 1 to 200 characters that are legal in a topic name: letters, digits, '.', '_' and '-'; '_' and prefixes that start with '__' are reserved for Kafka's internal topics, but is 'team a'",
             "f:4:53: filterDefinitions[2].config.prefix: must be a string, but is 7",
             "f:5:5: filterDefinitions[3]: missing required key 'config.prefix'");
   }

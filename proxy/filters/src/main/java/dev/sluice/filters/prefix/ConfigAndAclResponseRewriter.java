@@ -4,6 +4,7 @@ import dev.sluice.filter.FilterContext;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.message.AlterConfigsResponseData;
+import org.apache.kafka.common.message.CreateAclsResponseData;
 import org.apache.kafka.common.message.DeleteAclsResponseData;
 import org.apache.kafka.common.message.DeleteAclsResponseData.DeleteAclsFilterResult;
 import org.apache.kafka.common.message.DeleteAclsResponseData.DeleteAclsMatchingAcl;
@@ -15,7 +16,7 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.message.ListConfigResourcesResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/** Strips the prefix from resource names in configuration and ACL responses. */
+/** Strips the prefix in configuration and ACL responses, and adds the denied resources' results. */
 final class ConfigAndAclResponseRewriter {
 
   private final TenantPrefix prefix;
@@ -38,19 +39,24 @@ final class ConfigAndAclResponseRewriter {
             ApiKeys.LIST_CONFIG_RESOURCES,
             ListConfigResourcesResponseData.class,
             this::listResources)
+        .add(ApiKeys.CREATE_ACLS, CreateAclsResponseData.class, this::createAcls)
         .add(ApiKeys.DESCRIBE_ACLS, DescribeAclsResponseData.class, this::describeAcls)
         .add(ApiKeys.DELETE_ACLS, DeleteAclsResponseData.class, this::deleteAcls);
   }
 
   private void describeConfigs(DescribeConfigsResponseData body, FilterContext context) {
     for (var result : body.results()) {
-      if (ConfigAndAclRequestRewriter.isTenantScoped(result.resourceType())) {
+      if (TenantAllowList.isTenantConfigType(result.resourceType())) {
         result.setResourceName(prefix.strip(result.resourceName()));
-      }
-      for (var config : result.configs()) {
-        rename(result.resourceType(), config);
+        result.configs().forEach(config -> rename(result.resourceType(), config));
+      } else {
+        TenantPrefix.retain(
+            result.configs(), config -> TenantAllowList.BROKER_CONFIGS.contains(config.name()));
       }
     }
+    body.setResults(
+        DeniedResults.merge(
+            body.results(), DescribeConfigsResponseData.DescribeConfigsResult.class, context));
   }
 
   private void rename(byte type, DescribeConfigsResourceResult config) {
@@ -65,32 +71,39 @@ final class ConfigAndAclResponseRewriter {
   }
 
   private void alterConfigs(AlterConfigsResponseData body, FilterContext context) {
-    for (var response : body.responses()) {
-      if (ConfigAndAclRequestRewriter.isTenantScoped(response.resourceType())) {
-        response.setResourceName(prefix.strip(response.resourceName()));
-      }
-    }
+    body.responses().forEach(result -> result.setResourceName(prefix.strip(result.resourceName())));
+    body.setResponses(
+        DeniedResults.merge(
+            body.responses(),
+            AlterConfigsResponseData.AlterConfigsResourceResponse.class,
+            context));
   }
 
   private void incrementalAlterConfigs(
       IncrementalAlterConfigsResponseData body, FilterContext context) {
-    for (var response : body.responses()) {
-      if (ConfigAndAclRequestRewriter.isTenantScoped(response.resourceType())) {
-        response.setResourceName(prefix.strip(response.resourceName()));
-      }
-    }
+    body.responses().forEach(result -> result.setResourceName(prefix.strip(result.resourceName())));
+    body.setResponses(
+        DeniedResults.merge(
+            body.responses(),
+            IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse.class,
+            context));
   }
 
   private void listResources(ListConfigResourcesResponseData body, FilterContext context) {
     var visible = new ArrayList<ListConfigResourcesResponseData.ConfigResource>();
     for (var resource : body.configResources()) {
-      if (!ConfigAndAclRequestRewriter.isTenantScoped(resource.resourceType())) {
-        visible.add(resource);
-      } else if (prefix.owns(resource.resourceName())) {
+      if (TenantAllowList.isTenantConfigType(resource.resourceType())
+          && prefix.owns(resource.resourceName())) {
         visible.add(resource.setResourceName(prefix.strip(resource.resourceName())));
       }
     }
     body.setConfigResources(visible);
+  }
+
+  private void createAcls(CreateAclsResponseData body, FilterContext context) {
+    body.setResults(
+        DeniedResults.merge(
+            body.results(), CreateAclsResponseData.AclCreationResult.class, context));
   }
 
   private void describeAcls(DescribeAclsResponseData body, FilterContext context) {
@@ -111,10 +124,8 @@ final class ConfigAndAclResponseRewriter {
     for (var result : body.filterResults()) {
       result.setMatchingAcls(toClient(result.matchingAcls()));
     }
-    var rejected = context.attachment(ConfigAndAclRequestRewriter.RejectedFilters.class);
-    if (rejected != null) {
-      body.setFilterResults(merge(rejected, body.filterResults()));
-    }
+    body.setFilterResults(
+        DeniedResults.merge(body.filterResults(), DeleteAclsFilterResult.class, context));
   }
 
   private List<DeleteAclsMatchingAcl> toClient(List<DeleteAclsMatchingAcl> matchingAcls) {
@@ -129,23 +140,5 @@ final class ConfigAndAclResponseRewriter {
       }
     }
     return visible;
-  }
-
-  /**
-   * Interleaves the rejections with the broker's results, in the order of the request's filters.
-   */
-  private static List<DeleteAclsFilterResult> merge(
-      ConfigAndAclRequestRewriter.RejectedFilters rejected,
-      List<DeleteAclsFilterResult> brokerResults) {
-    var merged = new ArrayList<DeleteAclsFilterResult>();
-    var iterator = brokerResults.iterator();
-    for (var result : rejected.results()) {
-      if (result != null) {
-        merged.add(result);
-      } else if (iterator.hasNext()) {
-        merged.add(iterator.next());
-      }
-    }
-    return merged;
   }
 }

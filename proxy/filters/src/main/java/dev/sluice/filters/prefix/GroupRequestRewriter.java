@@ -120,7 +120,7 @@ final class GroupRequestRewriter {
             this::deleteShareOffsets);
   }
 
-  /** A coordinator key is a group ID, a transactional ID, or starts with a share group ID. */
+  /** A coordinator key is a group ID or a transactional ID. */
   private void findCoordinator(FindCoordinatorRequestData body, FilterContext context) {
     if (context.apiVersion() < FIRST_BATCHED_FIND_COORDINATOR_VERSION) {
       body.setKey(prefix.prepend(body.key()));

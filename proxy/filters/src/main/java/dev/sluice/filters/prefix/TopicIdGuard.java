@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.ShareFetchResponseData;
@@ -15,7 +16,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Keeps other tenants' topic IDs out of requests and responses. Works on broker-side topic names.
+ * Keeps other tenants' topic IDs and fetch sessions out of requests and responses. Works on
+ * broker-side topic names.
  *
  * <p>In a request, an ID that the tenant does not own is replaced with a random one, and the
  * response gets the original back. The broker therefore responds as it does for any topic that does
@@ -23,19 +25,33 @@ import org.apache.kafka.common.protocol.Errors;
  */
 final class TopicIdGuard {
 
-  /** Maps each ID that was sent to the broker to the ID in the client's request. */
-  private record RequestedIds(Map<Uuid, Uuid> originals) {}
+  /**
+   * The IDs in the client's request.
+   *
+   * @param originals maps each topic ID that was sent to the broker to the client's
+   * @param sessionId the client's fetch session ID, or 0
+   */
+  private record RequestedIds(Map<Uuid, Uuid> originals, int sessionId) {}
 
   private final TenantPrefix prefix;
   private final TopicIdOwnership ownership;
+  private final FetchSessionMask sessionMask;
 
   TopicIdGuard(TenantPrefix prefix) {
     this.prefix = prefix;
     this.ownership = new TopicIdOwnership(prefix);
+    this.sessionMask = new FetchSessionMask(prefix);
   }
 
   CompletionStage<RequestFilterResult> onRequest(FilterContext context, ApiMessage request) {
+    var originals = new HashMap<Uuid, Uuid>();
     var fields = TopicIdField.of(request);
+    if (request instanceof FetchRequestData fetch) {
+      context.attach(new RequestedIds(originals, fetch.sessionId()));
+      fetch.setSessionId(sessionMask.toBroker(fetch.sessionId()));
+    } else if (!fields.isEmpty()) {
+      context.attach(new RequestedIds(originals, 0));
+    }
     var ids = new HashSet<Uuid>();
     fields.forEach(field -> field.forEach((id, _) -> ids.add(id)));
     ids.remove(Uuid.ZERO_UUID);
@@ -47,14 +63,12 @@ final class TopicIdGuard {
         .thenApply(
             owned -> {
               var replacements = new HashMap<Uuid, Uuid>();
-              var originals = new HashMap<Uuid, Uuid>();
               for (var id : ids) {
                 var sentId = owned.contains(id) ? id : Uuid.randomUuid();
                 replacements.put(id, sentId);
                 originals.put(sentId, id);
               }
               fields.forEach(field -> field.replace(replacements));
-              context.attach(new RequestedIds(originals));
               return new Forward(request);
             });
   }
@@ -64,6 +78,13 @@ final class TopicIdGuard {
       ownership.update(metadata);
     }
     var requested = context.attachment(RequestedIds.class);
+    // A response that the proxy creates during a drain may already have the client's session ID.
+    // Masking that ID would tell the client the masked form of any ID that it chooses.
+    if (response instanceof FetchResponseData fetch
+        && requested != null
+        && fetch.sessionId() != requested.sessionId()) {
+      fetch.setSessionId(sessionMask.toClient(fetch.sessionId()));
+    }
     Map<Uuid, Uuid> originals = requested == null ? Map.of() : requested.originals();
     var fields = TopicIdField.of(response);
     var unverified = new HashSet<Uuid>();

@@ -9,7 +9,7 @@ import dev.sluice.filter.ResponseFilterResult;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/** Restricts a virtual cluster to one tenant's names and topic IDs. Thread-safe. */
+/** Restricts a virtual cluster to one tenant's resources. Thread-safe. */
 final class TopicPrefixFilter implements Filter {
 
   private final RewriterTable requestRewriters = new RewriterTable();
@@ -33,7 +33,7 @@ final class TopicPrefixFilter implements Filter {
 
   @Override
   public ApiSelector selector() {
-    var selector = TopicIdField.MESSAGES_WITHOUT_NAMES;
+    var selector = TopicIdField.MESSAGES_WITHOUT_NAMES.or(TenantAllowList.selector());
     for (var range : requestRewriters.ranges()) {
       selector = selector.withRequests(range.key(), range.minVersion(), range.maxVersion());
     }
@@ -45,7 +45,10 @@ final class TopicPrefixFilter implements Filter {
 
   @Override
   public CompletionStage<RequestFilterResult> onRequest(FilterContext context, ApiMessage request) {
-    var response = requestRewriters.apply(request, context);
+    var response =
+        TenantAllowList.allows(request, context.apiVersion())
+            ? requestRewriters.apply(request, context)
+            : AuthorizationErrors.responseTo(request, context.apiVersion());
     return response == null
         ? topicIdGuard.onRequest(context, request)
         : RequestFilterResult.shortCircuit(response);

@@ -21,8 +21,8 @@ public final class TopicPrefixFilterFactory implements FilterFactory {
               "prefix",
               "The prefix added to the tenant's topic names, group IDs and transactional IDs on the brokers. End it with a separator, because it must not be a prefix of another tenant's prefix.")
           .withValidator(
-              Pattern.compile("[a-zA-Z0-9._-]{1,200}").asMatchPredicate(),
-              "1 to 200 characters that are legal in a topic name: letters, digits, '.', '_' and '-'");
+              Pattern.compile("(?!_$|__)[a-zA-Z0-9._-]{1,200}").asMatchPredicate(),
+              "1 to 200 characters that are legal in a topic name: letters, digits, '.', '_' and '-'; '_' and prefixes that start with '__' are reserved for Kafka's internal topics");
 
   /** Called by the service loader. */
   public TopicPrefixFilterFactory() {}
@@ -51,11 +51,21 @@ public final class TopicPrefixFilterFactory implements FilterFactory {
       return Optional.of("both have the prefix '%s'; use one definition for both".formatted(first));
     }
     boolean firstIsLonger = first.startsWith(second);
+    if (!firstIsLonger && !second.startsWith(first) && collide(first, second)) {
+      return Optional.of(
+          "the prefixes '%s' and '%s' overlap, because Kafka does not allow topic names that differ only in '.' and '_'"
+              .formatted(first, second));
+    }
     return firstIsLonger || second.startsWith(first)
         ? Optional.of(
             "the prefix '%s' starts with '%s', which would expose one tenant's resources to the other; end each prefix with a separator"
                 .formatted(firstIsLonger ? first : second, firstIsLonger ? second : first))
         : Optional.empty();
+  }
+
+  private static boolean collide(String first, String second) {
+    int length = Math.min(first.length(), second.length());
+    return first.replace('.', '_').regionMatches(0, second.replace('.', '_'), 0, length);
   }
 
   @Override

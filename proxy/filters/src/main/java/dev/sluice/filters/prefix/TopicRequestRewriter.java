@@ -2,7 +2,6 @@ package dev.sluice.filters.prefix;
 
 import dev.sluice.filter.FilterContext;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
-import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
@@ -12,7 +11,6 @@ import org.apache.kafka.common.message.DescribeProducersRequestData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData.Cursor;
 import org.apache.kafka.common.message.ElectLeadersRequestData;
-import org.apache.kafka.common.message.ElectLeadersResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData;
@@ -20,9 +18,6 @@ import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.protocol.ApiMessage;
-import org.apache.kafka.common.protocol.Errors;
-import org.jspecify.annotations.Nullable;
 
 /** Adds the prefix to topic names in requests. */
 final class TopicRequestRewriter {
@@ -65,8 +60,7 @@ final class TopicRequestRewriter {
   /** Registers the APIs for replica placement and leadership. */
   private void addPlacementTo(RewriterTable table) {
     table
-        .addShortCircuiting(
-            ApiKeys.ELECT_LEADERS, ElectLeadersRequestData.class, this::electLeaders)
+        .add(ApiKeys.ELECT_LEADERS, ElectLeadersRequestData.class, this::electLeaders)
         .add(
             ApiKeys.ALTER_PARTITION_REASSIGNMENTS,
             AlterPartitionReassignmentsRequestData.class,
@@ -75,10 +69,6 @@ final class TopicRequestRewriter {
             ApiKeys.LIST_PARTITION_REASSIGNMENTS,
             ListPartitionReassignmentsRequestData.class,
             this::listReassignments)
-        .add(
-            ApiKeys.ALTER_REPLICA_LOG_DIRS,
-            AlterReplicaLogDirsRequestData.class,
-            this::alterLogDirs)
         .add(ApiKeys.DESCRIBE_LOG_DIRS, DescribeLogDirsRequestData.class, this::describeLogDirs);
   }
 
@@ -146,19 +136,9 @@ final class TopicRequestRewriter {
     }
   }
 
-  private @Nullable ApiMessage electLeaders(ElectLeadersRequestData body, FilterContext context) {
-    if (body.topicPartitions() == null) {
-      // Null means every partition of every tenant. Version 0 has no top-level error code.
-      if (context.apiVersion() == 0) {
-        throw new IllegalArgumentException(
-            "A tenant's ElectLeaders request must name its partitions");
-      }
-      return new ElectLeadersResponseData()
-          .setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code());
-    }
+  private void electLeaders(ElectLeadersRequestData body, FilterContext context) {
     TenantPrefix.rename(
         body.topicPartitions(), topic -> topic.setTopic(prefix.prependToTopic(topic.topic())));
-    return null;
   }
 
   private void alterReassignments(
@@ -170,13 +150,6 @@ final class TopicRequestRewriter {
       ListPartitionReassignmentsRequestData body, FilterContext context) {
     if (body.topics() != null) {
       body.topics().forEach(topic -> topic.setName(prefix.prependToTopic(topic.name())));
-    }
-  }
-
-  private void alterLogDirs(AlterReplicaLogDirsRequestData body, FilterContext context) {
-    for (var dir : body.dirs()) {
-      TenantPrefix.rename(
-          dir.topics(), topic -> topic.setName(prefix.prependToTopic(topic.name())));
     }
   }
 

@@ -2,7 +2,6 @@ package dev.sluice.filters.prefix;
 
 import dev.sluice.filter.FilterContext;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsResponseData;
-import org.apache.kafka.common.message.AlterReplicaLogDirsResponseData;
 import org.apache.kafka.common.message.CreatePartitionsResponseData;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
 import org.apache.kafka.common.message.DeleteRecordsResponseData;
@@ -69,10 +68,6 @@ final class TopicResponseRewriter {
             ApiKeys.LIST_PARTITION_REASSIGNMENTS,
             ListPartitionReassignmentsResponseData.class,
             this::listReassignments)
-        .add(
-            ApiKeys.ALTER_REPLICA_LOG_DIRS,
-            AlterReplicaLogDirsResponseData.class,
-            this::alterLogDirs)
         .add(ApiKeys.DESCRIBE_LOG_DIRS, DescribeLogDirsResponseData.class, this::describeLogDirs);
   }
 
@@ -158,10 +153,6 @@ final class TopicResponseRewriter {
       ListPartitionReassignmentsResponseData body, FilterContext context) {
     body.setTopics(prefix.filterOwned(body.topics(), OngoingTopicReassignment::name));
     body.topics().forEach(topic -> topic.setName(prefix.strip(topic.name())));
-  }
-
-  private void alterLogDirs(AlterReplicaLogDirsResponseData body, FilterContext context) {
-    body.results().forEach(topic -> topic.setTopicName(prefix.strip(topic.topicName())));
   }
 
   private void describeLogDirs(DescribeLogDirsResponseData body, FilterContext context) {

@@ -10,7 +10,6 @@ import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.message.ListTransactionsResponseData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
-import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -18,9 +17,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Adds the prefix to transactional IDs, group IDs and topic names in transaction requests. */
 final class TransactionRequestRewriter {
-
-  /** The first version of AddPartitionsToTxn that carries several transactions. */
-  static final int FIRST_BATCHED_VERSION = 4;
 
   /** Later versions of TxnOffsetCommit use topic IDs. */
   static final int LAST_COMMIT_TOPIC_NAME_VERSION = 5;
@@ -50,7 +46,6 @@ final class TransactionRequestRewriter {
             EndTxnRequestData.class,
             (body, _) -> body.setTransactionalId(prefix.prepend(body.transactionalId())))
         .add(ApiKeys.TXN_OFFSET_COMMIT, TxnOffsetCommitRequestData.class, this::commitOffsets)
-        .add(ApiKeys.WRITE_TXN_MARKERS, WriteTxnMarkersRequestData.class, this::writeMarkers)
         .add(
             ApiKeys.DESCRIBE_TRANSACTIONS,
             DescribeTransactionsRequestData.class,
@@ -60,19 +55,9 @@ final class TransactionRequestRewriter {
   }
 
   private void addPartitions(AddPartitionsToTxnRequestData body, FilterContext context) {
-    if (context.apiVersion() < FIRST_BATCHED_VERSION) {
-      body.setV3AndBelowTransactionalId(prefix.prepend(body.v3AndBelowTransactionalId()));
-      TenantPrefix.rename(
-          body.v3AndBelowTopics(), topic -> topic.setName(prefix.prependToTopic(topic.name())));
-      return;
-    }
+    body.setV3AndBelowTransactionalId(prefix.prepend(body.v3AndBelowTransactionalId()));
     TenantPrefix.rename(
-        body.transactions(),
-        transaction -> {
-          transaction.setTransactionalId(prefix.prepend(transaction.transactionalId()));
-          TenantPrefix.rename(
-              transaction.topics(), topic -> topic.setName(prefix.prependToTopic(topic.name())));
-        });
+        body.v3AndBelowTopics(), topic -> topic.setName(prefix.prependToTopic(topic.name())));
   }
 
   private void commitOffsets(TxnOffsetCommitRequestData body, FilterContext context) {
@@ -80,12 +65,6 @@ final class TransactionRequestRewriter {
         .setGroupId(prefix.prepend(body.groupId()));
     if (context.apiVersion() <= LAST_COMMIT_TOPIC_NAME_VERSION) {
       body.topics().forEach(topic -> topic.setName(prefix.prependToTopic(topic.name())));
-    }
-  }
-
-  private void writeMarkers(WriteTxnMarkersRequestData body, FilterContext context) {
-    for (var marker : body.markers()) {
-      marker.topics().forEach(topic -> topic.setName(prefix.prependToTopic(topic.name())));
     }
   }
 

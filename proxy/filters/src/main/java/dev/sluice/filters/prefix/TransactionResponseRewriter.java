@@ -5,7 +5,6 @@ import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData;
 import org.apache.kafka.common.message.ListTransactionsResponseData;
 import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
-import org.apache.kafka.common.message.WriteTxnMarkersResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
@@ -31,7 +30,6 @@ final class TransactionResponseRewriter {
             0,
             TransactionRequestRewriter.LAST_COMMIT_TOPIC_NAME_VERSION,
             (body, _) -> body.topics().forEach(topic -> topic.setName(prefix.strip(topic.name()))))
-        .add(ApiKeys.WRITE_TXN_MARKERS, WriteTxnMarkersResponseData.class, this::writeMarkers)
         .add(
             ApiKeys.DESCRIBE_TRANSACTIONS,
             DescribeTransactionsResponseData.class,
@@ -42,19 +40,6 @@ final class TransactionResponseRewriter {
   private void addPartitions(AddPartitionsToTxnResponseData body, FilterContext context) {
     TenantPrefix.rename(
         body.resultsByTopicV3AndBelow(), topic -> topic.setName(prefix.strip(topic.name())));
-    TenantPrefix.rename(
-        body.resultsByTransaction(),
-        transaction -> {
-          transaction.setTransactionalId(prefix.strip(transaction.transactionalId()));
-          TenantPrefix.rename(
-              transaction.topicResults(), topic -> topic.setName(prefix.strip(topic.name())));
-        });
-  }
-
-  private void writeMarkers(WriteTxnMarkersResponseData body, FilterContext context) {
-    for (var marker : body.markers()) {
-      marker.topics().forEach(topic -> topic.setName(prefix.strip(topic.name())));
-    }
   }
 
   private void describeTransactions(DescribeTransactionsResponseData body, FilterContext context) {

@@ -6,6 +6,8 @@
  * resources of other tenants. A test checks the rewritten fields against Kafka's message
  * specifications.
  *
+ * <p>{@link dev.sluice.filters.prefix.TenantAllowList} denies everything that belongs to no tenant.
+ *
  * <p>Names also occur in consumer protocol payloads, subscription patterns, ACLs and config
  * resources, where the specifications do not mark them.
  */

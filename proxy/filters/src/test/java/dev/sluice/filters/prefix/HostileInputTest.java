@@ -84,17 +84,17 @@ class HostileInputTest {
   }
 
   @Test
-  void shouldPrefixResourcesOfUnknownType() {
+  void shouldDenyResourcesOfUnknownType() {
     var resource =
         new DescribeConfigsRequestData.DescribeConfigsResource()
             .setResourceType((byte) 99)
             .setResourceName("x");
-    send(new DescribeConfigsRequestData().setResources(List.of(resource)));
-    assertThat(resource.resourceName()).isEqualTo("a.x");
+    assertThat(send(new DescribeConfigsRequestData().setResources(List.of(resource))))
+        .isInstanceOf(ShortCircuit.class);
     var acl =
         new CreateAclsRequestData.AclCreation().setResourceType((byte) 99).setResourceName("x");
-    send(new CreateAclsRequestData().setCreations(List.of(acl)));
-    assertThat(acl.resourceName()).isEqualTo("a.x");
+    assertThat(send(new CreateAclsRequestData().setCreations(List.of(acl))))
+        .isInstanceOf(ShortCircuit.class);
   }
 
   private static ApiMessage topology(String pattern, int count) {

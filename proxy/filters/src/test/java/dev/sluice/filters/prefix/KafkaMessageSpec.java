@@ -112,12 +112,22 @@ final class KafkaMessageSpec {
                       version,
                       NAME_ENTITY_TYPES.contains(field.path("entityType").asText()))));
       case "bool" -> json.booleanNode(true);
-      case "int8" -> json.numberNode(path.contains("PatternType") ? 3 : 2);
-      case "int16", "uint16", "int32", "uint32", "int64" -> json.numberNode(2);
+      case "int8", "int16", "uint16", "int32", "uint32", "int64" ->
+          json.numberNode(number(field.path("name").asText()));
       case "float64" -> json.numberNode(2.0);
       case "uuid" -> json.textNode(uuids.apply(path).toString());
       case "bytes", "records" -> json.textNode("");
       default -> object(fieldsOf(field, type), path + ".", version, stringValues);
+    };
+  }
+
+  /** Returns a value that a tenant may send. The resource type 2 is a topic. */
+  private static int number(String field) {
+    return switch (field) {
+      case "ReplicaId" -> -1;
+      case "SessionId" -> 0;
+      case "KeyType", "EndpointType" -> 1;
+      default -> field.contains("PatternType") ? 3 : 2;
     };
   }
 

@@ -7,13 +7,10 @@ import dev.sluice.filter.Forward;
 import dev.sluice.filter.RequestHeader;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
-import java.util.EnumSet;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.apache.kafka.common.message.ApiMessageType.ListenerType;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
@@ -25,16 +22,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Checks the rewriting of every topic name, group ID and transactional ID in Kafka's message
- * specifications, for all client APIs and versions.
+ * specifications, for all APIs and versions that a tenant may use. {@link TenantAllowListTest}
+ * checks that the others never reach a broker.
  */
 class NameFieldCoverageTest {
 
   private static final String PREFIX = "team-a.";
   private static final String OTHER_PREFIX = "team-b.";
-
-  /** These fields name the KRaft metadata log, which belongs to no tenant. */
-  private static final Set<String> EXEMPT_FIELDS =
-      Set.of("DescribeQuorumRequest:Topics.TopicName", "DescribeQuorumResponse:Topics.TopicName");
 
   /**
    * Name fields without an entity type in the specification, mapped to the broker-side form of the
@@ -66,28 +60,10 @@ class NameFieldCoverageTest {
           Map.entry("DeleteAclsRequest:Filters.ResourceNameFilter", "team-a.it"),
           Map.entry("DeleteAclsResponse:FilterResults.MatchingAcls.ResourceName", "team-a.it"));
 
-  /**
-   * The first version in which a field is a name. ListConfigResources v0 lists only client metrics
-   * subscriptions.
-   */
-  private static final Map<String, Short> FIRST_VERSIONS =
-      Map.of("ListConfigResourcesResponse:ConfigResources.ResourceName", (short) 1);
-
-  /** Available on broker listeners, but sent only by brokers (KIP-932). */
-  private static final Set<ApiKeys> INTER_BROKER_APIS =
-      EnumSet.of(
-          ApiKeys.INITIALIZE_SHARE_GROUP_STATE,
-          ApiKeys.READ_SHARE_GROUP_STATE,
-          ApiKeys.WRITE_SHARE_GROUP_STATE,
-          ApiKeys.DELETE_SHARE_GROUP_STATE,
-          ApiKeys.READ_SHARE_GROUP_STATE_SUMMARY);
-
   private final TopicPrefixFilter filter = new TopicPrefixFilter(new TenantPrefix(PREFIX));
 
   static Stream<ApiKeys> clientApis() {
-    return Stream.of(ApiKeys.values())
-        .filter(ApiKeys::hasValidVersion)
-        .filter(key -> key.inScope(ListenerType.BROKER) && !INTER_BROKER_APIS.contains(key));
+    return TenantAllowList.APIS.stream().sorted();
   }
 
   @ParameterizedTest
@@ -137,11 +113,13 @@ class NameFieldCoverageTest {
         .flatMap(key -> Stream.of(KafkaMessageSpec.request(key), KafkaMessageSpec.response(key)))
         .forEach(
             spec -> allStringFields(spec).forEach(field -> knownFields.add(path(spec, field))));
-    assertThat(knownFields).containsAll(EXEMPT_FIELDS).containsAll(UNDECLARED_NAME_FIELDS.keySet());
+    assertThat(knownFields).containsAll(UNDECLARED_NAME_FIELDS.keySet());
   }
 
   private static Iterable<Short> versions(ApiKeys key) {
-    return key.allVersions();
+    return key.allVersions().stream()
+        .filter(version -> TenantAllowListTest.isAllowed(key, version))
+        .toList();
   }
 
   private static Stream<KafkaMessageSpec.Field> allStringFields(KafkaMessageSpec spec) {
@@ -168,12 +146,7 @@ class NameFieldCoverageTest {
   }
 
   private static boolean isUnchanged(KafkaMessageSpec spec, KafkaMessageSpec.Field field) {
-    var path = path(spec, field);
-    boolean isName =
-        field.isName()
-            || (UNDECLARED_NAME_FIELDS.containsKey(path)
-                && field.version() >= FIRST_VERSIONS.getOrDefault(path, (short) 0));
-    return !isName || EXEMPT_FIELDS.contains(path);
+    return !field.isName() && !UNDECLARED_NAME_FIELDS.containsKey(path(spec, field));
   }
 
   private static String path(KafkaMessageSpec spec, KafkaMessageSpec.Field field) {

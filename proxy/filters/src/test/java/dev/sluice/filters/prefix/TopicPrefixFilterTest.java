@@ -35,6 +35,8 @@ import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.Curso
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.DescribeTopicPartitionsResponseTopic;
 import org.apache.kafka.common.message.ElectLeadersRequestData;
 import org.apache.kafka.common.message.ElectLeadersResponseData;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
@@ -49,6 +51,8 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class TopicPrefixFilterTest {
 
@@ -78,6 +82,68 @@ class TopicPrefixFilterTest {
     var definitions = new TopicPrefixFilterFactory().settings();
     assertThatThrownBy(() -> Settings.of(definitions, Map.of("prefix", "team a")))
         .hasMessageContaining("letters, digits");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"_", "__", "__consumer_", "__transaction_state"})
+  void shouldRejectPrefixOfInternalTopics(String prefix) {
+    assertThatThrownBy(() -> settings(prefix)).hasMessageContaining("internal topics");
+  }
+
+  @Test
+  void shouldRejectPrefixesWhoseTopicNamesCollide() {
+    var factory = new TopicPrefixFilterFactory();
+    assertThat(factory.findConflict(settings("a."), settings("a_b."))).isPresent();
+    assertThat(factory.findConflict(settings("_a."), settings("_b."))).isEmpty();
+  }
+
+  @Test
+  void shouldMaskFetchSessionIdsPerTenant() {
+    var first = newContext(ApiKeys.FETCH, 12);
+    assertForwarded(first, new FetchRequestData().setSessionEpoch(0));
+    var created = new FetchResponseData().setSessionId(42);
+    filterResponse(first, created);
+    int visible = created.sessionId();
+    assertThat(visible).isPositive().isNotEqualTo(42);
+
+    assertThat(sentSessionId("team-a.", visible)).as("after a reload").isEqualTo(42);
+    assertThat(sentSessionId("team-a.", 0)).isZero();
+    assertThat(sentSessionId("team-b.", visible)).isNotEqualTo(42);
+    assertThat(sentSessionId("team-b.", 42)).isNotEqualTo(42);
+  }
+
+  @Test
+  void shouldUnmaskEveryFetchSessionId() {
+    var mask = new FetchSessionMask(new TenantPrefix("a."));
+    for (int i = 0; i < 500; i++) {
+      for (int id : List.of(1 + i, Integer.MAX_VALUE - i)) {
+        assertThat(mask.toClient(id)).isPositive();
+        assertThat(mask.toBroker(mask.toClient(id))).isEqualTo(id);
+      }
+    }
+  }
+
+  @Test
+  void shouldKeepClientsSessionIdInResponseCreatedByProxy() {
+    var forwarded = newContext(ApiKeys.FETCH, 12);
+    assertForwarded(forwarded, new FetchRequestData().setSessionId(7).setSessionEpoch(1));
+    for (var context : List.of(forwarded, newContext(ApiKeys.FETCH, 12))) {
+      assertThat(filterResponse(context, new FetchResponseData().setSessionId(7)))
+          .isEqualTo(new FetchResponseData().setSessionId(7));
+    }
+  }
+
+  private static int sentSessionId(String prefix, int sessionId) {
+    var request = new FetchRequestData().setSessionId(sessionId);
+    new TopicPrefixFilter(new TenantPrefix(prefix))
+        .onRequest(newContext(ApiKeys.FETCH, 12), request)
+        .toCompletableFuture()
+        .join();
+    return request.sessionId();
+  }
+
+  private static Settings settings(String prefix) {
+    return Settings.of(new TopicPrefixFilterFactory().settings(), Map.of("prefix", prefix));
   }
 
   @Test
@@ -186,7 +252,9 @@ class TopicPrefixFilterTest {
     assertThat(response.filterResults())
         .extracting(DeleteAclsFilterResult::errorCode)
         .containsExactly(
-            Errors.INVALID_REQUEST.code(), Errors.NONE.code(), Errors.INVALID_REQUEST.code());
+            Errors.CLUSTER_AUTHORIZATION_FAILED.code(),
+            Errors.NONE.code(),
+            Errors.CLUSTER_AUTHORIZATION_FAILED.code());
   }
 
   @Test

@@ -1,6 +1,7 @@
 package dev.sluice.integration.filter;
 
 import static dev.sluice.integration.fixture.JavaClients.getResult;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -69,8 +70,35 @@ class TenantAclsIT {
             .containsExactly(ORDERS);
         awaitAcls(adminB);
         awaitAcls(adminA, ORDERS, ALL_GROUPS);
+        assertClusterAclsAreOutOfReach(adminB, clusterAdmin);
       }
     }
+  }
+
+  private static void assertClusterAclsAreOutOfReach(Admin tenant, Admin clusterAdmin)
+      throws Exception {
+    var cluster = readAcl(ResourceType.CLUSTER, "kafka-cluster", PatternType.LITERAL);
+    var user = readAcl(ResourceType.USER, "b.orders", PatternType.LITERAL);
+    getResult(clusterAdmin.createAcls(List.of(cluster, user)).all());
+
+    var created = tenant.createAcls(List.of(cluster, ORDERS, user)).values();
+    TenantAllowListIT.assertDenied(requireNonNull(created.get(cluster)));
+    getResult(requireNonNull(created.get(ORDERS)));
+    TenantAllowListIT.assertDenied(requireNonNull(created.get(user)));
+    awaitAcls(tenant, ORDERS);
+    TenantAllowListIT.assertDenied(tenant.describeAcls(cluster.toFilter()).values());
+
+    var anyType =
+        new AclBindingFilter(
+            new ResourcePatternFilter(ResourceType.ANY, "orders", PatternType.LITERAL),
+            AccessControlEntryFilter.ANY);
+    var deleted =
+        tenant.deleteAcls(List.of(cluster.toFilter(), anyType, ORDERS.toFilter())).values();
+    TenantAllowListIT.assertDenied(requireNonNull(deleted.get(cluster.toFilter())));
+    TenantAllowListIT.assertDenied(requireNonNull(deleted.get(anyType)));
+    assertThat(getResult(requireNonNull(deleted.get(ORDERS.toFilter()))).values()).hasSize(1);
+    awaitAcls(tenant);
+    assertThat(describeAcls(clusterAdmin)).contains(cluster, user);
   }
 
   private static LocalClusterConfig clusterWithAuthorizer() {

@@ -125,7 +125,7 @@ class TenantIsolationIT {
 
   @ParameterizedTest
   @ValueSource(shorts = {12, 13})
-  void shouldNotReadThroughForeignFetchSession(short version) throws Exception {
+  void shouldNotReadOrCloseForeignFetchSession(short version) throws Exception {
     try (var attacker = connect("a", 1);
         var owner = connect("b", 1)) {
       var full = fetchRequest(topicId).setSessionEpoch(0);
@@ -138,6 +138,11 @@ class TenantIsolationIT {
                   new FetchRequestData().setSessionId(session).setSessionEpoch(1), version);
       assertThat(response.responses()).isEmpty();
       assertThat(response.errorCode()).isEqualTo(Errors.FETCH_SESSION_ID_NOT_FOUND.code());
+      attacker.sendAndReceive(new FetchRequestData().setSessionId(session), version); // Closes it.
+      var next = new FetchRequestData().setSessionId(session).setSessionEpoch(1);
+      assertThat(owner.sendAndReceive(next, version))
+          .extracting("errorCode", "sessionId")
+          .containsExactly(Errors.NONE.code(), session);
     }
   }
 

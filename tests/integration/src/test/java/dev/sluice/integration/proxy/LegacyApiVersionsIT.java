@@ -48,14 +48,6 @@ class LegacyApiVersionsIT {
   private static final String PRODUCE_BODY =
       "0001 00007530 00000001 000161 00000002 00000000 00000003abcdef 00000005 ffffffff";
 
-  /** The APIs with removed versions that contain nothing of a tenant. */
-  private static final Set<ApiKeys> NOT_PREFIXED =
-      Set.of(
-          ApiKeys.CREATE_DELEGATION_TOKEN,
-          ApiKeys.RENEW_DELEGATION_TOKEN,
-          ApiKeys.EXPIRE_DELEGATION_TOKEN,
-          ApiKeys.DESCRIBE_DELEGATION_TOKEN);
-
   @AutoClose private final URLClassLoader kafka39;
 
   LegacyApiVersionsIT() throws IOException {
@@ -129,13 +121,8 @@ class LegacyApiVersionsIT {
           var direct = exchange(kafka.bootstrapServers(), request);
           assertThat(direct).as(name).isPresent();
           assertThat(exchange(proxy.bootstrapServers("plain"), request)).as(name).isEqualTo(direct);
-          boolean withheld = !NOT_PREFIXED.contains(api);
-          assertThat(exchange(proxy.bootstrapServers("tenant"), request))
-              .as(name)
-              .isEqualTo(withheld ? Optional.empty() : direct);
-          assertThat(tenantVersions.find(api.id).minVersion())
-              .as(name)
-              .isEqualTo(withheld ? oldestDecodable : range.minVersion());
+          assertThat(exchange(proxy.bootstrapServers("tenant"), request)).as(name).isEmpty();
+          assertThat(tenantVersions.find(api.id).minVersion()).as(name).isEqualTo(oldestDecodable);
         }
       }
       assertThat(checked).isGreaterThan(25);
