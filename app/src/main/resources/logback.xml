@@ -2,14 +2,19 @@
 <!-- To use another file, set SLUICE_LOGGING=FILE or add -Dlogback.configurationFile=FILE to JAVA_OPTS. -->
 <configuration>
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
+  <!-- Clients can put any text into messages, values and exceptions. Keep these rules in a copy of this file. -->
+  <conversionRule conversionWord="escapedMsg" class="dev.sluice.app.logging.EscapedMessageConverter"/>
+  <conversionRule conversionWord="escapedEx" class="dev.sluice.app.logging.EscapedThrowableConverter"/>
   <conversionRule conversionWord="escapedKvp" class="dev.sluice.app.logging.EscapedKeyValueConverter"/>
   <appender name="console" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <filter class="dev.sluice.app.logging.AdminConnectionWarningFilter"/>
     <encoder>
-      <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0} - %msg%escapedKvp%n</pattern>
+      <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0} - %escapedMsg%escapedKvp%n%escapedEx</pattern>
     </encoder>
   </appender>
+  <!-- Audit records are written whatever SLUICE_LOG_LEVEL is. -->
+  <logger name="dev.sluice.AuditLog" level="INFO"/>
   <logger name="io.javalin" level="WARN"/>
   <logger name="org.eclipse.jetty" level="WARN"/>
   <logger name="io.netty" level="WARN"/>

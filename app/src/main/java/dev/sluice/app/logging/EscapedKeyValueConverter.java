@@ -21,6 +21,6 @@ public final class EscapedKeyValueConverter extends ClassicConverter {
       var value = JsonStringEncoder.getInstance().quoteAsString(String.valueOf(pair.value));
       text.append(' ').append(pair.key).append("=\"").append(value).append('"');
     }
-    return text.toString();
+    return LogEscaper.escape(text.toString());
   }
 }

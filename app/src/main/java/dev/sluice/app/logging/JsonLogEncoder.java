@@ -2,6 +2,7 @@ package dev.sluice.app.logging;
 
 import ch.qos.logback.classic.encoder.JsonEncoder;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import java.nio.charset.StandardCharsets;
 
 /**
  * Logback's JSON encoder with an ISO 8601 timestamp. It omits the raw arguments, the MDC and the
@@ -18,6 +19,13 @@ final class JsonLogEncoder extends JsonEncoder {
     setWithNanoseconds(false);
     setWithMessage(false);
     setWithFormattedMessage(true);
+  }
+
+  /** Logback escapes only what JSON requires, which leaves Unicode line breaks as they are. */
+  @Override
+  public byte[] encode(ILoggingEvent event) {
+    var json = new String(super.encode(event), StandardCharsets.UTF_8).stripTrailing();
+    return (LogEscaper.escape(json) + "\n").getBytes(StandardCharsets.UTF_8);
   }
 
   @Override

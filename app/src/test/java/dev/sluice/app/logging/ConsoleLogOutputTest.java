@@ -12,10 +12,12 @@ import dev.sluice.app.Sluice;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,6 +27,9 @@ import org.slf4j.event.KeyValuePair;
 class ConsoleLogOutputTest {
 
   private static final String SECRET = "secret-0123456789abcdef0123456789abcdef";
+
+  private static final String HOSTILE = "a\r\nFORGED\u001b[2K\u007f\u0085\u009b\u2028\u2029\u202e";
+  private static final String UNSAFE = "[\\x1b\\x7f\\x85\\x9b\\u2028\\u2029\\u202e]";
 
   private final ObjectMapper mapper = new ObjectMapper();
 
@@ -44,6 +49,46 @@ class ConsoleLogOutputTest {
         .containsPattern("(?m)^\\d{4}-\\d\\d-\\d\\dT[\\d:]{8}\\.\\d{3}(Z|[+-]\\d\\d:\\d\\d) WARN ")
         .contains("Rejected clientId=\"a\\\" b\\nc\" path=\"/x\"\n")
         .doesNotContain("Back on the console");
+  }
+
+  @Test
+  void shouldEscapeMessageValuesAndExceptionsInText() {
+    var failure = new IOException(HOSTILE, new IllegalStateException(HOSTILE));
+    failure.addSuppressed(new IllegalArgumentException(HOSTILE));
+    var text = new StringWriter();
+    try (var _ = ConsoleLogOutput.redirectTo(new PrintWriter(text))) {
+      LoggerFactory.getLogger(ConsoleLogOutputTest.class)
+          .atWarn()
+          .addKeyValue("clientId", HOSTILE)
+          .setCause(failure)
+          .log("Closed {}", HOSTILE);
+    }
+    assertThat(text.toString().lines().filter(line -> line.contains("FORGED")))
+        .hasSize(4)
+        .allMatch(line -> line.contains("a\\r\\nFORGED"))
+        .noneMatch(line -> line.matches("(?s).*" + UNSAFE + ".*"));
+    assertThat(text.toString())
+        .contains("\nCaused by: java.lang.IllegalStateException: a", "\n\tat ");
+  }
+
+  @Test
+  void shouldEscapeMessageValuesAndExceptionsInJson() throws IOException {
+    var logger = new LoggerContext().getLogger("test");
+    var event = new LoggingEvent("", logger, Level.WARN, HOSTILE, new IOException(HOSTILE), null);
+    event.addKeyValuePair(new KeyValuePair("clientId", HOSTILE));
+
+    var line = new String(new JsonLogEncoder().encode(event), StandardCharsets.UTF_8);
+
+    assertThat(line).endsWith("}\n").hasLineCount(1).doesNotContainPattern(UNSAFE);
+    for (var path : List.of("/formattedMessage", "/kvpList/0/clientId", "/throwable/message")) {
+      assertThat(mapper.readTree(line).at(path).asText()).isEqualTo(HOSTILE);
+    }
+  }
+
+  @Test
+  void shouldWriteAuditRecordsAtAnyLogLevel() {
+    var context = (LoggerContext) LoggerFactory.getILoggerFactory();
+    assertThat(context.getLogger("dev.sluice.AuditLog").getLevel()).isEqualTo(Level.INFO);
   }
 
   @Test

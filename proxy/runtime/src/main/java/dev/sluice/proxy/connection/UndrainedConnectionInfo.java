@@ -56,7 +56,7 @@ public record UndrainedConnectionInfo(
 
   /** Sanitizes the untrusted client ID to prevent log injection. */
   public UndrainedConnectionInfo {
-    var sanitized = clientId.replaceAll("\\p{Cntrl}", "?");
+    var sanitized = clientId.replaceAll("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]", "?");
     clientId = sanitized.substring(0, Math.min(sanitized.length(), MAX_CLIENT_ID_LENGTH));
   }
 
