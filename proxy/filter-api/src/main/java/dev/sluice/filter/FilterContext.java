@@ -12,6 +12,7 @@ public final class FilterContext {
 
   private final RequestHeader header;
   private final InetSocketAddress clientAddress;
+  private final ClientIdentity clientIdentity;
   private final FilterKafkaClient upstream;
 
   private @Nullable Object attachment;
@@ -24,6 +25,16 @@ public final class FilterContext {
   /** Creates a context whose filter can send requests to the given broker. */
   public FilterContext(
       RequestHeader header, InetSocketAddress clientAddress, FilterKafkaClient upstream) {
+    this(header, clientAddress, ClientIdentity.ANONYMOUS, upstream);
+  }
+
+  /** Creates a context for a request of the given client. */
+  public FilterContext(
+      RequestHeader header,
+      InetSocketAddress clientAddress,
+      ClientIdentity clientIdentity,
+      FilterKafkaClient upstream) {
+    this.clientIdentity = clientIdentity;
     this.upstream = upstream;
     this.header = header;
     this.clientAddress = clientAddress;
@@ -42,6 +53,14 @@ public final class FilterContext {
   /** Returns the client's remote address. */
   public InetSocketAddress clientAddress() {
     return clientAddress;
+  }
+
+  /**
+   * Returns the client's principal, certificate chain, SNI host name and software, as they were
+   * when this context was created. A request that follows a SASL exchange always sees its result.
+   */
+  public ClientIdentity clientIdentity() {
+    return clientIdentity;
   }
 
   /**

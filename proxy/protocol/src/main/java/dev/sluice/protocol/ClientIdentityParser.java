@@ -43,6 +43,15 @@ public final class ClientIdentityParser {
    * @return null for other APIs, for older versions, or if the field has not been received
    */
   public static @Nullable String softwareName(ByteBuf in, int index, int end) {
+    return softwareField(in, index, end, false);
+  }
+
+  /** Like {@link #softwareName}, for the client software version. */
+  public static @Nullable String softwareVersion(ByteBuf in, int index, int end) {
+    return softwareField(in, index, end, true);
+  }
+
+  private static @Nullable String softwareField(ByteBuf in, int index, int end, boolean version) {
     int headerIndex = index + FrameValidator.LENGTH_BYTES;
     if (in.getShort(headerIndex) != ApiKeys.API_VERSIONS.id
         || in.getShort(headerIndex + Short.BYTES) < MIN_SOFTWARE_NAME_VERSION) {
@@ -56,6 +65,12 @@ public final class ClientIdentityParser {
     // Expect no header tagged fields, then a compact string short enough for a one-byte length.
     if (end - position < 2 || in.getByte(position) != 0 || in.getByte(position + 1) <= 0) {
       return null;
+    }
+    if (version) {
+      position += in.getByte(position + 1);
+      if (end - position < 2 || in.getByte(position + 1) <= 0) {
+        return null;
+      }
     }
     return readString(in, position + 2, in.getByte(position + 1) - 1, end);
   }

@@ -51,6 +51,13 @@ public final class StubBroker implements AutoCloseable {
     this(script, StubBroker::advertiseSelf);
   }
 
+  /** A discovery script that shows only that the listener does not require SASL. */
+  public static void advertiseNothing(TestSocket client) throws IOException {
+    client.write(
+        KafkaFrames.response(
+            ApiKeys.METADATA, MetadataProbeCodec.VERSION, 0, new MetadataResponseData()));
+  }
+
   static void advertiseSelf(TestSocket client) throws IOException {
     var metadata = new MetadataResponseData();
     for (int node = 1; node <= ProxyFixture.NODES; node++) {

@@ -88,7 +88,7 @@ class PackageStructureTest {
                 "ConnectionQuiescer",
                 "ConnectionCloser",
                 "RequestHandler ResponseHandler",
-                "RequestFrameReader ResponseFrameReader",
+                "RequestFrameReader ResponseFrameReader AuthenticationGate",
                 "BrokerConnection ResponseWriter",
                 "ConnectionFilters FilterOriginatedRequestHandler",
                 "ReadController"));

@@ -94,7 +94,10 @@ final class VirtualClusterConfigParser {
     return new LimitsConfig(
         maxFrameSize(section).orElse(LimitsConfig.DEFAULT_MAX_FRAME_SIZE),
         section.getInt("maxConnections").orElse(LimitsConfig.DEFAULT_MAX_CONNECTIONS),
-        section.getInt("maxInFlightRequests").orElse(LimitsConfig.DEFAULT_MAX_IN_FLIGHT_REQUESTS));
+        section.getInt("maxInFlightRequests").orElse(LimitsConfig.DEFAULT_MAX_IN_FLIGHT_REQUESTS),
+        section
+            .getInt("maxConnectionsPerAddress")
+            .orElse(LimitsConfig.DEFAULT_MAX_CONNECTIONS_PER_ADDRESS));
   }
 
   private static Optional<Integer> maxFrameSize(ConfigTreeNode section) {

@@ -4,6 +4,7 @@ import dev.sluice.lifecycle.listener.ListenerKey;
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.connection.ConnectionLimiter;
 import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.connection.SharedConnectionContext;
 import dev.sluice.proxy.filter.FilterChain;
@@ -25,7 +26,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,15 +47,11 @@ final class GenerationFactory {
     DISCOVERING
   }
 
-  /**
-   * The resources that all generations of a virtual cluster share.
-   *
-   * @param connectionCount the connections that count towards {@code maxConnections}
-   */
+  /** The resources that all generations of a virtual cluster share. */
   record ClusterResources(
       VirtualClusterMetrics metrics,
       LogRateLimiter<DisconnectCause> logLimiter,
-      AtomicInteger connectionCount) {}
+      ConnectionLimiter connectionLimiter) {}
 
   private final int number;
   private final VirtualClusterConfig config;
@@ -250,7 +246,7 @@ final class GenerationFactory {
         .addListener(
             (Future<Set<ListenerKey>> future) -> {
               if (future.isSuccess()) {
-                var connections = new ConnectionRegistry(context, cluster.connectionCount());
+                var connections = new ConnectionRegistry(context, cluster.connectionLimiter());
                 created = new Generation(connections, endpoints, future.getNow());
                 discoverBrokers(created, discoveryTimeout, future.getNow());
               } else if (future.cause() instanceof PortBindException bindFailure) {

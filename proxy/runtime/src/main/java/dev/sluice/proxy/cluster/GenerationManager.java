@@ -4,6 +4,7 @@ import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.connection.ConnectionLimiter;
 import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.listener.ListenerManager;
 import dev.sluice.proxy.metrics.DisconnectCause;
@@ -28,7 +29,6 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,7 +51,7 @@ public final class GenerationManager {
   private final LogRateLimiter<DisconnectCause> logLimiter;
   private final ListenerManager listenerManager;
   private final Callbacks callbacks;
-  private final AtomicInteger connectionCount = new AtomicInteger();
+  private final ConnectionLimiter connectionLimiter = new ConnectionLimiter();
   private final Map<Integer, VirtualClusterConfig> configs = new HashMap<>();
   private final Map<Integer, GenerationFactory> initializing = new HashMap<>();
 
@@ -121,7 +121,7 @@ public final class GenerationManager {
    * @param serving the generation that is serving meanwhile, if any
    */
   void prepare(int generation, int attempt, Optional<Generation> serving) {
-    var cluster = new GenerationFactory.ClusterResources(metrics, logLimiter, connectionCount);
+    var cluster = new GenerationFactory.ClusterResources(metrics, logLimiter, connectionLimiter);
     var config = config(generation);
     var previous = Optional.ofNullable(inherited);
     var gateways =

@@ -6,11 +6,13 @@ public enum LimitType {
   MAX_FRAME_SIZE("maxFrameSize"),
   /** The connections of one virtual cluster. */
   MAX_CONNECTIONS("maxConnections"),
+  /** The connections of one virtual cluster from one IP address. */
+  MAX_CONNECTIONS_PER_ADDRESS("maxConnectionsPerAddress"),
   /** The in-flight requests of one connection. Reaching it only pauses reads. */
   MAX_IN_FLIGHT_REQUESTS("maxInFlightRequests"),
   /** The time without activity. */
   IDLE_TIMEOUT("idleTimeout"),
-  /** The time until the first request completes. */
+  /** The time to authenticate and to complete the first request. */
   UNAUTHENTICATED_IDLE_TIMEOUT("unauthenticatedIdleTimeout"),
   /** The time that a partial frame makes no progress. */
   PARTIAL_FRAME_TIMEOUT("partialFrameTimeout"),

@@ -9,15 +9,25 @@ package dev.sluice.proxy.config;
  *     immediately
  * @param maxInFlightRequests the maximum number of in-flight requests per connection; reads pause
  *     at the limit
+ * @param maxConnectionsPerAddress the maximum number of client connections from one IP address
  */
-public record LimitsConfig(int maxFrameSize, int maxConnections, int maxInFlightRequests) {
+public record LimitsConfig(
+    int maxFrameSize, int maxConnections, int maxInFlightRequests, int maxConnectionsPerAddress) {
 
   public static final int DEFAULT_MAX_FRAME_SIZE = 100 * 1024 * 1024;
   public static final int DEFAULT_MAX_CONNECTIONS = 10_000;
   public static final int DEFAULT_MAX_IN_FLIGHT_REQUESTS = 1_024;
 
+  /** No limit, because all clients behind a load balancer or NAT can have the same address. */
+  public static final int DEFAULT_MAX_CONNECTIONS_PER_ADDRESS = Integer.MAX_VALUE;
+
   /** The default limits. */
   public static final LimitsConfig DEFAULT =
       new LimitsConfig(
           DEFAULT_MAX_FRAME_SIZE, DEFAULT_MAX_CONNECTIONS, DEFAULT_MAX_IN_FLIGHT_REQUESTS);
+
+  /** Creates limits with defaults for the remaining settings. */
+  public LimitsConfig(int maxFrameSize, int maxConnections, int maxInFlightRequests) {
+    this(maxFrameSize, maxConnections, maxInFlightRequests, DEFAULT_MAX_CONNECTIONS_PER_ADDRESS);
+  }
 }

@@ -20,6 +20,7 @@ import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,6 +66,9 @@ final class BrokerConnection {
   /** The latest connection attempt. Results of earlier attempts are discarded. */
   private @Nullable Future<Channel> connectFuture;
 
+  /** Whether the next request waits for a lookup or for discovery. */
+  private boolean waiting;
+
   private int pendingAcksZero;
 
   /** Whether a filter's request can be written without splitting a client request. */
@@ -98,7 +102,7 @@ final class BrokerConnection {
   }
 
   boolean isConnecting() {
-    return connectFuture != null || (upstream != null && upstream.route().isVerifying());
+    return connectFuture != null || waiting;
   }
 
   /**
@@ -106,8 +110,15 @@ final class BrokerConnection {
    * route.
    */
   boolean ensureReady(short apiKey, short apiVersion) {
+    return !waiting
+        && ensureConnected()
+        && (state.nodeId().isEmpty() || checkRoute(requireNonNull(upstream), apiKey, apiVersion));
+  }
+
+  /** Returns whether the broker is connected. Otherwise starts to connect. */
+  boolean ensureConnected() {
     if (upstream != null) {
-      return state.nodeId().isEmpty() || checkRoute(upstream, apiKey, apiVersion);
+      return true;
     }
     if (connectFuture == null) {
       reads.pause(PauseReason.CONNECTING);
@@ -128,13 +139,7 @@ final class BrokerConnection {
     }
     switch (action) {
       case FORWARD -> {}
-      case WAIT -> reads.pause(PauseReason.CONNECTING);
-      case VERIFY -> {
-        current.route().onVerificationStarted();
-        reads.pause(PauseReason.CONNECTING);
-        // Deferred so that preceding bytes of the current chunk are forwarded first.
-        current.channel().eventLoop().execute(() -> verifyRoute(current));
-      }
+      case VERIFY -> requestMetadata(lookup -> onLookupComplete(current.route(), lookup));
       case RECONNECT -> reconnect(current, nodeId);
       case REJECT ->
           listener.onCloseRequired(
@@ -146,7 +151,41 @@ final class BrokerConnection {
     return action == BrokerRouteVerifier.Action.FORWARD;
   }
 
-  private void verifyRoute(BrokerChannel current) {
+  /** Pauses reads from the client until the future completes. Does nothing if already waiting. */
+  void pauseUntil(Future<?> future) {
+    if (startWaiting()) {
+      future.addListener(_ -> state.eventLoop().execute(this::stopWaiting));
+    }
+  }
+
+  /**
+   * Sends a Metadata request on the idle upstream connection, and pauses reads from the client
+   * meanwhile. Does nothing if already waiting.
+   *
+   * @param callback not called if a reload has replaced the upstream connection in the meantime
+   */
+  void requestMetadata(Consumer<Future<ClusterMetadata>> callback) {
+    var current = requireNonNull(upstream);
+    if (startWaiting()) {
+      // Deferred so that preceding bytes of the current chunk are forwarded first.
+      state.eventLoop().execute(() -> sendMetadata(current, callback));
+    }
+  }
+
+  private boolean startWaiting() {
+    boolean started = !waiting;
+    waiting = true;
+    reads.pause(PauseReason.CONNECTING);
+    return started;
+  }
+
+  private void stopWaiting() {
+    waiting = false;
+    reads.resume(PauseReason.CONNECTING);
+    listener.onBrokerOutputChanged();
+  }
+
+  private void sendMetadata(BrokerChannel current, Consumer<Future<ClusterMetadata>> callback) {
     reads.forceBrokerReads();
     Future<ClusterMetadata> lookup =
         inFlight.awaitsBrokerResponse()
@@ -159,12 +198,10 @@ final class BrokerConnection {
                 current.channel(), MetadataProbeCodec::metadataRequest, MetadataProbeCodec::parse);
     lookup.addListener(
         _ -> {
-          // A reload may have replaced the upstream connection in the meantime.
           if (current.equals(upstream)) {
-            onLookupComplete(current.route(), lookup);
+            callback.accept(lookup);
           }
-          reads.resume(PauseReason.CONNECTING);
-          listener.onBrokerOutputChanged();
+          stopWaiting();
         });
   }
 

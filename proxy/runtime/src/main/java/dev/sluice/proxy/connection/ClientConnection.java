@@ -1,5 +1,6 @@
 package dev.sluice.proxy.connection;
 
+import dev.sluice.filter.ClientIdentity;
 import dev.sluice.lifecycle.quiesce.ConnectionDrainKey;
 import dev.sluice.lifecycle.quiesce.QuiesceOptions;
 import dev.sluice.lifecycle.quiesce.QuiesceOptions.QuiesceMode;
@@ -15,6 +16,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.util.concurrent.Future;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -41,6 +43,8 @@ public final class ClientConnection {
   private final InFlightRequests inFlight = new InFlightRequests();
   private final ConnectionState state;
   private final ClientInfo clientInfo;
+  private final ConnectionPermit permit;
+  private final ClientAuthentication authentication;
   private final ConnectionTimeouts timeouts;
   private final ReadController reads;
   private final ConnectionFilters filters;
@@ -60,10 +64,15 @@ public final class ClientConnection {
   private @Nullable ConnectionRegistry previousRegistry;
 
   ClientConnection(
-      ConnectionRegistry registry, GatewayEndpoint endpoint, AcceptedConnection accepted) {
+      ConnectionRegistry registry,
+      ConnectionLimiter limiter,
+      GatewayEndpoint endpoint,
+      AcceptedConnection accepted) {
     this.registry = registry;
     state = new ConnectionState(registry.context(), endpoint, accepted);
     clientInfo = new ClientInfo();
+    permit = new ConnectionPermit(state, limiter, events);
+    authentication = new ClientAuthentication(state, clientInfo, permit, events);
     timeouts = new ConnectionTimeouts(state);
     reads = new ReadController(state, timeouts, events::onReadResumed);
 
@@ -74,9 +83,20 @@ public final class ClientConnection {
 
     var frameReader =
         new RequestFrameReader(
-            state, inFlight, clientInfo, timeouts, reads, filters, broker, responseWriter);
+            state,
+            inFlight,
+            clientInfo,
+            authentication,
+            timeouts,
+            reads,
+            filters,
+            broker,
+            responseWriter);
+    var gate =
+        new AuthenticationGate(state, inFlight, clientInfo, authentication, reads, broker, events);
     requestHandler =
-        new RequestHandler(state, inFlight, timeouts, reads, filters, broker, frameReader, events);
+        new RequestHandler(
+            state, inFlight, timeouts, reads, filters, broker, gate, frameReader, events);
 
     closer =
         new ConnectionCloser(
@@ -114,7 +134,7 @@ public final class ClientConnection {
       ProxyProtocolHeaderReader.maybeInstall(
           channel,
           endpoint.gateway().proxyProtocol(),
-          state::setRemoteAddress,
+          events::onClientAddress,
           reason -> close(DisconnectCause.BAD_REQUEST, reason));
     }
     context.tlsContexts().addSslHandler(channel, endpoint.gateway(), context.network());
@@ -129,6 +149,7 @@ public final class ClientConnection {
             state,
             inFlight,
             clientInfo,
+            authentication,
             timeouts,
             filters,
             responseWriter,
@@ -141,6 +162,16 @@ public final class ClientConnection {
   /** Returns the event loop of both channels. Thread-safe. */
   public EventLoop eventLoop() {
     return state.eventLoop();
+  }
+
+  /** Returns what is currently known about the client. Thread-safe. */
+  public ClientIdentity identity() {
+    return clientInfo.identity();
+  }
+
+  /** Counts the connection toward the limits, and returns false if it was closed instead. */
+  boolean acquirePermit() {
+    return permit.acquire();
   }
 
   /** Identifies the client and the requested node for drain scheduling. Thread-safe. */
@@ -265,6 +296,11 @@ public final class ClientConnection {
           ConnectionQuiescer.Listener,
           GenerationSwitch.Listener {
 
+    void onClientAddress(InetSocketAddress address) {
+      state.setRemoteAddress(address);
+      permit.onAddressKnown();
+    }
+
     void onReadResumed() {
       try {
         requestHandler.resume();
@@ -367,6 +403,7 @@ public final class ClientConnection {
 
     @Override
     public void onClosed(DisconnectCause cause) {
+      permit.release();
       registry.onClosed(ClientConnection.this, cause);
     }
 
@@ -394,6 +431,9 @@ public final class ClientConnection {
     }
 
     void onContextSwitched(ConnectionRegistry next) {
+      if (!next.context().hasSameUpstreamSettings(registry.context())) {
+        authentication.onUpstreamChanged();
+      }
       previousRegistry = registry;
       registry = next;
       next.onSwitchedIn(ClientConnection.this);

@@ -1,5 +1,6 @@
 package dev.sluice.proxy.connection;
 
+import dev.sluice.filter.ClientIdentity;
 import dev.sluice.lifecycle.quiesce.ClientTraits;
 import dev.sluice.lifecycle.quiesce.ClientTraits.ThrottleBehavior;
 import dev.sluice.lifecycle.quiesce.CommitHistory;
@@ -26,6 +27,7 @@ final class ClientInfo {
   private static final List<String> LIBRDKAFKA = List.of("rdkafka", "confluent-kafka");
 
   private volatile String clientId = "";
+  private volatile ClientIdentity identity = ClientIdentity.ANONYMOUS;
   private ThrottleBehavior throttleSupport = ThrottleBehavior.UNKNOWN;
   private volatile boolean shareConsumer;
   private boolean authenticated;
@@ -34,8 +36,17 @@ final class ClientInfo {
   private boolean fetches;
   private CommitHistory commits = CommitHistory.EMPTY;
 
-  /** Records the identity from the client's first request. */
-  void setIdentity(String clientId, @Nullable String softwareName) {
+  /** Thread-safe. */
+  ClientIdentity identity() {
+    return identity;
+  }
+
+  void setIdentity(ClientIdentity identity) {
+    this.identity = identity;
+  }
+
+  /** Records the client ID and the capabilities that follow from the client's first request. */
+  void onFirstRequest(String clientId, @Nullable String softwareName) {
     this.clientId = clientId;
     this.librdkafka = softwareName != null && LIBRDKAFKA.stream().anyMatch(softwareName::contains);
     this.throttleSupport = throttleSupport(softwareName);
@@ -77,6 +88,7 @@ final class ClientInfo {
 
   /**
    * Returns whether the client has sent a SASL request, which ties it to its upstream connection.
+   * The broker may not have accepted it; see {@link #identity}.
    */
   boolean hasAuthenticated() {
     return authenticated;

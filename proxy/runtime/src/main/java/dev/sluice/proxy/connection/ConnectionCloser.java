@@ -388,6 +388,13 @@ final class ConnectionCloser {
         state.metrics().recordLimitReached(LimitType.IDLE_TIMEOUT);
         close(DisconnectCause.IDLE, null);
       }
+      case UNAUTHENTICATED -> {
+        state.metrics().recordLimitReached(LimitType.UNAUTHENTICATED_IDLE_TIMEOUT);
+        close(
+            DisconnectCause.UNAUTHENTICATED,
+            "the client did not authenticate within unauthenticatedIdleTimeout of "
+                + DurationFormat.format(networkConfig.unauthenticatedIdleTimeout()));
+      }
       case NEVER_SERVED -> {
         state.metrics().recordLimitReached(LimitType.UNAUTHENTICATED_IDLE_TIMEOUT);
         close(

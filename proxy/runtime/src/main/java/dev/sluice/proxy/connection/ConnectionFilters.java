@@ -1,5 +1,6 @@
 package dev.sluice.proxy.connection;
 
+import dev.sluice.filter.ClientIdentity;
 import dev.sluice.filter.RequestHeader;
 import dev.sluice.protocol.DecodedRequest;
 import dev.sluice.protocol.DecodedResponse;
@@ -298,6 +299,11 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
   @Override
   public InetSocketAddress clientAddress() {
     return state.remoteAddress();
+  }
+
+  @Override
+  public ClientIdentity clientIdentity() {
+    return clientInfo.identity();
   }
 
   @Override

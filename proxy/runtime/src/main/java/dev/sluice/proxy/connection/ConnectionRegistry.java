@@ -1,7 +1,6 @@
 package dev.sluice.proxy.connection;
 
 import dev.sluice.lifecycle.quiesce.QuiesceReport;
-import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.listener.GatewayEndpoint;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.net.AcceptedConnection;
@@ -57,8 +56,7 @@ public final class ConnectionRegistry {
   private final SharedConnectionContext context;
   private final Set<ClientConnection> connections = ConcurrentHashMap.newKeySet();
 
-  /** Connections that count towards {@code maxConnections}; shared by a cluster's generations. */
-  private final AtomicInteger admittedCount;
+  private final ConnectionLimiter limiter;
 
   /** The number of concurrent {@link #tryAccept} calls. */
   private final AtomicInteger acceptsInProgress = new AtomicInteger();
@@ -69,8 +67,8 @@ public final class ConnectionRegistry {
   private volatile @Nullable DrainListener drainListener;
   private volatile @Nullable ReconnectListener reconnectListener;
 
-  public ConnectionRegistry(SharedConnectionContext context, AtomicInteger admittedCount) {
-    this.admittedCount = admittedCount;
+  public ConnectionRegistry(SharedConnectionContext context, ConnectionLimiter limiter) {
+    this.limiter = limiter;
     this.context = context;
   }
 
@@ -111,15 +109,9 @@ public final class ConnectionRegistry {
   }
 
   private void register(AcceptedConnection client, GatewayEndpoint endpoint) {
-    var connection = new ClientConnection(this, endpoint, client);
+    var connection = new ClientConnection(this, limiter, endpoint, client);
     connections.add(connection);
-    if (admittedCount.incrementAndGet() > context.limits().maxConnections()) {
-      admittedCount.decrementAndGet();
-      context.metrics().recordLimitReached(LimitType.MAX_CONNECTIONS);
-      connection.close(
-          DisconnectCause.TOO_MANY_CONNECTIONS,
-          "the virtual cluster has reached limits.maxConnections of "
-              + context.limits().maxConnections());
+    if (!connection.acquirePermit()) {
       return;
     }
     var listener = drainListener;
@@ -140,9 +132,6 @@ public final class ConnectionRegistry {
 
   /** Removes a connection that closed or was rejected by the connection limit. */
   void onClosed(ClientConnection connection, DisconnectCause cause) {
-    if (cause != DisconnectCause.TOO_MANY_CONNECTIONS) {
-      admittedCount.decrementAndGet();
-    }
     context.metrics().recordDisconnect(cause);
     remove(connection);
   }

@@ -25,6 +25,7 @@ final class ConnectionState {
   private volatile InetSocketAddress remoteAddress;
   private TrafficInterceptor interceptor = TrafficInterceptor.NONE;
   private volatile boolean served;
+  private volatile boolean authenticated;
   private volatile boolean clientInputClosed;
   private boolean closing;
   private boolean deregistered;
@@ -113,6 +114,15 @@ final class ConnectionState {
 
   void markServed() {
     served = true;
+  }
+
+  /** Returns whether the broker has accepted the client's login, or needs none. */
+  boolean isAuthenticated() {
+    return authenticated;
+  }
+
+  void setAuthenticated(boolean authenticated) {
+    this.authenticated = authenticated;
   }
 
   boolean isClientInputClosed() {

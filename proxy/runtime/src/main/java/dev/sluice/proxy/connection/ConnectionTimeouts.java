@@ -68,6 +68,11 @@ final class ConnectionTimeouts {
   }
 
   IdleStatus idleStatus(long nowNanos, NetworkConfig networkConfig, boolean awaitingResponse) {
+    if (!state.isAuthenticated()
+        && nowNanos - openedNanos > networkConfig.unauthenticatedIdleTimeout().toNanos()
+        && !state.context().upstream().allowsAnonymousClients()) {
+      return IdleStatus.UNAUTHENTICATED;
+    }
     return IdleStatus.of(
         state.wasServed(),
         awaitingResponse,

@@ -8,7 +8,9 @@ enum IdleStatus {
   /** There was no activity within the idle timeout. */
   IDLE,
   /** No request completed within the unauthenticated idle timeout. */
-  NEVER_SERVED;
+  NEVER_SERVED,
+  /** The client did not authenticate within the unauthenticated idle timeout. */
+  UNAUTHENTICATED;
 
   /**
    * Classifies a connection.

@@ -36,6 +36,7 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
   private final ConnectionState state;
   private final InFlightRequests inFlight;
   private final ClientInfo clientInfo;
+  private final ClientAuthentication authentication;
   private final ConnectionTimeouts timeouts;
   private final ReadController reads;
   private final ConnectionFilters filters;
@@ -64,7 +65,7 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
 
   private boolean clientIdentified;
 
-  /** The frame so far, if it is needed for filters, a local response or translation. */
+  /** The frame so far, if it is needed for filters, a local response or authentication. */
   private @Nullable ByteBuf buffer;
 
   private boolean filtering;
@@ -76,6 +77,7 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
       ConnectionState state,
       InFlightRequests inFlight,
       ClientInfo clientInfo,
+      ClientAuthentication authentication,
       ConnectionTimeouts timeouts,
       ReadController reads,
       ConnectionFilters filters,
@@ -84,6 +86,7 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
     this.state = state;
     this.inFlight = inFlight;
     this.clientInfo = clientInfo;
+    this.authentication = authentication;
     this.timeouts = timeouts;
     this.reads = reads;
     this.filters = filters;
@@ -117,6 +120,11 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
 
   short apiKey() {
     return headerParser.apiKey();
+  }
+
+  /** Returns the size of the parsed request, excluding its length prefix. */
+  int frameBytes() {
+    return headerParser.frameBytes();
   }
 
   short apiVersion() {
@@ -175,7 +183,7 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
     }
     if (!clientIdentified) {
       clientIdentified = true;
-      clientInfo.setIdentity(
+      clientInfo.onFirstRequest(
           ClientIdentityParser.clientId(in, index, in.writerIndex()),
           needsLocalResponse()
               ? null
@@ -233,11 +241,11 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
           ApiVersionsRewriter.unsupportedVersionResponse(
               headerParser.correlationId(), state.clientChannel().alloc()));
     }
-    if (headerParser.isSaslToken() && (streaming || filtering)) {
+    if (streaming && authentication.observes(headerParser)) {
       streaming = false;
-      if (buffer == null) {
-        buffer = Unpooled.buffer();
-      }
+      buffer = Unpooled.buffer();
+    }
+    if (headerParser.isSaslToken() && (toBroker || filtering) && buffer != null) {
       LegacySaslCodec.writeRequestHeader(buffer, headerParser);
     }
   }
@@ -260,8 +268,8 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
       buffer = null;
       if (filtering) {
         filter(frame);
-      } else if (headerParser.isSaslToken()) {
-        broker.forward(frame, 0);
+      } else if (action == RequestAction.FORWARD) {
+        observeAndForward(frame);
       } else {
         responseWriter.holdRequest(frame);
       }
@@ -269,6 +277,14 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
     if (acksZero) {
       acksZero = false;
       completedAcksZero++;
+    }
+  }
+
+  private void observeAndForward(ByteBuf request) {
+    if (authentication.onRequest(request)) {
+      broker.forward(request, 0);
+    } else {
+      request.release();
     }
   }
 
@@ -285,7 +301,7 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
   @Override
   public void onForward(ByteBuf request) {
     switch (disposition) {
-      case FORWARD -> broker.forward(request, 0);
+      case FORWARD -> observeAndForward(request);
       case FORWARD_ACKS_ZERO -> broker.forward(request, 1);
       case RESPOND_LOCALLY -> responseWriter.holdRequest(request);
     }

@@ -43,6 +43,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
   private final ReadController reads;
   private final ConnectionFilters filters;
   private final BrokerConnection broker;
+  private final AuthenticationGate gate;
   private final RequestFrameReader frameReader;
   private final Listener listener;
   private LimitsConfig limits;
@@ -63,6 +64,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
       ReadController reads,
       ConnectionFilters filters,
       BrokerConnection broker,
+      AuthenticationGate gate,
       RequestFrameReader frameReader,
       Listener listener) {
     this.state = state;
@@ -71,6 +73,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     this.reads = reads;
     this.filters = filters;
     this.broker = broker;
+    this.gate = gate;
     this.frameReader = frameReader;
     this.listener = listener;
     this.limits = state.limits();
@@ -303,8 +306,9 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
   }
 
   private boolean canForward() {
-    return frameReader.needsLocalResponse()
-        || broker.ensureReady(frameReader.apiKey(), frameReader.apiVersion());
+    return gate.tryPass(frameReader.apiKey(), frameReader.frameBytes())
+        && (frameReader.needsLocalResponse()
+            || broker.ensureReady(frameReader.apiKey(), frameReader.apiVersion()));
   }
 
   private void forward(ByteBuf chunk, int sliceStart, int sliceEnd) {

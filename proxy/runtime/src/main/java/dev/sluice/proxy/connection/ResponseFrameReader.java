@@ -3,7 +3,6 @@ package dev.sluice.proxy.connection;
 import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.protocol.DecodeMode;
 import dev.sluice.protocol.FrameValidator;
-import dev.sluice.protocol.LegacySaslCodec;
 import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.protocol.rewrite.ApiVersionsRewriter;
 import dev.sluice.protocol.rewrite.NodeEndpointsRewriter;
@@ -34,6 +33,7 @@ final class ResponseFrameReader {
   private final ConnectionState state;
   private final InFlightRequests inFlight;
   private final ClientInfo clientInfo;
+  private final ClientAuthentication authentication;
   private final ConnectionTimeouts timeouts;
   private final ConnectionFilters filters;
   private final ResponseWriter responseWriter;
@@ -68,8 +68,8 @@ final class ResponseFrameReader {
 
   private boolean filtered;
 
-  /** Whether the client expects a SASL token without a header instead of this response. */
-  private boolean saslToken;
+  /** Whether this is a SASL response, which is observed and may have to be translated. */
+  private boolean sasl;
 
   /** The number of responses completed since the last write. */
   private int completedResponses;
@@ -78,6 +78,7 @@ final class ResponseFrameReader {
       ConnectionState state,
       InFlightRequests inFlight,
       ClientInfo clientInfo,
+      ClientAuthentication authentication,
       ConnectionTimeouts timeouts,
       ConnectionFilters filters,
       ResponseWriter responseWriter,
@@ -85,6 +86,7 @@ final class ResponseFrameReader {
     this.state = state;
     this.inFlight = inFlight;
     this.clientInfo = clientInfo;
+    this.authentication = authentication;
     this.timeouts = timeouts;
     this.filters = filters;
     this.responseWriter = responseWriter;
@@ -127,8 +129,8 @@ final class ResponseFrameReader {
       throttleWriter.start(apiKey, version, bodyBytes, throttleTimeMs);
     }
     filtered = !dropping && filters.interceptsResponse(apiKey, version);
-    saslToken = !dropping && LegacySaslCodec.isTranslated(apiKey, inFlight.correlationId(position));
-    if (filtered || saslToken) {
+    sasl = !dropping && ApiRegistry.isAuthentication(apiKey);
+    if (filtered || sasl) {
       buffer = Unpooled.buffer((int) Math.min(remainingBytes, INITIAL_BUFFER_BYTES));
       return true;
     }
@@ -218,7 +220,7 @@ final class ResponseFrameReader {
       return 0;
     }
     maybeWriteThrottleTime(in, index + prefixBytes, index + count);
-    if ((filtered || saslToken) && buffer != null) {
+    if ((filtered || sasl) && buffer != null) {
       buffer.writeBytes(in, index, count);
       return 0;
     }
@@ -246,13 +248,20 @@ final class ResponseFrameReader {
     if (dropping) {
       return;
     }
+    if (sasl) {
+      authentication.onResponse(apiKey, version, Objects.requireNonNull(buffer));
+      if (state.isClosing()) {
+        release();
+        return;
+      }
+    }
     if (filtered) {
       filter();
       return;
     }
     recordResponse();
     var rewritten =
-        saslToken ? responseWriter.maybeTranslateSasl(position, takeBuffered()) : takeRewritten();
+        sasl ? responseWriter.maybeTranslateSasl(position, takeBuffered()) : takeRewritten();
     if (rewritten != null) {
       forward(rewritten);
     }

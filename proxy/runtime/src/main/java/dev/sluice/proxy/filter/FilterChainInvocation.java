@@ -3,6 +3,7 @@ package dev.sluice.proxy.filter;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import dev.sluice.filter.ClientIdentity;
 import dev.sluice.filter.CloseConnection;
 import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.Forward;
@@ -41,6 +42,8 @@ public final class FilterChainInvocation {
   public interface Connection {
     InetSocketAddress clientAddress();
 
+    ClientIdentity clientIdentity();
+
     EventLoop eventLoop();
 
     /** Sends a filter's request to this connection's broker and returns the response frame. */
@@ -78,6 +81,7 @@ public final class FilterChainInvocation {
           new FilterContext(
               header,
               connection.clientAddress(),
+              connection.clientIdentity(),
               (request, version) -> sendUpstream(senderIndex, request, version)));
     }
   }

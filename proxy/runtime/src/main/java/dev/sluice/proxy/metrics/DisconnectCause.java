@@ -18,13 +18,15 @@ public enum DisconnectCause {
   BAD_RESPONSE,
   /** The TLS handshake with the client failed. */
   TLS_FAILED,
+  /** The client did not authenticate in time, or sent another request first. */
+  UNAUTHENTICATED,
   /** A filter failed or closed the connection. */
   FILTERED,
   /** An idle timeout expired. */
   IDLE,
   /** A partial request or response timed out. */
   STALLED,
-  /** The virtual cluster was at its connection limit. */
+  /** The virtual cluster or the client's address was at its connection limit. */
   TOO_MANY_CONNECTIONS,
   /** The proxy ran out of memory. */
   OUT_OF_MEMORY,

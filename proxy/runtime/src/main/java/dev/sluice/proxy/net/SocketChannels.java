@@ -31,7 +31,7 @@ public final class SocketChannels {
     return channel.pipeline().get(SslHandler.class);
   }
 
-  static boolean isHandshaking(SocketChannel channel) {
+  public static boolean isHandshaking(SocketChannel channel) {
     var tls = sslHandler(channel);
     return tls != null && !tls.handshakeFuture().isDone();
   }

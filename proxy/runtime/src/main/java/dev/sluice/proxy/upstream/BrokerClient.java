@@ -186,10 +186,10 @@ public final class BrokerClient {
 
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) throws Exception {
-      super.userEventTriggered(ctx, event);
       if (SocketChannels.isEndOfInput(event)) {
-        onEndOfInput();
+        onEndOfInput(); // First, so that the caller can report why the connection closes.
       }
+      super.userEventTriggered(ctx, event);
     }
 
     @Override

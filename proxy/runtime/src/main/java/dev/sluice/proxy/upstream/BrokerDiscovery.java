@@ -41,6 +41,7 @@ final class BrokerDiscovery {
   private final BrokerAddressCache brokers;
   private final BrokerProber prober;
   private final boolean usesTls;
+  private final boolean usesSasl;
   private final @Nullable SaslMetadataClient saslClient;
   private final Promise<Void> firstDiscovery;
 
@@ -52,6 +53,7 @@ final class BrokerDiscovery {
   private volatile @Nullable String clusterId;
   private volatile boolean connected;
   private volatile boolean rejected;
+  private volatile boolean anonymousAllowed;
   private volatile Map<Integer, Endpoint> liveBrokers = Map.of();
 
   private @Nullable Promise<Void> pendingRefresh;
@@ -71,6 +73,7 @@ final class BrokerDiscovery {
     this.brokers = brokers;
     this.prober = prober;
     this.usesTls = usesTls;
+    this.usesSasl = credentials.isPresent() && credentials.get().usesSasl();
     this.saslClient =
         credentials.isPresent()
             ? new SaslMetadataClient(credentials.get(), network.config().connectTimeout())
@@ -163,6 +166,11 @@ final class BrokerDiscovery {
   /** Succeeds when an attempt has succeeded or, without credentials, has finished. */
   Future<Void> firstDiscovery() {
     return firstDiscovery;
+  }
+
+  /** Returns whether the last broker that was asked sent metadata without SASL. Thread-safe. */
+  boolean isAnonymousAllowed() {
+    return anonymousAllowed;
   }
 
   boolean hasCredentials() {
@@ -300,6 +308,9 @@ final class BrokerDiscovery {
   }
 
   private void onMetadata(Future<ClusterMetadata> response) {
+    if (!(response.cause() instanceof SocketTimeoutException)) {
+      anonymousAllowed = response.isSuccess() && !usesSasl;
+    }
     rejected =
         saslClient == null
             && !response.isSuccess()

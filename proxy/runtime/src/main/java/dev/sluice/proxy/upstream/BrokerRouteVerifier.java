@@ -26,7 +26,6 @@ public final class BrokerRouteVerifier {
   public enum Action {
     FORWARD,
     VERIFY,
-    WAIT,
     /** The requested broker has another address. */
     RECONNECT,
     /** The requested broker is not in the cluster's metadata. */
@@ -36,7 +35,6 @@ public final class BrokerRouteVerifier {
   private enum State {
     VERIFIED,
     UNVERIFIED,
-    VERIFYING,
     MISROUTED,
     BROKER_OFFLINE
   }
@@ -67,16 +65,8 @@ public final class BrokerRouteVerifier {
     return endpoint;
   }
 
-  public boolean isVerifying() {
-    return state == State.VERIFYING;
-  }
-
   void requireVerification() {
     state = State.UNVERIFIED;
-  }
-
-  public void onVerificationStarted() {
-    state = State.VERIFYING;
   }
 
   /** Completes verification with the broker's advertised address, or null if it has none. */
@@ -124,7 +114,6 @@ public final class BrokerRouteVerifier {
     return switch (state) {
       case VERIFIED -> Action.FORWARD;
       case UNVERIFIED -> handshake ? Action.FORWARD : Action.VERIFY;
-      case VERIFYING -> Action.WAIT;
       case MISROUTED -> Action.RECONNECT;
       case BROKER_OFFLINE -> handshake || bootstrap ? Action.FORWARD : Action.REJECT;
     };

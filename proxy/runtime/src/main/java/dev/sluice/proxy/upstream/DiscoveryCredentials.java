@@ -119,6 +119,10 @@ public final class DiscoveryCredentials {
     return SecurityProtocol.forName(configured);
   }
 
+  boolean usesSasl() {
+    return protocol == SecurityProtocol.SASL_SSL || protocol == SecurityProtocol.SASL_PLAINTEXT;
+  }
+
   private void validate(boolean loadStores) throws InitializationException {
     AbstractConfig config;
     try {
@@ -146,7 +150,7 @@ public final class DiscoveryCredentials {
                 secrets.add(value.toString());
               }
             });
-    if (protocol == SecurityProtocol.SASL_SSL || protocol == SecurityProtocol.SASL_PLAINTEXT) {
+    if (usesSasl()) {
       validateJaas(config);
     }
     secrets.removeIf(value -> value.isBlank() || value.equals("true") || value.equals("false"));

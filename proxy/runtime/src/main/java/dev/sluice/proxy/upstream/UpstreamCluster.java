@@ -143,6 +143,16 @@ public final class UpstreamCluster {
     return !discovery.hasCredentials() && clusterId().isPresent();
   }
 
+  /** Returns whether the listener is known not to require SASL. Thread-safe. */
+  public boolean allowsAnonymousClients() {
+    return discovery.isAnonymousAllowed();
+  }
+
+  /** Returns whether a discovery without credentials has yet to finish. Thread-safe. */
+  public boolean isFirstAnonymousDiscoveryPending() {
+    return !discovery.hasCredentials() && !discovery.firstDiscovery().isDone();
+  }
+
   /** Releases the login of the discovery credentials. Does not block. */
   public void close() {
     discovery.close();
@@ -183,7 +193,8 @@ public final class UpstreamCluster {
     return discovery.refreshUnlessRejected();
   }
 
-  void onBrokerRecovered() {
+  /** See {@link BrokerDiscovery#clearRejection}. */
+  public void retryAnonymousDiscovery() {
     discovery.clearRejection();
   }
 

@@ -113,7 +113,7 @@ public final class UpstreamHealthMonitor {
     if (tracker.onProbeComplete(address, error, network.clock().instant())) {
       logChange(address, error);
       if (error.isEmpty()) {
-        source.onBrokerRecovered();
+        source.retryAnonymousDiscovery();
       }
     }
     publish();

@@ -13,6 +13,7 @@ import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.localcluster.IssuedCertificate;
 import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.ConfigOverrides;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
@@ -23,6 +24,8 @@ import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
+import dev.sluice.proxy.config.LimitType;
+import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.metrics.SniRejectReason;
@@ -75,6 +78,24 @@ class SniPortTest {
       secondClient.write(KafkaFrames.heartbeat(1));
       assertThat(secondClient.readFrame()).isEqualTo(KafkaFrames.opaqueResponse(1, 3));
       assertThat(proxy.proxy().virtualCluster(TWO).orElseThrow().connections()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void shouldLimitConnectionsPerAddressAndRecordHostName() throws Exception {
+    var limits = new LimitsConfig(1 << 20, 10, 10, 1);
+    try (var broker = StubBroker.echo();
+        var proxy = start(ConfigOverrides.withLimits(cluster(ONE, broker), limits));
+        var first = new TestSocket(tls.connect(address, "one.example"))) {
+      first.write(KafkaFrames.heartbeat(1)).readFrame();
+      assertThat(proxy.onlyConnection().identity().sniHostName()).contains("one.example");
+      assertThat(proxy.onlyConnection().identity().isAuthenticated()).isFalse();
+
+      try (var second = new TestSocket(tls.connect(address, "broker-1.one.example"))) {
+        assertThatThrownBy(() -> second.write(KafkaFrames.heartbeat(1)).readFrame())
+            .isInstanceOf(IOException.class);
+      }
+      assertThat(proxy.limitReachedCount(LimitType.MAX_CONNECTIONS_PER_ADDRESS)).isEqualTo(1);
     }
   }
 

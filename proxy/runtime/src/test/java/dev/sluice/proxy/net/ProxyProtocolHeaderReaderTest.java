@@ -6,11 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.localcluster.FreePorts;
+import dev.sluice.proxy.ConfigOverrides;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
+import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import java.nio.charset.StandardCharsets;
@@ -97,6 +99,29 @@ class ProxyProtocolHeaderReaderTest {
     }
   }
 
+  @Test
+  void shouldLimitConnectionsPerAddressInHeader() throws Exception {
+    var request = KafkaFrames.heartbeat(1);
+    try (var broker = StubBroker.echo();
+        var proxy = start(broker, ProxyProtocol.REQUIRED, new LimitsConfig(1 << 20, 10, 10, 1))) {
+      try (var first = proxy.connect();
+          var otherAddress = proxy.connect();
+          var sameAddress = proxy.connect()) {
+        first.write(VERSION_1).write(request).readFrame();
+        otherAddress.write(VERSION_2).write(request).readFrame();
+        assertThat(sameAddress.write(KafkaFrames.concat(VERSION_1, request)).readToEnd()).isEmpty();
+      }
+      proxy.awaitNoConnections();
+      assertThat(proxy.log().connectionWarnings())
+          .singleElement()
+          .asString()
+          .contains("limits.maxConnectionsPerAddress of 1", "192.0.2.7");
+      try (var later = proxy.connect()) {
+        later.write(VERSION_1).write(request).readFrame();
+      }
+    }
+  }
+
   private static String warningAfterSending(ProxyProtocol mode, byte[]... chunks) throws Exception {
     try (var broker = StubBroker.echo();
         var proxy = start(broker, mode);
@@ -110,13 +135,17 @@ class ProxyProtocolHeaderReaderTest {
   }
 
   private static ProxyFixture start(StubBroker broker, ProxyProtocol mode) {
+    return start(broker, mode, LimitsConfig.DEFAULT);
+  }
+
+  private static ProxyFixture start(StubBroker broker, ProxyProtocol mode, LimitsConfig limits) {
     var plain =
         ProxyFixture.clusterConfig(
             ProxyFixture.NAME, broker.endpoint(), FreePorts.allocateRange(ProxyFixture.NODES + 1));
     var gateway = plain.gateways().getFirst();
     var cluster =
         withGateways(
-            plain,
+            ConfigOverrides.withLimits(plain, limits),
             List.of(
                 new GatewayConfig(
                     gateway.name(),

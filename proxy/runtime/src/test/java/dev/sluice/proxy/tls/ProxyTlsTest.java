@@ -364,7 +364,7 @@ class ProxyTlsTest {
   }
 
   private static StubBroker tlsBroker(ServerSocket socket) {
-    return new StubBroker(socket, StubBroker::echo, _ -> {});
+    return new StubBroker(socket, StubBroker::echo, StubBroker::advertiseNothing);
   }
 
   private static Certificate peerCertificate(SSLSocket socket) throws SSLException {

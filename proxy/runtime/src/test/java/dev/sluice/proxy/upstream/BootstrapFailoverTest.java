@@ -147,7 +147,9 @@ class BootstrapFailoverTest {
   void shouldSkipServerThatHangsInTlsHandshake() throws Exception {
     var tls = new ProxyTlsFixture(directory);
     first.setHung(true);
-    try (var broker = new StubBroker(tls.listen(tls.issue("broker")), StubBroker::echo, _ -> {});
+    try (var broker =
+            new StubBroker(
+                tls.listen(tls.issue("broker")), StubBroker::echo, StubBroker::advertiseNothing);
         var proxy =
             serving(withTls(config(first.endpoint(), broker.endpoint()), tls.clientConfig()))) {
       assertEchoedAt(proxy.bootstrap());
@@ -252,7 +254,8 @@ class BootstrapFailoverTest {
   private static StubBroker echoAtSecondAddress(int port) throws IOException {
     var address = InetAddress.ofLiteral("127.0.0.2");
     assumeThatCode(() -> new ServerSocket(0, 1, address).close()).doesNotThrowAnyException();
-    return new StubBroker(new ServerSocket(port, 100, address), StubBroker::echo, _ -> {});
+    return new StubBroker(
+        new ServerSocket(port, 100, address), StubBroker::echo, StubBroker::advertiseNothing);
   }
 
   private static Endpoint twoAddresses(int port) {

@@ -34,6 +34,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -108,14 +109,19 @@ class UpstreamHealthMonitorTest {
   void shouldLearnBrokersOfSaslClusterFromClient() throws Exception {
     try (var broker =
             new StubBroker(
-                peer ->
-                    peer.write(metadata(KafkaFrames.correlationIdOfRequest(peer.readFrame()), "a"))
-                        .readToEnd(),
+                peer -> {
+                  peer.write(KafkaFrames.echoResponse(peer.readFrame()));
+                  while (peer.awaitData()) {
+                    peer.write(metadata(KafkaFrames.correlationIdOfRequest(peer.readFrame()), "a"));
+                  }
+                },
                 _ -> {});
         var proxy = ProxyFixture.serving(broker)) {
       awaitBrokers(proxy, "bootstrap up");
       advertised.putAll(Map.of(1, broker.endpoint(), 2, refusing));
       try (var client = proxy.connect()) {
+        var login = new SaslAuthenticateRequestData();
+        client.write(KafkaFrames.request(ApiKeys.SASL_AUTHENTICATE, 2, 0, login)).readFrame();
         var request = new MetadataRequestData();
         client.write(KafkaFrames.request(ApiKeys.METADATA, MetadataProbeCodec.VERSION, 1, request));
         client.readFrame();

@@ -1,0 +1,125 @@
+package dev.sluice.proxy.connection;
+
+import dev.sluice.protocol.ApiRegistry;
+import dev.sluice.protocol.MetadataProbeCodec.ClusterMetadata;
+import dev.sluice.protocol.rewrite.ApiVersionsRewriter;
+import dev.sluice.proxy.connection.ReadController.PauseReason;
+import dev.sluice.proxy.metrics.DisconnectCause;
+import io.netty.util.concurrent.Future;
+
+/**
+ * Lets only small ApiVersions and SASL requests pass, one at a time, until the client has
+ * authenticated. It decides from the header, so nothing else is buffered or decoded.
+ *
+ * <p>The proxy may not know that the listener needs no authentication, or that an exchange in an
+ * unknown mechanism has ended. It therefore holds any other request back and sends Metadata on the
+ * client's broker connection. A broker serves that only if it would serve the client.
+ *
+ * <p>Not thread-safe; use only on the connection's event loop.
+ */
+final class AuthenticationGate {
+
+  private final ConnectionState state;
+  private final InFlightRequests inFlight;
+  private final ClientInfo clientInfo;
+  private final ClientAuthentication authentication;
+  private final ReadController reads;
+  private final BrokerConnection broker;
+  private final ConnectionErrorListener listener;
+
+  /** Whether the last request was a SASL request, whose response may change the identity. */
+  private boolean afterSaslRequest;
+
+  AuthenticationGate(
+      ConnectionState state,
+      InFlightRequests inFlight,
+      ClientInfo clientInfo,
+      ClientAuthentication authentication,
+      ReadController reads,
+      BrokerConnection broker,
+      ConnectionErrorListener listener) {
+    this.state = state;
+    this.inFlight = inFlight;
+    this.clientInfo = clientInfo;
+    this.authentication = authentication;
+    this.reads = reads;
+    this.broker = broker;
+    this.listener = listener;
+  }
+
+  /**
+   * Returns whether a request may start now. Otherwise reads are paused until it is worth asking
+   * again, or the connection is closed.
+   */
+  boolean tryPass(short apiKey, int frameBytes) {
+    boolean sasl = ApiRegistry.isAuthentication(apiKey);
+    return (!sasl && !afterSaslRequest && state.isAuthenticated())
+        || check(apiKey, frameBytes, sasl);
+  }
+
+  private boolean check(short apiKey, int frameBytes, boolean sasl) {
+    if (!state.isAuthenticated()) {
+      authentication.beforeRequest();
+    }
+    if (state.isClosing()) {
+      return false;
+    }
+    if ((afterSaslRequest || !state.isAuthenticated()) && !inFlight.isEmpty()) {
+      reads.pause(PauseReason.AWAITING_RESPONSES); // Resumed after each response.
+      return false;
+    }
+    afterSaslRequest = sasl;
+    if (authentication.hasFailed()) {
+      reject(apiKey);
+      return false;
+    }
+    if (!sasl && state.isAuthenticated()) {
+      return true;
+    }
+    if (!sasl && (apiKey != ApiVersionsRewriter.API_KEY || authentication.isExchangeInProgress())) {
+      verify(apiKey);
+      return false;
+    }
+    if (frameBytes > ClientAuthentication.MAX_REQUEST_BYTES) {
+      listener.onCloseRequired(
+          DisconnectCause.BAD_REQUEST,
+          "%s request of %d bytes exceeds the limit of %d bytes for authentication"
+              .formatted(
+                  ApiRegistry.name(apiKey), frameBytes, ClientAuthentication.MAX_REQUEST_BYTES));
+      return false;
+    }
+    return true;
+  }
+
+  private void verify(short apiKey) {
+    if (!broker.ensureConnected()) {
+      return;
+    }
+    var upstream = state.context().upstream();
+    if (!clientInfo.hasAuthenticated() && upstream.isFirstAnonymousDiscoveryPending()) {
+      broker.pauseUntil(upstream.firstDiscovery()); // It answers the question for all connections.
+    } else {
+      broker.requestMetadata(response -> onMetadata(apiKey, response));
+    }
+  }
+
+  private void onMetadata(short apiKey, Future<ClusterMetadata> response) {
+    // During an exchange, Kafka sends an empty response before it closes the connection.
+    if (!response.isSuccess()
+        || (response.getNow().brokers().isEmpty() && response.getNow().clusterId().isEmpty())) {
+      reject(apiKey);
+      return;
+    }
+    if (!clientInfo.hasAuthenticated()) {
+      state.context().upstream().retryAnonymousDiscovery();
+    }
+    authentication.onVerified();
+  }
+
+  private void reject(short apiKey) {
+    listener.onCloseRequired(
+        DisconnectCause.UNAUTHENTICATED,
+        "the client sent %s without authenticating, and the broker did not serve the connection. Check the client's security.protocol and SASL settings."
+            .formatted(ApiRegistry.name(apiKey)));
+  }
+}
