@@ -1,7 +1,5 @@
 package dev.sluice.filters.audit;
 
-import dev.sluice.filter.RequestHeader;
-import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
 
@@ -9,11 +7,14 @@ import java.util.Map;
 sealed interface AuditLogEntry {
 
   /** A request and the resources that it names. */
-  record Request(RequestHeader header, InetSocketAddress clientAddress, List<String> resources)
-      implements AuditLogEntry {}
+  record Request(List<String> resources, boolean validateOnly) implements AuditLogEntry {}
 
-  /** A response and the count of each error code in it, including {@code NONE}. */
-  record Response(
-      RequestHeader header, InetSocketAddress clientAddress, Map<String, Integer> errorCounts)
+  /**
+   * A response.
+   *
+   * @param errorCounts the count of each error code, including {@code NONE}
+   * @param results the error code of each resource
+   */
+  record Response(Map<String, Integer> errorCounts, List<String> results)
       implements AuditLogEntry {}
 }

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
@@ -20,9 +20,9 @@ import org.apache.kafka.common.requests.AbstractResponse;
 final class AuditLogFilter implements Filter {
 
   private final Set<ApiKeys> auditedApis;
-  private final Consumer<AuditLogEntry> sink;
+  private final BiConsumer<FilterContext, AuditLogEntry> sink;
 
-  AuditLogFilter(Set<ApiKeys> auditedApis, Consumer<AuditLogEntry> sink) {
+  AuditLogFilter(Set<ApiKeys> auditedApis, BiConsumer<FilterContext, AuditLogEntry> sink) {
     this.auditedApis = auditedApis;
     this.sink = sink;
   }
@@ -39,8 +39,9 @@ final class AuditLogFilter implements Filter {
   @Override
   public CompletionStage<RequestFilterResult> onRequest(FilterContext context, ApiMessage request) {
     sink.accept(
+        context,
         new AuditLogEntry.Request(
-            context.header(), context.clientAddress(), ResourceNameExtractor.extract(request)));
+            ResourceNameExtractor.extract(request), ResourceNameExtractor.isValidateOnly(request)));
     return RequestFilterResult.forward(request);
   }
 
@@ -48,10 +49,9 @@ final class AuditLogFilter implements Filter {
   public CompletionStage<ResponseFilterResult> onResponse(
       FilterContext context, ApiMessage response) {
     sink.accept(
+        context,
         new AuditLogEntry.Response(
-            context.header(),
-            context.clientAddress(),
-            errorCounts(response, context.apiVersion())));
+            errorCounts(response, context.apiVersion()), ResourceNameExtractor.extract(response)));
     return ResponseFilterResult.forward(response);
   }
 

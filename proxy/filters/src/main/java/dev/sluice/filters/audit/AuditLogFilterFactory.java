@@ -1,10 +1,14 @@
 package dev.sluice.filters.audit;
 
+import dev.sluice.filter.ClientIdentity;
+import dev.sluice.filter.ClientIdentity.SaslLogin;
 import dev.sluice.filter.Filter;
+import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.FilterFactory;
 import dev.sluice.filter.FilterFactoryContext;
 import dev.sluice.filter.Setting;
 import dev.sluice.filter.Settings;
+import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
@@ -14,6 +18,7 @@ import org.apache.kafka.common.message.ApiMessageType.ListenerType;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.spi.LoggingEventBuilder;
 
 /** Creates {@code AuditLog} filters, which log requests and their results. */
 public final class AuditLogFilterFactory implements FilterFactory {
@@ -38,7 +43,19 @@ public final class AuditLogFilterFactory implements FilterFactory {
           ApiKeys.ALTER_CLIENT_QUOTAS,
           ApiKeys.ALTER_USER_SCRAM_CREDENTIALS,
           ApiKeys.UPDATE_FEATURES,
-          ApiKeys.UNREGISTER_BROKER);
+          ApiKeys.UNREGISTER_BROKER,
+          ApiKeys.ALTER_REPLICA_LOG_DIRS,
+          ApiKeys.CREATE_DELEGATION_TOKEN,
+          ApiKeys.RENEW_DELEGATION_TOKEN,
+          ApiKeys.EXPIRE_DELEGATION_TOKEN,
+          ApiKeys.WRITE_TXN_MARKERS,
+          ApiKeys.ADD_RAFT_VOTER,
+          ApiKeys.REMOVE_RAFT_VOTER,
+          ApiKeys.ALTER_SHARE_GROUP_OFFSETS,
+          ApiKeys.DELETE_SHARE_GROUP_OFFSETS);
+
+  /** Log collectors split or drop long lines; journald's default limit is 48 KiB. */
+  private static final int MAX_ITEM_CHARS_PER_RECORD = 8 * 1024;
 
   /** The APIs to audit. */
   public static final Setting<List<String>> APIS =
@@ -66,7 +83,8 @@ public final class AuditLogFilterFactory implements FilterFactory {
   public Filter create(Settings settings, FilterFactoryContext context) {
     var auditedApis = EnumSet.noneOf(ApiKeys.class);
     settings.get(APIS).forEach(name -> findApi(name).ifPresent(auditedApis::add));
-    return new AuditLogFilter(auditedApis, entry -> log(entry, context));
+    return new AuditLogFilter(
+        auditedApis, (request, entry) -> log(context.virtualCluster(), request, entry));
   }
 
   private static Optional<ApiKeys> findApi(String name) {
@@ -76,26 +94,76 @@ public final class AuditLogFilterFactory implements FilterFactory {
         .findFirst();
   }
 
-  private static void log(AuditLogEntry entry, FilterFactoryContext context) {
-    switch (entry) {
-      case AuditLogEntry.Request(var header, var client, var resources) ->
-          LOG.atInfo()
-              .addKeyValue("virtualCluster", context.virtualCluster())
-              .addKeyValue("client", client)
-              .addKeyValue("clientId", header.clientId())
-              .addKeyValue("correlationId", header.correlationId())
-              .addKeyValue("api", ApiKeys.forId(header.apiKey()).name)
-              .addKeyValue("resources", resources)
-              .log("Request");
-      case AuditLogEntry.Response(var header, var client, var errorCounts) ->
-          LOG.atInfo()
-              .addKeyValue("virtualCluster", context.virtualCluster())
-              .addKeyValue("client", client)
-              .addKeyValue("clientId", header.clientId())
-              .addKeyValue("correlationId", header.correlationId())
-              .addKeyValue("api", ApiKeys.forId(header.apiKey()).name)
-              .addKeyValue("outcomes", errorCounts)
-              .log("Response");
+  private static void log(String virtualCluster, FilterContext context, AuditLogEntry entry) {
+    var parts =
+        split(
+            switch (entry) {
+              case AuditLogEntry.Request request -> request.resources();
+              case AuditLogEntry.Response response -> response.results();
+            });
+    for (int i = 0; i < parts.size(); i++) {
+      var event = newEvent(virtualCluster, context);
+      if (parts.size() > 1) {
+        event = event.addKeyValue("part", (i + 1) + "/" + parts.size());
+      }
+      switch (entry) {
+        case AuditLogEntry.Request request ->
+            (request.validateOnly() ? event.addKeyValue("validateOnly", true) : event)
+                .addKeyValue("resources", parts.get(i))
+                .log("Request");
+        case AuditLogEntry.Response response ->
+            event
+                .addKeyValue("outcomes", response.errorCounts())
+                .addKeyValue("results", parts.get(i))
+                .log("Response");
+      }
     }
+  }
+
+  /** Returns at least one part. An item is never split. */
+  private static List<List<String>> split(List<String> items) {
+    var parts = new ArrayList<List<String>>();
+    int start = 0;
+    long chars = 0;
+    for (int i = 0; i < items.size(); i++) {
+      if (chars >= MAX_ITEM_CHARS_PER_RECORD) {
+        parts.add(items.subList(start, i));
+        start = i;
+        chars = 0;
+      }
+      chars += items.get(i).length() + ", ".length();
+    }
+    parts.add(items.subList(start, items.size()));
+    return parts;
+  }
+
+  private static LoggingEventBuilder newEvent(String virtualCluster, FilterContext context) {
+    var identity = context.clientIdentity();
+    var header = context.header();
+    var event =
+        LOG.atInfo()
+            .addKeyValue("virtualCluster", virtualCluster)
+            .addKeyValue("principal", principal(identity));
+    event = addIfPresent(event, "mechanism", identity.sasl().map(SaslLogin::mechanism));
+    event = addIfPresent(event, "tokenId", identity.sasl().flatMap(SaslLogin::delegationTokenId));
+    event = addIfPresent(event, "certificate", identity.certificateSubject());
+    return event
+        .addKeyValue("client", context.clientAddress())
+        .addKeyValue("clientId", header.clientId())
+        .addKeyValue("correlationId", header.correlationId())
+        .addKeyValue("api", ApiKeys.forId(header.apiKey()).name);
+  }
+
+  /** Names have Kafka's prefix, so no user can be mistaken for an anonymous or unknown one. */
+  private static String principal(ClientIdentity identity) {
+    return identity
+        .principal()
+        .map("User:"::concat)
+        .orElse(identity.isAuthenticated() ? "UNKNOWN" : "ANONYMOUS");
+  }
+
+  private static LoggingEventBuilder addIfPresent(
+      LoggingEventBuilder event, String key, Optional<String> value) {
+    return value.isPresent() ? event.addKeyValue(key, value.get()) : event;
   }
 }

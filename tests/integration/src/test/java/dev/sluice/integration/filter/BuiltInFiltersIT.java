@@ -161,8 +161,11 @@ class BuiltInFiltersIT {
         .untilAsserted(
             () ->
                 assertThat(auditLog.messagesContaining(topic))
+                    .anyMatch(line -> line.contains("[" + topic + "=TOPIC_ALREADY_EXISTS]"))
+                    .filteredOn(line -> line.startsWith("Request "))
                     .hasSize(3)
                     .allMatch(line -> line.startsWith("Request virtualCluster=" + CLUSTER))
+                    .allMatch(line -> line.contains("principal=ANONYMOUS"))
                     .allMatch(line -> line.contains("clientId=adminclient-")));
     assertThat(auditLog.messages)
         .anyMatch(line -> line.contains("api=CreateTopics outcomes={TOPIC_ALREADY_EXISTS=1}"))

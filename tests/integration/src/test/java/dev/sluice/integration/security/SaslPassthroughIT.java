@@ -114,8 +114,7 @@ class SaslPassthroughIT {
     }
   }
 
-  private static Map<String, String> clientConfig(
-      TlsTestBroker kafka, String mechanism, String password) {
+  static Map<String, String> clientConfig(TlsTestBroker kafka, String mechanism, String password) {
     var config = new HashMap<>(kafka.tlsClientConfig());
     config.put("security.protocol", "SASL_SSL");
     config.put("sasl.mechanism", mechanism);

@@ -62,7 +62,8 @@ final class TlsTestBroker implements AutoCloseable {
       return context
           .getRoot()
           .getStore(Namespace.create(TlsTestBroker.class))
-          .computeIfAbsent("secure", _ -> start(), TlsTestBroker.class);
+          .computeIfAbsent(
+              "secure", _ -> start(LocalClusterConfig.combined(1)), TlsTestBroker.class);
     }
   }
 
@@ -81,14 +82,15 @@ final class TlsTestBroker implements AutoCloseable {
     this.clientCertificate = authority.issue("client", "dns:client.sluice.test");
   }
 
-  private static TlsTestBroker start() {
+  /** Starts a broker that the caller closes. */
+  static TlsTestBroker start(LocalClusterConfig singleNode) {
     try {
       var dir = Files.createTempDirectory("sluice-tls");
       var authority = TestCertificateAuthority.create("integration");
       var trust = authority.root().writeTrustStore(dir.resolve("trust.p12"), "PKCS12", PASSWORD);
       var brokerCertificate = authority.issue("server", "ip:127.0.0.1", "dns:localhost");
       var clusterConfig =
-          LocalClusterConfig.combined(1)
+          singleNode
               .withListener(TLS_LISTENER, "SSL")
               .withListener(MTLS_LISTENER, "SSL")
               .withListener(SASL_LISTENER, "SASL_SSL");
