@@ -109,7 +109,7 @@ class ProxyConfigLoaderTest {
                 drainTimeout: 0s
                 drain: { throttleTime: 60ms, reconnectWait: 1s }
                 target: { cluster: east }
-                limits: { maxFrameSize: 64KiB, maxConnections: 7, maxInFlightRequests: 3 }
+                limits: { maxFrameSize: 64KiB, maxConnections: 7, maxInFlightRequests: 3, maxConnectionsPerAddress: 2 }
                 gateways:
                   - name: local
                     portIdentifiesNode:
@@ -166,7 +166,7 @@ class ProxyConfigLoaderTest {
                         9300,
                         List.of(new NodeIdRange("a", 0, 1), new NodeIdRange("b", 5, 5)),
                         "broker-$(nodeId).kafka.example")),
-                new LimitsConfig(65_536, 7, 3)));
+                new LimitsConfig(65_536, 7, 3, 2)));
   }
 
   @Test
