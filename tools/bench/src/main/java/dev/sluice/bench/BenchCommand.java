@@ -109,6 +109,12 @@ final class BenchCommand implements Callable<Integer> {
           "Producer linger.ms for the latency workload and its calibration (default: ${DEFAULT-VALUE}).")
   private int lingerMs;
 
+  @Option(
+      names = "--baseline",
+      paramLabel = "FILE",
+      description = "The bin/sluice of another build, which runs as the variant baseline.")
+  private @Nullable Path baseline;
+
   /** The hidden options are set by the launcher script. */
   @Option(names = "--sluice", hidden = true, required = true)
   private Path sluice = Path.of("");
@@ -133,7 +139,7 @@ final class BenchCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    var binaries = VariantBinaries.find(sluice, peers);
+    var binaries = VariantBinaries.find(sluice, peers).withBaseline(Optional.ofNullable(baseline));
     var config = buildConfig(binaries);
     var report = new BenchReport(config, binaries, revision);
     publish(PerformancePage.HEADER_SECTION, report.header());

@@ -32,7 +32,10 @@ class BenchmarkRunnerIT {
   void shouldRunAllWorkloadsWithoutLeakingProcesses() throws Exception {
     var binaries = VariantBinaries.find(launcher(), Path.of("peers"));
     var variants =
-        Stream.of(ProxyVariant.values()).filter(variant -> isAvailable(variant, binaries)).toList();
+        Stream.of(ProxyVariant.values())
+            .filter(variant -> variant != ProxyVariant.BASELINE)
+            .filter(variant -> isAvailable(variant, binaries))
+            .toList();
     var config =
         new BenchConfig(
             GIGABYTES,

@@ -14,6 +14,8 @@ public enum ProxyVariant {
   SLUICE,
   /** Sluice with one filter that handles only Metadata. */
   FILTERED,
+  /** Another build of Sluice, without filters. */
+  BASELINE,
   /** HAProxy in TCP mode. */
   HAPROXY,
   /** Kroxylicious without filters. */

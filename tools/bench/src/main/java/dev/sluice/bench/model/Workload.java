@@ -1,5 +1,6 @@
 package dev.sluice.bench.model;
 
+import static dev.sluice.bench.model.ProxyVariant.BASELINE;
 import static dev.sluice.bench.model.ProxyVariant.DIRECT;
 import static dev.sluice.bench.model.ProxyVariant.DIRECT2;
 import static dev.sluice.bench.model.ProxyVariant.FILTERED;
@@ -19,13 +20,13 @@ public enum Workload {
       "1,000-byte records in batches of 64 KiB",
       new RecordProfile(1_000, 1, 1),
       BackendType.BROKER,
-      List.of(DIRECT, DIRECT2, RELAY, SLUICE, HAPROXY, KROXYLICIOUS)),
+      List.of(DIRECT, DIRECT2, RELAY, SLUICE, BASELINE, HAPROXY, KROXYLICIOUS)),
   /** Every record is a batch. */
   LARGE(
       "1 MiB records",
       new RecordProfile(1 << 20, 1, 1),
       BackendType.BROKER,
-      List.of(DIRECT, DIRECT2, RELAY, SLUICE, HAPROXY, KROXYLICIOUS)),
+      List.of(DIRECT, DIRECT2, RELAY, SLUICE, BASELINE, HAPROXY, KROXYLICIOUS)),
   /** Many partitions, which means small batches and large responses. */
   TINY(
       "100-byte records over 1,000 partitions",
@@ -37,7 +38,7 @@ public enum Workload {
       "1,000-byte records, TLS to clients and to the broker",
       new RecordProfile(1_000, 1, 0.4),
       BackendType.TLS_BROKER,
-      List.of(DIRECT, SLUICE, HAPROXY, KROXYLICIOUS)),
+      List.of(DIRECT, SLUICE, BASELINE, HAPROXY, KROXYLICIOUS)),
   /** The overhead of a filter that does not handle Produce or Fetch. */
   FILTER(
       "1,000-byte records, one filter that decodes Metadata only",
@@ -55,7 +56,7 @@ public enum Workload {
       "stub broker, 64 KiB and 1 KiB Produce requests, five in flight",
       RecordProfile.NONE,
       BackendType.STUB,
-      List.of(DIRECT, RELAY, SLUICE, HAPROXY, KROXYLICIOUS)),
+      List.of(DIRECT, RELAY, SLUICE, BASELINE, HAPROXY, KROXYLICIOUS)),
   /** Memory per idle connection. */
   IDLE(
       "idle connections, with new processes in each round",

@@ -13,10 +13,12 @@ import java.util.stream.Stream;
  * The locations of the programs that variants run.
  *
  * @param sluice the launcher of the distribution
+ * @param baseline the launcher of another build to compare with, if any
  * @param haproxy the HAProxy executable, if installed
  * @param kroxylicious the directory with its POM and resolved class path, if fetched
  */
-public record VariantBinaries(Path sluice, Optional<Path> haproxy, Optional<Path> kroxylicious) {
+public record VariantBinaries(
+    Path sluice, Optional<Path> baseline, Optional<Path> haproxy, Optional<Path> kroxylicious) {
 
   private static final String CLASS_PATH = "target/class-path";
   private static final Pattern VERSION = Pattern.compile("kroxylicious-runtime-([\\w.]+)\\.jar");
@@ -33,12 +35,17 @@ public record VariantBinaries(Path sluice, Optional<Path> haproxy, Optional<Path
     String path = System.getenv().getOrDefault("PATH", "") + File.pathSeparator + SBIN_DIRS;
     return new VariantBinaries(
         sluice,
+        Optional.empty(),
         Stream.of(path.split(File.pathSeparator, -1))
             .map(dir -> Path.of(dir, "haproxy"))
             .filter(Files::isExecutable)
             .findFirst(),
         Optional.of(peers.resolve("kroxylicious"))
             .filter(dir -> Files.isReadable(dir.resolve(CLASS_PATH))));
+  }
+
+  public VariantBinaries withBaseline(Optional<Path> launcher) {
+    return new VariantBinaries(sluice, launcher, haproxy, kroxylicious);
   }
 
   String kroxyliciousClassPath() throws IOException {
@@ -68,6 +75,9 @@ public record VariantBinaries(Path sluice, Optional<Path> haproxy, Optional<Path
 
   /** Returns why a variant cannot run on this machine, or empty if it can. */
   public Optional<String> unavailableReason(ProxyVariant variant) {
+    if (variant == ProxyVariant.BASELINE && baseline.filter(Files::isExecutable).isEmpty()) {
+      return Optional.of("--baseline does not name the bin/sluice of another build");
+    }
     if (variant == ProxyVariant.HAPROXY && haproxy.isEmpty()) {
       return Optional.of("haproxy is not installed");
     }

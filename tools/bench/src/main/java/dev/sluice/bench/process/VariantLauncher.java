@@ -5,6 +5,7 @@ import dev.sluice.bench.model.ProxyVariant;
 import dev.sluice.bench.model.VariantBackendPair;
 import dev.sluice.bench.stub.RelayMain;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -57,8 +58,9 @@ public record VariantLauncher(
       throws IOException {
     return switch (variant) {
       case RELAY -> relayCommand(configs, port);
-      case SLUICE -> sluiceCommand(configs, port, false);
-      case FILTERED -> sluiceCommand(configs, port, true);
+      case SLUICE -> sluiceCommand(binaries.sluice(), configs, port, false);
+      case BASELINE -> sluiceCommand(binaries.baseline().orElseThrow(), configs, port, false);
+      case FILTERED -> sluiceCommand(binaries.sluice(), configs, port, true);
       case HAPROXY ->
           List.of(
               binaries.haproxy().orElseThrow().toString(),
@@ -99,8 +101,8 @@ public record VariantLauncher(
     return command;
   }
 
-  private List<String> sluiceCommand(VariantConfigs configs, int port, boolean filtered)
-      throws IOException {
+  private List<String> sluiceCommand(
+      Path launcher, VariantConfigs configs, int port, boolean filtered) throws IOException {
     var command = new ArrayList<String>();
     if (!jvmOptions.isEmpty()) {
       var options = new ArrayList<>(jvmOptions);
@@ -109,7 +111,7 @@ public record VariantLauncher(
     }
     command.addAll(
         List.of(
-            binaries.sluice().toString(),
+            launcher.toString(),
             "proxy",
             "-c",
             configs.writeSluiceConfig(port, filtered).toString()));
