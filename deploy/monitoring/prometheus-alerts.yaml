@@ -161,7 +161,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is closing connections because it ran out of buffer memory"
-          description: "Slow clients can exhaust buffer memory. Raise -XX:MaxDirectMemorySize in JAVA_OPTS, or lower limits.maxConnections."
+          description: "A virtual cluster far exceeded limits.maxMemory, or the JVM ran out of memory. Raise -Xmx in JAVA_OPTS, or lower limits.maxConnections."
           runbook: docs/troubleshooting.md#clients-are-disconnected
 
       - alert: SluiceFailureWebhookNotDelivered

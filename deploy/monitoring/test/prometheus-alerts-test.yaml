@@ -178,7 +178,7 @@ tests:
           - exp_labels: { severity: warning, instance: "a:9190" }
             exp_annotations:
               summary: "a:9190 is closing connections because it ran out of buffer memory"
-              description: "Slow clients can exhaust buffer memory. Raise -XX:MaxDirectMemorySize in JAVA_OPTS, or lower limits.maxConnections."
+              description: "A virtual cluster far exceeded limits.maxMemory, or the JVM ran out of memory. Raise -Xmx in JAVA_OPTS, or lower limits.maxConnections."
               runbook: docs/troubleshooting.md#clients-are-disconnected
       - { alertname: SluiceBufferMemoryExhausted, eval_time: 25m, exp_alerts: [] }
 

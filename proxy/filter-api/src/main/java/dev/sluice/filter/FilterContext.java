@@ -14,6 +14,7 @@ public final class FilterContext {
   private final InetSocketAddress clientAddress;
   private final ClientIdentity clientIdentity;
   private final FilterKafkaClient upstream;
+  private final FilterExecutor executor;
 
   private @Nullable Object attachment;
 
@@ -34,7 +35,18 @@ public final class FilterContext {
       InetSocketAddress clientAddress,
       ClientIdentity clientIdentity,
       FilterKafkaClient upstream) {
+    this(header, clientAddress, clientIdentity, upstream, FilterExecutor.DIRECT);
+  }
+
+  /** Creates a context whose filter's tasks run on the given executor. */
+  public FilterContext(
+      RequestHeader header,
+      InetSocketAddress clientAddress,
+      ClientIdentity clientIdentity,
+      FilterKafkaClient upstream,
+      FilterExecutor executor) {
     this.clientIdentity = clientIdentity;
+    this.executor = executor;
     this.upstream = upstream;
     this.header = header;
     this.clientAddress = clientAddress;
@@ -74,6 +86,11 @@ public final class FilterContext {
    */
   public FilterKafkaClient upstream() {
     return upstream;
+  }
+
+  /** Returns the executor for expensive work. Use it only until the filter's stage completes. */
+  public FilterExecutor executor() {
+    return executor;
   }
 
   /** Attaches a value for use when the response arrives, replacing any previous attachment. */

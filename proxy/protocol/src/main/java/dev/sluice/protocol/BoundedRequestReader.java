@@ -66,6 +66,10 @@ public final class BoundedRequestReader extends ByteBufferAccessor {
     this.probesLeft = hashed ? maxHashed * maxHashed : Long.MAX_VALUE;
   }
 
+  int elementsLeft() {
+    return (int) elementsLeft;
+  }
+
   @Override
   public int readInt() {
     lastLength = super.readInt();

@@ -11,10 +11,16 @@ import org.apache.kafka.common.protocol.ApiMessage;
  *
  * @param header the request header
  * @param body the request body; its records share memory with the source frame
+ * @param elements the number of array elements and tagged fields that were decoded
  */
-public record DecodedRequest(RequestHeaderData header, ApiMessage body) {
+public record DecodedRequest(RequestHeaderData header, ApiMessage body, int elements) {
 
   private static final int MAX_ELEMENTS = 250_000;
+
+  /** Creates a request that was not decoded from a frame. */
+  public DecodedRequest(RequestHeaderData header, ApiMessage body) {
+    this(header, body, 0);
+  }
 
   /**
    * Decodes a request of a supported API version.
@@ -30,8 +36,8 @@ public record DecodedRequest(RequestHeaderData header, ApiMessage body) {
     var header = new RequestHeaderData();
     var body = ApiMessageType.fromApiKey(key).newRequest();
     int remaining;
+    var in = new BoundedRequestReader(content.nioBuffer(), key, version, MAX_ELEMENTS);
     try {
-      var in = new BoundedRequestReader(content.nioBuffer(), key, version, MAX_ELEMENTS);
       remaining =
           MessageCodec.decode(
               in, header, ApiRegistry.requestHeaderVersion(key, version), body, version);
@@ -45,7 +51,7 @@ public record DecodedRequest(RequestHeaderData header, ApiMessage body) {
     if (remaining > 0) {
       throw MalformedFrameException.forRequest(key, version, remaining + " trailing bytes", null);
     }
-    return new DecodedRequest(header, body);
+    return new DecodedRequest(header, body, MAX_ELEMENTS - in.elementsLeft());
   }
 
   /**
@@ -61,7 +67,7 @@ public record DecodedRequest(RequestHeaderData header, ApiMessage body) {
           "unexpected body type " + newBody.getClass().getSimpleName(),
           null);
     }
-    return new DecodedRequest(header, newBody);
+    return new DecodedRequest(header, newBody, elements);
   }
 
   /**

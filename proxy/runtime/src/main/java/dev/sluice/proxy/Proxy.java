@@ -14,6 +14,7 @@ import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.listener.ListenerRegistries;
+import dev.sluice.proxy.memory.MemoryManager;
 import dev.sluice.proxy.metrics.ProxyMetrics;
 import dev.sluice.proxy.net.ControlExecutor;
 import dev.sluice.proxy.net.ProxyContext;
@@ -81,6 +82,7 @@ public final class Proxy {
             config.shutdown().closePortsFirst(),
             registry,
             new ProxyMetrics(registry, config.network()),
+            MemoryManager.forJvm(),
             clock);
     this.listenerContext = new ListenerRegistries(controlExecutor);
     inherited.ifPresent(state -> listenerContext.sockets().inherit(state.sockets()));

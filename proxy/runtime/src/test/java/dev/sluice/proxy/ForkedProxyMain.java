@@ -13,15 +13,23 @@ import java.io.OutputStream;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 
 /**
  * The entry point of a forked proxy. Takes the broker's port and its own bootstrap port as
- * arguments, prints every lifecycle transition, and exits at EOF on standard input.
+ * arguments, prints every lifecycle transition, and exits at EOF on standard input. The system
+ * property {@code maxMemory} sets the memory budget.
  */
 final class ForkedProxyMain {
 
-  private static final LimitsConfig LIMITS = new LimitsConfig(100 << 20, 20_000, 1_024);
+  private static final LimitsConfig LIMITS =
+      new LimitsConfig(
+          100 << 20,
+          20_000,
+          1_024,
+          LimitsConfig.DEFAULT_MAX_CONNECTIONS_PER_ADDRESS,
+          Stream.ofNullable(Long.getLong("maxMemory")).mapToLong(Long::longValue).findFirst());
 
   private ForkedProxyMain() {}
 

@@ -45,7 +45,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a proxy on free ports. Closing the fixture stops the proxy and asserts that there are no
- * remaining connections, in-flight requests, leaked buffers or swallowed exceptions.
+ * remaining connections, in-flight requests, leaked buffers, reserved memory or swallowed
+ * exceptions.
  */
 public final class ProxyFixture implements AutoCloseable {
 
@@ -325,6 +326,18 @@ public final class ProxyFixture implements AutoCloseable {
     return registry.get("sluice.limit.reached").tag("limit", limit.label()).counter().count();
   }
 
+  public double limitReachedCount(LimitType limit, String cluster) {
+    return count("sluice.limit.reached", "limit", limit.label(), "virtual_cluster", cluster);
+  }
+
+  public double disconnects(DisconnectCause cause, String cluster) {
+    return count("sluice.disconnects", "cause", cause.label(), "virtual_cluster", cluster);
+  }
+
+  private double count(String name, String... tags) {
+    return registry.get(name).tags(tags).counter().count();
+  }
+
   public double sniRejections(SniRejectReason reason) {
     return registry
         .get("sluice.sni.rejected.connections")
@@ -395,6 +408,8 @@ public final class ProxyFixture implements AutoCloseable {
     }
     assertThat(proxy.virtualClusters())
         .allSatisfy(status -> assertThat(status.requestsInFlight()).as("in flight").isZero());
+    assertThat(registry.find("sluice.memory.used").gauges())
+        .allSatisfy(gauge -> assertThat(gauge.value()).as("memory in use").isZero());
     assertThat(log.nettyWarnings()).as("Netty warnings").isEmpty();
     assertThat(log.errors())
         .as("internal errors")

@@ -1,6 +1,7 @@
 package dev.sluice.proxy;
 
 import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.memory.MemoryManager;
 import dev.sluice.proxy.metrics.ProxyMetrics;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.Transport;
@@ -25,6 +26,7 @@ public final class TestNetworkContexts {
         false,
         registry,
         new ProxyMetrics(registry, NetworkConfig.DEFAULT),
+        MemoryManager.forJvm(),
         Clock.systemUTC());
   }
 }

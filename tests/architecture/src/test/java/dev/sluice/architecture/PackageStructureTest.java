@@ -41,7 +41,7 @@ class PackageStructureTest {
       delimiter = ':',
       textBlock =
           """
-          proxy: . > reload > cluster > drain > connection > filter > listener > upstream > net > metrics > config > tls
+          proxy: . > reload > cluster > drain > connection > filter > listener > upstream > net > metrics > config memory > tls
 
           protocol: reject > rewrite > scan > .
 

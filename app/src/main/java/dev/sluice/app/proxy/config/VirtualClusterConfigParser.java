@@ -10,11 +10,15 @@ import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** Parses the {@code virtualClusters} section. */
 final class VirtualClusterConfigParser {
 
   private static final long MAX_FRAME_SIZE = Integer.MAX_VALUE;
+
+  private static final long MIN_MEMORY = 1L << 20;
+  private static final long MAX_MEMORY = 1L << 40;
 
   private final TargetClusterConfigParser targetParser;
   private final NetworkConfig network;
@@ -97,7 +101,18 @@ final class VirtualClusterConfigParser {
         section.getInt("maxInFlightRequests").orElse(LimitsConfig.DEFAULT_MAX_IN_FLIGHT_REQUESTS),
         section
             .getInt("maxConnectionsPerAddress")
-            .orElse(LimitsConfig.DEFAULT_MAX_CONNECTIONS_PER_ADDRESS));
+            .orElse(LimitsConfig.DEFAULT_MAX_CONNECTIONS_PER_ADDRESS),
+        maxMemory(section));
+  }
+
+  private static OptionalLong maxMemory(ConfigTreeNode section) {
+    var size = section.getSize("maxMemory");
+    if (size.isPresent() && (size.get() < MIN_MEMORY || size.get() > MAX_MEMORY)) {
+      section.error(
+          "maxMemory", "must be from 1MiB to 1024GiB, but is " + section.displayValue("maxMemory"));
+      return OptionalLong.empty();
+    }
+    return size.map(OptionalLong::of).orElse(OptionalLong.empty());
   }
 
   private static Optional<Integer> maxFrameSize(ConfigTreeNode section) {

@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -109,7 +110,7 @@ class ProxyConfigLoaderTest {
                 drainTimeout: 0s
                 drain: { throttleTime: 60ms, reconnectWait: 1s }
                 target: { cluster: east }
-                limits: { maxFrameSize: 64KiB, maxConnections: 7, maxInFlightRequests: 3, maxConnectionsPerAddress: 2 }
+                limits: { maxFrameSize: 64KiB, maxConnections: 7, maxInFlightRequests: 3, maxConnectionsPerAddress: 2, maxMemory: 4GiB }
                 gateways:
                   - name: local
                     portIdentifiesNode:
@@ -166,7 +167,7 @@ class ProxyConfigLoaderTest {
                         9300,
                         List.of(new NodeIdRange("a", 0, 1), new NodeIdRange("b", 5, 5)),
                         "broker-$(nodeId).kafka.example")),
-                new LimitsConfig(65_536, 7, 3, 2)));
+                new LimitsConfig(65_536, 7, 3, 2, OptionalLong.of(4L << 30))));
   }
 
   @Test

@@ -11,6 +11,7 @@ import dev.sluice.proxy.filter.FilterChain;
 import dev.sluice.proxy.listener.GatewayEndpoints;
 import dev.sluice.proxy.listener.ListenerManager;
 import dev.sluice.proxy.listener.PortBindException;
+import dev.sluice.proxy.memory.MemoryBudget;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.metrics.LogRateLimiter;
 import dev.sluice.proxy.metrics.VirtualClusterMetrics;
@@ -50,6 +51,7 @@ final class GenerationFactory {
   /** The resources that all generations of a virtual cluster share. */
   record ClusterResources(
       VirtualClusterMetrics metrics,
+      MemoryBudget memory,
       LogRateLimiter<DisconnectCause> logLimiter,
       ConnectionLimiter connectionLimiter) {}
 
@@ -203,6 +205,7 @@ final class GenerationFactory {
                         upstream,
                         network,
                         cluster.metrics(),
+                        cluster.memory(),
                         cluster.logLimiter());
                 resolveEndpoints(context, discoveryTimeout);
               } else if (future.isSuccess()) {

@@ -7,6 +7,7 @@ import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ConnectionLimiter;
 import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.listener.ListenerManager;
+import dev.sluice.proxy.memory.MemoryBudget;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.metrics.LogRateLimiter;
 import dev.sluice.proxy.metrics.VirtualClusterMetrics;
@@ -48,6 +49,7 @@ public final class GenerationManager {
 
   private final ProxyContext network;
   private final VirtualClusterMetrics metrics;
+  private final MemoryBudget memory;
   private final LogRateLimiter<DisconnectCause> logLimiter;
   private final ListenerManager listenerManager;
   private final Callbacks callbacks;
@@ -72,11 +74,13 @@ public final class GenerationManager {
   GenerationManager(
       ProxyContext network,
       VirtualClusterMetrics metrics,
+      MemoryBudget memory,
       LogRateLimiter<DisconnectCause> logLimiter,
       ListenerManager listenerManager,
       Callbacks callbacks) {
     this.network = network;
     this.metrics = metrics;
+    this.memory = memory;
     this.logLimiter = logLimiter;
     this.listenerManager = listenerManager;
     this.callbacks = callbacks;
@@ -121,7 +125,8 @@ public final class GenerationManager {
    * @param serving the generation that is serving meanwhile, if any
    */
   void prepare(int generation, int attempt, Optional<Generation> serving) {
-    var cluster = new GenerationFactory.ClusterResources(metrics, logLimiter, connectionLimiter);
+    var cluster =
+        new GenerationFactory.ClusterResources(metrics, memory, logLimiter, connectionLimiter);
     var config = config(generation);
     var previous = Optional.ofNullable(inherited);
     var gateways =

@@ -11,6 +11,7 @@ import dev.sluice.lifecycle.VirtualClusterState.Initializing;
 import dev.sluice.lifecycle.VirtualClusterState.Setup;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.proxy.config.ConfigHash;
+import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
@@ -18,6 +19,7 @@ import dev.sluice.proxy.drain.DrainManager;
 import dev.sluice.proxy.drain.DrainOperation;
 import dev.sluice.proxy.listener.ListenerManager;
 import dev.sluice.proxy.listener.ListenerRegistries;
+import dev.sluice.proxy.memory.MemoryBudget;
 import dev.sluice.proxy.metrics.BrokerPortMetrics;
 import dev.sluice.proxy.metrics.CertificateMetrics;
 import dev.sluice.proxy.metrics.DisconnectCause;
@@ -27,6 +29,7 @@ import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.VirtualClusterTimers;
 import dev.sluice.proxy.upstream.UpstreamHealthMonitor;
 import io.netty.util.concurrent.Future;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -58,6 +61,8 @@ public final class VirtualCluster {
 
   private static final Logger LOG = LoggerFactory.getLogger(VirtualCluster.class);
 
+  private static final Duration MEMORY_WARNING_INTERVAL = Duration.ofMinutes(1);
+
   /** The lifecycle and its configuration, published together. */
   private record Snapshot(
       VirtualClusterLifecycle lifecycle, VirtualClusterConfig config, long configHash) {}
@@ -66,6 +71,7 @@ public final class VirtualCluster {
   private final ProxyContext network;
   private final Listener listener;
   private final VirtualClusterMetrics metrics;
+  private final MemoryBudget memory;
   private final CertificateMetrics certificateMetrics;
   private final BrokerPortMetrics portMetrics;
   private final UpstreamHealthMonitor healthMonitor;
@@ -79,6 +85,9 @@ public final class VirtualCluster {
 
   private volatile Snapshot snapshot;
   private volatile boolean startedLater;
+
+  private long loggedMemoryWaits;
+  private Instant nextMemoryWarning = Instant.MIN;
 
   /**
    * Creates a virtual cluster.
@@ -99,6 +108,8 @@ public final class VirtualCluster {
     this.metrics =
         new VirtualClusterMetrics(
             network.meterRegistry(), config.name(), this::connectionCount, this::limits);
+    this.memory = network.memoryManager().register(config.limits().maxMemory());
+    metrics.registerMemory(memory);
     this.logLimiter =
         new LogRateLimiter<>(
             DisconnectCause.class, network.config().logRateLimitInterval(), System::nanoTime);
@@ -110,6 +121,7 @@ public final class VirtualCluster {
         new GenerationManager(
             network,
             metrics,
+            memory,
             logLimiter,
             listenerManager,
             new InitializationEventAdapter(config.name(), network, retryDecider, this::handle));
@@ -174,6 +186,7 @@ public final class VirtualCluster {
     generations.checkTimeouts();
     healthMonitor.poll();
     updatePortMetrics();
+    maybeLogBackpressure();
     logLimiter.flushSuppressed(
         (cause, count) ->
             (cause == DisconnectCause.REROUTED ? LOG.atInfo() : LOG.atWarn())
@@ -181,6 +194,21 @@ public final class VirtualCluster {
                 .addKeyValue("cause", cause.label())
                 .addKeyValue("suppressed", count)
                 .log("Closed additional connections that were not logged individually"));
+  }
+
+  private void maybeLogBackpressure() {
+    long count = metrics.limitReachedCount(LimitType.MAX_MEMORY);
+    var now = network.clock().instant();
+    if (count > loggedMemoryWaits && !now.isBefore(nextMemoryWarning)) {
+      LOG.atWarn()
+          .addKeyValue("virtualCluster", lifecycle().name())
+          .addKeyValue("delayed", count - loggedMemoryWaits)
+          .log(
+              "Slowing down clients to stay within the memory budget of {} MiB. Look for clients that have stopped reading or send large requests, or raise limits.maxMemory.",
+              memory.limit() >> 20);
+      loggedMemoryWaits = count;
+      nextMemoryWarning = now.plus(MEMORY_WARNING_INTERVAL);
+    }
   }
 
   /** Starts probing the brokers of a generation that is prepared but does not serve yet. */
@@ -235,6 +263,7 @@ public final class VirtualCluster {
       VirtualClusterLifecycle before, VirtualClusterLifecycle.Update update) {
     var config = generations.config(update.snapshot().generation());
     snapshot = new Snapshot(update.snapshot(), config, ConfigHash.of(config, proxyConfig));
+    network.memoryManager().reconfigure(memory, config.limits().maxMemory());
     listener.onTransition(before, update.snapshot(), update.result());
     update.result().actions().forEach(this::execute);
     stateWaiters.onStateChanged(this::lifecycle);
@@ -267,6 +296,7 @@ public final class VirtualCluster {
 
   void removeMetrics() {
     metrics.remove();
+    network.memoryManager().deregister(memory);
     portMetrics.update(Map.of());
     healthMonitor.stop();
     certificateMetrics.update(Map.of());

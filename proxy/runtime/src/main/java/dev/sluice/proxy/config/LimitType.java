@@ -10,6 +10,8 @@ public enum LimitType {
   MAX_CONNECTIONS_PER_ADDRESS("maxConnectionsPerAddress"),
   /** The in-flight requests of one connection. Reaching it only pauses reads. */
   MAX_IN_FLIGHT_REQUESTS("maxInFlightRequests"),
+  /** The memory of one virtual cluster. Reaching it slows or pauses reads. */
+  MAX_MEMORY("maxMemory"),
   /** The time without activity. */
   IDLE_TIMEOUT("idleTimeout"),
   /** The time to authenticate and to complete the first request. */

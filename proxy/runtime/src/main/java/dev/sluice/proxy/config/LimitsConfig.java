@@ -1,5 +1,7 @@
 package dev.sluice.proxy.config;
 
+import java.util.OptionalLong;
+
 /**
  * The resource limits of one virtual cluster.
  *
@@ -10,9 +12,14 @@ package dev.sluice.proxy.config;
  * @param maxInFlightRequests the maximum number of in-flight requests per connection; reads pause
  *     at the limit
  * @param maxConnectionsPerAddress the maximum number of client connections from one IP address
+ * @param maxMemory the memory budget in bytes, or empty for a share of the JVM's memory
  */
 public record LimitsConfig(
-    int maxFrameSize, int maxConnections, int maxInFlightRequests, int maxConnectionsPerAddress) {
+    int maxFrameSize,
+    int maxConnections,
+    int maxInFlightRequests,
+    int maxConnectionsPerAddress,
+    OptionalLong maxMemory) {
 
   public static final int DEFAULT_MAX_FRAME_SIZE = 100 * 1024 * 1024;
   public static final int DEFAULT_MAX_CONNECTIONS = 10_000;
@@ -28,6 +35,11 @@ public record LimitsConfig(
 
   /** Creates limits with defaults for the remaining settings. */
   public LimitsConfig(int maxFrameSize, int maxConnections, int maxInFlightRequests) {
-    this(maxFrameSize, maxConnections, maxInFlightRequests, DEFAULT_MAX_CONNECTIONS_PER_ADDRESS);
+    this(
+        maxFrameSize,
+        maxConnections,
+        maxInFlightRequests,
+        DEFAULT_MAX_CONNECTIONS_PER_ADDRESS,
+        OptionalLong.empty());
   }
 }

@@ -12,6 +12,7 @@ import dev.sluice.proxy.net.SocketChannels;
 import dev.sluice.proxy.upstream.BrokerClient;
 import dev.sluice.proxy.upstream.BrokerRouteVerifier;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -367,6 +368,11 @@ final class BrokerConnection {
     if (!channel.isWritable()) {
       reads.pause(PauseReason.UPSTREAM_UNWRITABLE);
     }
+  }
+
+  /** Runs an action when the bytes forwarded so far have been written or have failed. */
+  void afterWrites(Runnable action) {
+    channel().write(Unpooled.EMPTY_BUFFER).addListener(_ -> action.run());
   }
 
   /** Counts an {@code acks=0} request as in flight until it is written. */

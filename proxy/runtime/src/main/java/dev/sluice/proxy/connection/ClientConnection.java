@@ -31,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  *                 → [filters] → ResponseWriter
  * </pre>
  *
+ * <p>Both pipelines start with a {@link BackpressureHandler}.
+ *
  * <p>This class creates the parts from the lowest layer up: state, filters, writers, readers and
  * control. A part calls only the parts passed to its constructor, and reports everything else to
  * its listener, which is implemented here.
@@ -46,6 +48,7 @@ public final class ClientConnection {
   private final ConnectionPermit permit;
   private final ClientAuthentication authentication;
   private final ConnectionTimeouts timeouts;
+  private final ConnectionMemory memory;
   private final ReadController reads;
   private final ConnectionFilters filters;
   private final BrokerConnection broker;
@@ -74,12 +77,15 @@ public final class ClientConnection {
     permit = new ConnectionPermit(state, limiter, events);
     authentication = new ClientAuthentication(state, clientInfo, permit, events);
     timeouts = new ConnectionTimeouts(state);
-    reads = new ReadController(state, timeouts, events::onReadResumed);
+    memory =
+        new ConnectionMemory(
+            state, events::onRequestMemoryGranted, events::onResponseMemoryGranted);
+    reads = new ReadController(state, timeouts, memory, events::onReadResumed);
 
-    filters = new ConnectionFilters(state, inFlight, clientInfo, reads, events);
+    filters = new ConnectionFilters(state, inFlight, clientInfo, memory, reads, events);
 
     broker = new BrokerConnection(state, inFlight, clientInfo, reads, events);
-    responseWriter = new ResponseWriter(state, inFlight, reads, filters, events);
+    responseWriter = new ResponseWriter(state, inFlight, memory, reads, filters, events);
 
     var frameReader =
         new RequestFrameReader(
@@ -88,6 +94,7 @@ public final class ClientConnection {
             clientInfo,
             authentication,
             timeouts,
+            memory.requests(),
             reads,
             filters,
             broker,
@@ -103,6 +110,7 @@ public final class ClientConnection {
             state,
             inFlight,
             timeouts,
+            memory,
             reads,
             filters,
             broker,
@@ -139,6 +147,7 @@ public final class ClientConnection {
     }
     context.tlsContexts().addSslHandler(channel, endpoint.gateway(), context.network());
     channel.pipeline().addLast(requestHandler);
+    BackpressureHandler.install(channel, state, memory::unwrittenBytes);
   }
 
   /** Completes the pipeline of a connected broker channel, which already has its TLS handler. */
@@ -151,12 +160,14 @@ public final class ClientConnection {
             clientInfo,
             authentication,
             timeouts,
+            memory.responses(),
             filters,
             responseWriter,
             events::onResponseFiltered);
     responseHandler =
         new ResponseHandler(state, timeouts, reads, broker, responseWriter, frameReader, events);
     channel.pipeline().addLast(filterRequests, responseHandler);
+    BackpressureHandler.install(channel, state, memory.requests()::unwrittenBytes);
   }
 
   /** Returns the event loop of both channels. Thread-safe. */
@@ -235,7 +246,7 @@ public final class ClientConnection {
 
   /** Closes the connection if an idle or partial frame timeout has expired. Thread-safe. */
   public void checkTimeouts(long nowNanos, NetworkConfig networkConfig) {
-    if (timeouts.mayHaveTimedOut(nowNanos, networkConfig)) {
+    if (memory.isInUse() || timeouts.mayHaveTimedOut(nowNanos, networkConfig)) {
       eventLoop().execute(() -> closer.closeIfTimedOut(nowNanos, networkConfig));
     }
   }
@@ -299,6 +310,18 @@ public final class ClientConnection {
     void onClientAddress(InetSocketAddress address) {
       state.setRemoteAddress(address);
       permit.onAddressKnown();
+    }
+
+    void onRequestMemoryGranted() {
+      reads.scheduleResume();
+    }
+
+    void onResponseMemoryGranted() {
+      try {
+        onResponseFiltered();
+      } catch (RuntimeException | Error e) {
+        closer.onUpstreamError(e);
+      }
     }
 
     void onReadResumed() {
@@ -395,6 +418,7 @@ public final class ClientConnection {
 
     @Override
     public void onClosing() {
+      memory.onClosing();
       generationSwitch.cancelSwitch();
       if (responseHandler != null) {
         responseHandler.discardBuffered();
@@ -404,6 +428,7 @@ public final class ClientConnection {
     @Override
     public void onClosed(DisconnectCause cause) {
       permit.release();
+      memory.onClosed();
       registry.onClosed(ClientConnection.this, cause);
     }
 

@@ -37,6 +37,7 @@ final class ConnectionCloser {
   private final ConnectionState state;
   private final InFlightRequests inFlight;
   private final ConnectionTimeouts timeouts;
+  private final ConnectionMemory memory;
   private final ReadController reads;
   private final ConnectionFilters filters;
   private final BrokerConnection broker;
@@ -52,6 +53,7 @@ final class ConnectionCloser {
       ConnectionState state,
       InFlightRequests inFlight,
       ConnectionTimeouts timeouts,
+      ConnectionMemory memory,
       ReadController reads,
       ConnectionFilters filters,
       BrokerConnection broker,
@@ -61,6 +63,7 @@ final class ConnectionCloser {
     this.state = state;
     this.inFlight = inFlight;
     this.timeouts = timeouts;
+    this.memory = memory;
     this.reads = reads;
     this.filters = filters;
     this.broker = broker;
@@ -101,9 +104,14 @@ final class ConnectionCloser {
     maybeDeregister();
   }
 
-  /** Returns whether a request is waiting for a broker connection, a filter or the parser. */
+  /**
+   * Returns whether a request is waiting for a broker connection, memory, a filter or the parser.
+   */
   private boolean isForwarding() {
-    return broker.isConnecting() || filters.isFilteringRequest() || reads.isResumeScheduled();
+    return broker.isConnecting()
+        || memory.requests().isWaiting()
+        || filters.isFilteringRequest()
+        || reads.isResumeScheduled();
   }
 
   void closeIfClientInactive() {
@@ -182,7 +190,7 @@ final class ConnectionCloser {
           DisconnectCause.OUT_OF_MEMORY,
           "out of buffer memory: "
               + failure.getMessage()
-              + ". Increase -XX:MaxDirectMemorySize or -Xmx, or reduce limits.maxConnections.",
+              + ". Increase -XX:MaxDirectMemorySize or -Xmx, or reduce limits.maxMemory or limits.maxConnections.",
           null);
     } catch (OutOfMemoryError _) {
       // The connection is closed and its cause is recorded, so the log line can be lost.
@@ -374,6 +382,14 @@ final class ConnectionCloser {
   }
 
   void closeIfTimedOut(long nowNanos, NetworkConfig networkConfig) {
+    if (memory.isBlockingOthers(nowNanos, networkConfig.partialFrameTimeout())) {
+      state.metrics().recordLimitReached(LimitType.PARTIAL_FRAME_TIMEOUT);
+      close(
+          DisconnectCause.STALLED,
+          "a request or response held memory for longer than partialFrameTimeout of %s while other connections were waiting for it"
+              .formatted(DurationFormat.format(networkConfig.partialFrameTimeout())));
+      forceClose();
+    }
     if (state.isClosing()) {
       return;
     }

@@ -10,6 +10,7 @@ import dev.sluice.proxy.connection.ReadController.PauseReason;
 import dev.sluice.proxy.filter.FilterChain;
 import dev.sluice.proxy.filter.FilterChainInvocation;
 import dev.sluice.proxy.filter.FilterException;
+import dev.sluice.proxy.memory.MemoryReservation;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +43,9 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
 
   private static final long NONE = -1;
 
+  /** Attachments of smaller requests are not counted, since a JoinGroup can wait for minutes. */
+  private static final int MIN_COUNTED_ELEMENTS = 16;
+
   interface Listener extends ConnectionErrorListener {
     /** Called when a filter sends a request of its own to this connection's broker. */
     void onFilterRequest(ByteBuf frame, CompletableFuture<ByteBuf> response);
@@ -48,7 +53,12 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
 
   /** Receives the result of filtering a request, and owns the buffer passed to it. */
   interface RequestCallback {
-    void onForward(ByteBuf request);
+    /**
+     * Called with the filtered request.
+     *
+     * @param attachmentBytes the estimated size of what filters keep until the response
+     */
+    void onForward(ByteBuf request, long attachmentBytes);
 
     /** Called with a filter's response, which is empty for an {@code acks=0} request. */
     void onShortCircuit(long position, ByteBuf response);
@@ -60,6 +70,7 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
   private final ConnectionState state;
   private final InFlightRequests inFlight;
   private final ClientInfo clientInfo;
+  private final ConnectionMemory memory;
   private final ReadController reads;
   private final Listener listener;
 
@@ -70,8 +81,8 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
   private long pendingPosition = NONE;
 
   // Removed from the executor on close, so that closed connections cannot accumulate in its queue.
-  private @Nullable Runnable requestTask;
-  private @Nullable Runnable responseTask;
+  private @Nullable DecodeTask requestTask;
+  private @Nullable DecodeTask responseTask;
 
   private boolean filteringRequest;
 
@@ -79,11 +90,13 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
       ConnectionState state,
       InFlightRequests inFlight,
       ClientInfo clientInfo,
+      ConnectionMemory memory,
       ReadController reads,
       Listener listener) {
     this.state = state;
     this.inFlight = inFlight;
     this.clientInfo = clientInfo;
+    this.memory = memory;
     this.reads = reads;
     this.listener = listener;
   }
@@ -120,15 +133,16 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
    * @param frame the complete frame with its length prefix; released by this method
    */
   void submitRequest(ByteBuf frame, boolean acksZero, RequestCallback callback) {
-    var bytes = toUnpooled(frame);
     var chain = chain();
     long position = inFlight.nextPosition() - 1;
     filteringRequest = true;
     reads.pause(PauseReason.FILTERING);
     requestTask =
         submit(
+            frame,
             DisconnectCause.BAD_REQUEST,
-            () -> filterRequest(chain, DecodedRequest.decode(bytes), position, acksZero, callback));
+            bytes ->
+                filterRequest(chain, DecodedRequest.decode(bytes), position, acksZero, callback));
   }
 
   private CompletionStage<?> filterRequest(
@@ -138,6 +152,7 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
       boolean acksZero,
       RequestCallback callback) {
     var header = request.header();
+    int elements = request.elements();
     short apiKey = header.requestApiKey();
     short version = header.requestApiVersion();
     var invocation =
@@ -165,13 +180,17 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
                 deliver(
                     () -> request.withBody(result.body()).encode(allocator),
                     frame -> {
+                      long attachmentBytes = 0;
                       if (!acksZero && interceptsResponse(apiKey, version)) {
                         if (invocations == null) {
                           invocations = new HashMap<>();
                         }
                         invocations.put(position, invocation);
+                        if (elements >= MIN_COUNTED_ELEMENTS && invocation.hasAttachments()) {
+                          attachmentBytes = (long) elements * FrameMemory.BYTES_PER_ELEMENT;
+                        }
                       }
-                      callback.onForward(frame);
+                      callback.onForward(frame, attachmentBytes);
                       completeRequest(callback);
                     });
               }
@@ -195,7 +214,6 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
   void submitResponse(long position, ByteBuf frame, Consumer<ByteBuf> callback) {
     short apiKey = inFlight.apiKey(position);
     short version = inFlight.version(position);
-    var bytes = toUnpooled(frame);
     var existing = invocations == null ? null : invocations.remove(position);
     var invocation =
         existing != null
@@ -215,8 +233,9 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
     reads.setFilteringResponse(true);
     responseTask =
         submit(
+            frame,
             DisconnectCause.BAD_RESPONSE,
-            () -> {
+            bytes -> {
               var response = DecodedResponse.decode(apiKey, version, bytes);
               return invocation
                   .filterResponse(response.body())
@@ -245,27 +264,58 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
     }
   }
 
-  private Runnable submit(
-      DisconnectCause ifMalformed, CodecTask<CompletionStage<?>> decodeAndFilter) {
-    Runnable task =
-        () -> {
-          try {
-            decodeAndFilter
-                .run()
-                .whenComplete(
-                    (_, failure) -> {
-                      if (failure != null) {
-                        fail(failure);
-                      }
-                    });
-          } catch (MalformedFrameException e) {
-            runOnEventLoop(() -> listener.onCloseRequired(ifMalformed, e.getMessage()), () -> {});
-          } catch (Throwable t) {
-            fail(t);
-          }
-        };
+  @FunctionalInterface
+  private interface FrameFilter {
+    CompletionStage<?> decodeAndFilter(ByteBuf bytes) throws MalformedFrameException;
+  }
+
+  private DecodeTask submit(ByteBuf frame, DisconnectCause ifMalformed, FrameFilter filter) {
+    var task = new DecodeTask(frame, ifMalformed, filter);
     chain().executor().execute(task);
     return task;
+  }
+
+  /** Owns a frame until it runs, so that a large frame is not copied on the event loop. */
+  private final class DecodeTask implements Runnable {
+    private final DisconnectCause ifMalformed;
+    private final FrameFilter filter;
+    private final AtomicReference<@Nullable ByteBuf> frame;
+
+    DecodeTask(ByteBuf frame, DisconnectCause ifMalformed, FrameFilter filter) {
+      this.frame = new AtomicReference<>(frame);
+      this.ifMalformed = ifMalformed;
+      this.filter = filter;
+    }
+
+    @Override
+    public void run() {
+      var owned = frame.getAndSet(null);
+      if (owned == null) {
+        return;
+      }
+      try {
+        filter
+            .decodeAndFilter(toUnpooled(owned))
+            .whenComplete(
+                (_, failure) -> {
+                  if (failure != null) {
+                    fail(failure);
+                  }
+                });
+      } catch (MalformedFrameException e) {
+        runOnEventLoop(() -> listener.onCloseRequired(ifMalformed, e.getMessage()), () -> {});
+      } catch (Throwable t) {
+        fail(t);
+      }
+    }
+
+    void cancel() {
+      var owned = frame.getAndSet(null);
+      if (owned != null) {
+        owned.release();
+        chain().executor().remove(this);
+      }
+    }
   }
 
   /** Encodes a frame on the calling thread and hands it to the event loop. */
@@ -321,6 +371,11 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
   }
 
   @Override
+  public MemoryReservation reserveMemory(long bytes) {
+    return memory.reserveForTask(bytes);
+  }
+
+  @Override
   public void fail(Throwable failure) {
     var cause = FilterException.unwrap(failure);
     runOnEventLoop(
@@ -337,11 +392,11 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
 
   void release() {
     if (requestTask != null) {
-      chain().executor().remove(requestTask);
+      requestTask.cancel();
       requestTask = null;
     }
     if (responseTask != null) {
-      chain().executor().remove(responseTask);
+      responseTask.cancel();
       responseTask = null;
     }
     invocations = null;

@@ -27,6 +27,7 @@ final class ReadController {
 
   private final ConnectionState state;
   private final ConnectionTimeouts timeouts;
+  private final ConnectionMemory memory;
   private final Runnable onResumed;
   private final EnumSet<PauseReason> pauses = EnumSet.noneOf(PauseReason.class);
   private boolean resumeScheduled;
@@ -42,9 +43,14 @@ final class ReadController {
    *
    * @param onResumed parses the requests that were buffered during a pause
    */
-  ReadController(ConnectionState state, ConnectionTimeouts timeouts, Runnable onResumed) {
+  ReadController(
+      ConnectionState state,
+      ConnectionTimeouts timeouts,
+      ConnectionMemory memory,
+      Runnable onResumed) {
     this.state = state;
     this.timeouts = timeouts;
+    this.memory = memory;
     this.onResumed = onResumed;
   }
 
@@ -112,7 +118,10 @@ final class ReadController {
     // A closing channel is read until EOF, because unread bytes would turn the close into a reset.
     boolean enabled =
         state.isClosing()
-            || (pauses.isEmpty() && !resumeScheduled && (!stoppedAtFrameBoundary || withinRequest));
+            || (pauses.isEmpty()
+                && !resumeScheduled
+                && !memory.requests().isWaiting()
+                && (!stoppedAtFrameBoundary || withinRequest));
     if (enabled != isReadingClient()) {
       if (enabled) {
         timeouts.onClientReadResumed();
@@ -161,6 +170,11 @@ final class ReadController {
     return filteringResponse;
   }
 
+  /** Returns whether the next response must wait for a filter or for memory. */
+  boolean areResponsesBlocked() {
+    return filteringResponse || memory.responses().isWaiting();
+  }
+
   /** Returns whether pausing reads from the broker could leave a filter waiting forever. */
   boolean needsReadAhead() {
     return filterRequestPending.getAsBoolean()
@@ -170,7 +184,7 @@ final class ReadController {
   void updateBrokerReads() {
     boolean enabled =
         state.isClosing()
-            || (state.clientChannel().isWritable() && !filteringResponse)
+            || (state.clientChannel().isWritable() && !areResponsesBlocked())
             || needsReadAhead();
     if (brokerChannel != null && enabled != isReadingBroker()) {
       if (enabled) {

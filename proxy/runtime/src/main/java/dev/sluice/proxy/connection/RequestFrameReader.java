@@ -8,6 +8,7 @@ import dev.sluice.protocol.LegacySaslCodec;
 import dev.sluice.protocol.RequestHeaderParser;
 import dev.sluice.protocol.rewrite.ApiVersionsRewriter;
 import dev.sluice.proxy.connection.TrafficInterceptor.RequestAction;
+import dev.sluice.proxy.memory.MemoryPurpose;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +39,7 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
   private final ClientInfo clientInfo;
   private final ClientAuthentication authentication;
   private final ConnectionTimeouts timeouts;
+  private final FrameMemory memory;
   private final ReadController reads;
   private final ConnectionFilters filters;
   private final BrokerConnection broker;
@@ -79,6 +81,7 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
       ClientInfo clientInfo,
       ClientAuthentication authentication,
       ConnectionTimeouts timeouts,
+      FrameMemory memory,
       ReadController reads,
       ConnectionFilters filters,
       BrokerConnection broker,
@@ -88,6 +91,7 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
     this.clientInfo = clientInfo;
     this.authentication = authentication;
     this.timeouts = timeouts;
+    this.memory = memory;
     this.reads = reads;
     this.filters = filters;
     this.broker = broker;
@@ -166,6 +170,20 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
         && LegacySaslCodec.isInitialKerberosToken(in, in.readerIndex());
   }
 
+  /** Reserves memory if the parsed request may be buffered. Returns false if it must wait. */
+  boolean tryReserveMemory() {
+    long frameBytes = (long) headerParser.frameBytes() + FrameValidator.LENGTH_BYTES;
+    var purpose = state.isAuthenticated() ? MemoryPurpose.REQUEST : MemoryPurpose.AUTHENTICATION;
+    if (filters.interceptsRequest(headerParser)) {
+      return memory.tryReserve(purpose, FrameMemory.decodedSize(headerParser.apiKey(), frameBytes));
+    }
+    if (authentication.observes(headerParser)) {
+      return memory.tryReserve(purpose, FrameMemory.opaqueDecodedSize(frameBytes));
+    }
+    // A drain may keep the request in order to respond to it.
+    return !state.isIntercepted() || memory.tryReserve(purpose, frameBytes);
+  }
+
   /** Determines the action for the parsed request and returns false if it is deferred. */
   boolean tryAdmit(ByteBuf in, int index) {
     short apiKey = headerParser.apiKey();
@@ -226,7 +244,7 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
       }
     }
     if (filtering) {
-      buffer = Unpooled.buffer((int) Math.min(remainingBytes, INITIAL_BUFFER_BYTES));
+      buffer = FrameMemory.newFilterBuffer(state.clientChannel().alloc(), remainingBytes);
       if (!acksZero) {
         filters.expectRequest();
       }
@@ -248,6 +266,7 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
     if (headerParser.isSaslToken() && (toBroker || filtering) && buffer != null) {
       LegacySaslCodec.writeRequestHeader(buffer, headerParser);
     }
+    memory.onFrameStarted(buffer != null);
   }
 
   /** Consumes the next bytes, and completes the frame if they are its last. */
@@ -269,9 +288,9 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
       if (filtering) {
         filter(frame);
       } else if (action == RequestAction.FORWARD) {
-        observeAndForward(frame);
+        observeAndForward(frame, 0);
       } else {
-        responseWriter.holdRequest(frame);
+        holdRequest(frame);
       }
     }
     if (acksZero) {
@@ -280,9 +299,9 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
     }
   }
 
-  private void observeAndForward(ByteBuf request) {
+  private void observeAndForward(ByteBuf request, long attachmentBytes) {
     if (authentication.onRequest(request)) {
-      broker.forward(request, 0);
+      forwardBuffered(request, 0, attachmentBytes);
     } else {
       request.release();
     }
@@ -299,16 +318,39 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
   }
 
   @Override
-  public void onForward(ByteBuf request) {
+  public void onForward(ByteBuf request, long attachmentBytes) {
     switch (disposition) {
-      case FORWARD -> observeAndForward(request);
-      case FORWARD_ACKS_ZERO -> broker.forward(request, 1);
-      case RESPOND_LOCALLY -> responseWriter.holdRequest(request);
+      case FORWARD -> observeAndForward(request, attachmentBytes);
+      case FORWARD_ACKS_ZERO -> forwardBuffered(request, 1, 0);
+      case RESPOND_LOCALLY -> holdRequest(request);
     }
+  }
+
+  private void forwardBuffered(ByteBuf request, int completedAcksZero, long attachmentBytes) {
+    var onWritten =
+        memory.holdUntilForwarded(
+            request.readableBytes(), inFlight.nextPosition() - 1, attachmentBytes);
+    broker.forward(request, completedAcksZero);
+    broker.afterWrites(onWritten);
+  }
+
+  private void holdRequest(ByteBuf request) {
+    long position = inFlight.nextPosition() - 1;
+    if (inFlight.isResponded(position)) {
+      memory.releaseCurrent();
+    } else {
+      memory.holdUntilResponded(position, request.capacity());
+    }
+    responseWriter.holdRequest(request);
   }
 
   @Override
   public void onShortCircuit(long position, ByteBuf response) {
+    if (disposition == Disposition.FORWARD_ACKS_ZERO) {
+      memory.releaseCurrent();
+    } else {
+      memory.holdUntilResponded(position, response.readableBytes());
+    }
     switch (disposition) {
       case FORWARD -> responseWriter.enqueueFilterResponse(position, response);
       case FORWARD_ACKS_ZERO -> broker.onAcksZeroDropped();

@@ -49,6 +49,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
   private LimitsConfig limits;
   private final Deque<ByteBuf> bufferedChunks = new ArrayDeque<>(2);
 
+  private final StreamedBytes bufferedBytes;
   private @Nullable ByteBuf partialHeader;
 
   /** Whether {@link #completeHeader} last failed because it ran out of input. */
@@ -77,6 +78,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     this.frameReader = frameReader;
     this.listener = listener;
     this.limits = state.limits();
+    this.bufferedBytes = new StreamedBytes(state);
   }
 
   void setLimits(LimitsConfig newLimits) {
@@ -95,6 +97,11 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     bufferedChunks.add(chunk);
     if (bufferedChunks.size() == 1) {
       consumeBuffered();
+      return;
+    }
+    bufferedBytes.add(chunk);
+    if (bufferedBytes.isOverrun()) {
+      listener.onCloseRequired(DisconnectCause.OUT_OF_MEMORY, StreamedBytes.OVERRUN);
     }
   }
 
@@ -176,6 +183,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
       if (state.isClosing()) {
         release(); // Even if closing threw an exception.
       }
+      bufferedBytes.set(bufferedChunks, partialHeader);
     }
     timeouts.onRequestBytes(partialHeader != null, frameReader.remainingBytes() > 0);
     state.interceptor().onRequestsParsed();
@@ -187,6 +195,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
       bufferedChunks.forEach(ReferenceCountUtil::release);
       bufferedChunks.clear();
       releasePartialHeader();
+      bufferedBytes.set(0);
       frameReader.release();
     }
   }
@@ -308,7 +317,8 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
   private boolean canForward() {
     return gate.tryPass(frameReader.apiKey(), frameReader.frameBytes())
         && (frameReader.needsLocalResponse()
-            || broker.ensureReady(frameReader.apiKey(), frameReader.apiVersion()));
+            || (broker.ensureReady(frameReader.apiKey(), frameReader.apiVersion())
+                && frameReader.tryReserveMemory()));
   }
 
   private void forward(ByteBuf chunk, int sliceStart, int sliceEnd) {

@@ -8,8 +8,8 @@ import dev.sluice.protocol.rewrite.ApiVersionsRewriter;
 import dev.sluice.protocol.rewrite.NodeEndpointsRewriter;
 import dev.sluice.protocol.rewrite.ThrottleTimeWriter;
 import dev.sluice.proxy.config.LimitType;
+import dev.sluice.proxy.memory.MemoryPurpose;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +35,7 @@ final class ResponseFrameReader {
   private final ClientInfo clientInfo;
   private final ClientAuthentication authentication;
   private final ConnectionTimeouts timeouts;
+  private final FrameMemory memory;
   private final ConnectionFilters filters;
   private final ResponseWriter responseWriter;
   private final Runnable onFiltered;
@@ -80,6 +81,7 @@ final class ResponseFrameReader {
       ClientInfo clientInfo,
       ClientAuthentication authentication,
       ConnectionTimeouts timeouts,
+      FrameMemory memory,
       ConnectionFilters filters,
       ResponseWriter responseWriter,
       Runnable onFiltered) {
@@ -88,6 +90,7 @@ final class ResponseFrameReader {
     this.clientInfo = clientInfo;
     this.authentication = authentication;
     this.timeouts = timeouts;
+    this.memory = memory;
     this.filters = filters;
     this.responseWriter = responseWriter;
     this.onFiltered = onFiltered;
@@ -106,15 +109,38 @@ final class ResponseFrameReader {
     return remainingBytes;
   }
 
+  /**
+   * Reserves memory if the response with this complete header will be buffered. Returns false if it
+   * must wait.
+   */
+  boolean tryReserveMemory(ByteBuf in, int index) {
+    if (!isValidHeader(in, index)) {
+      return true;
+    }
+    long frameBytes = (long) in.getInt(index) + FrameValidator.LENGTH_BYTES;
+    short nextApiKey = inFlight.apiKey(inFlight.brokerPosition());
+    short nextVersion = inFlight.version(inFlight.brokerPosition());
+    if (filters.interceptsResponse(nextApiKey, nextVersion)) {
+      return memory.tryReserve(
+          MemoryPurpose.RESPONSE, FrameMemory.decodedSize(nextApiKey, frameBytes));
+    }
+    return ApiRegistry.responseDecodeMode(nextApiKey, nextVersion) != DecodeMode.DECODED
+        || memory.tryReserve(MemoryPurpose.RESPONSE, frameBytes);
+  }
+
+  private boolean isValidHeader(ByteBuf in, int index) {
+    return FrameValidator.isValidResponseLength(in.getInt(index), state.limits().maxFrameSize())
+        && inFlight.awaitsBrokerResponse()
+        && in.getInt(index + FrameValidator.LENGTH_BYTES)
+            == inFlight.correlationId(inFlight.brokerPosition());
+  }
+
   /** Starts a frame at a complete header. Returns false if the header is invalid or unexpected. */
   boolean startFrame(ByteBuf in, int index) throws MalformedFrameException {
-    int bodyBytes = in.getInt(index);
-    if (!FrameValidator.isValidResponseLength(bodyBytes, state.limits().maxFrameSize())
-        || !inFlight.awaitsBrokerResponse()
-        || in.getInt(index + FrameValidator.LENGTH_BYTES)
-            != inFlight.correlationId(inFlight.brokerPosition())) {
+    if (!isValidHeader(in, index)) {
       return false;
     }
+    int bodyBytes = in.getInt(index);
     remainingBytes = (long) bodyBytes + FrameValidator.LENGTH_BYTES;
     position = inFlight.brokerPosition();
     apiKey = inFlight.apiKey(position);
@@ -130,8 +156,9 @@ final class ResponseFrameReader {
     }
     filtered = !dropping && filters.interceptsResponse(apiKey, version);
     sasl = !dropping && ApiRegistry.isAuthentication(apiKey);
+    memory.onFrameStarted(filtered || decodeMode == DecodeMode.DECODED);
     if (filtered || sasl) {
-      buffer = Unpooled.buffer((int) Math.min(remainingBytes, INITIAL_BUFFER_BYTES));
+      buffer = FrameMemory.newFilterBuffer(state.clientChannel().alloc(), remainingBytes);
       return true;
     }
     switch (decodeMode) {
@@ -263,6 +290,7 @@ final class ResponseFrameReader {
     var rewritten =
         sasl ? responseWriter.maybeTranslateSasl(position, takeBuffered()) : takeRewritten();
     if (rewritten != null) {
+      memory.holdUntilResponded(position, rewritten.readableBytes());
       forward(rewritten);
     }
   }
@@ -281,6 +309,7 @@ final class ResponseFrameReader {
     var frame = takeBuffered();
     if (apiKey == ApiVersionsRewriter.API_KEY && ApiVersionsRewriter.isFallback(frame)) {
       recordResponse();
+      memory.holdUntilResponded(position, frame.readableBytes());
       forward(frame); // Not in the requested version, so it cannot be decoded for filters.
       return;
     }
@@ -309,6 +338,7 @@ final class ResponseFrameReader {
 
   private void onResponseFiltered(ByteBuf bytes) {
     recordResponse();
+    memory.holdUntilResponded(position, bytes.readableBytes());
     forward(responseWriter.maybeTranslateSasl(position, bytes));
     if (responseWriter.mayHaveLocalResponse()) {
       onFrameForwarded();
@@ -356,6 +386,7 @@ final class ResponseFrameReader {
   }
 
   void release() {
+    memory.cancel();
     if (buffer != null) {
       buffer.release();
       buffer = null;

@@ -38,10 +38,12 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
 
   private boolean consuming;
 
-  /** Chunks received while a response was being filtered. */
+  /** Chunks received while a response was waiting for a filter or for memory. */
   private final Deque<ByteBuf> bufferedChunks = new ArrayDeque<>(0);
 
-  /** Whether EOF arrived while a response was being filtered. */
+  private final StreamedBytes bufferedBytes;
+
+  /** Whether EOF arrived while a response was waiting for a filter or for memory. */
   private boolean eofPending;
 
   /** Whether the channel was closed or replaced, so that remaining input must be ignored. */
@@ -62,6 +64,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
     this.responseWriter = responseWriter;
     this.frameReader = frameReader;
     this.listener = listener;
+    this.bufferedBytes = new StreamedBytes(state);
   }
 
   void onContextSwitched() {
@@ -71,32 +74,37 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
     var chunk = (ByteBuf) message;
-    if (isBlockedByFilter()) {
+    if (isBlocked()) {
       bufferedChunks.add(chunk);
+      bufferedBytes.add(chunk);
+      if (bufferedBytes.isOverrun()) {
+        listener.onCloseRequired(DisconnectCause.OUT_OF_MEMORY, StreamedBytes.OVERRUN);
+      }
       return;
     }
     timeouts.recordActivity();
     consumeAndRelease(chunk);
   }
 
-  private boolean isBlockedByFilter() {
-    return reads.isFilteringResponse() && !state.isClosing();
+  private boolean isBlocked() {
+    return reads.areResponsesBlocked() && !state.isClosing();
   }
 
-  /** Processes the input that was waiting for a filter. */
+  /** Processes the input that was waiting for a filter or for memory. */
   void consumeBuffered() {
-    while (!consuming && !bufferedChunks.isEmpty() && !isBlockedByFilter()) {
+    while (!consuming && !bufferedChunks.isEmpty() && !isBlocked()) {
       consumeAndRelease(bufferedChunks.remove());
     }
+    bufferedBytes.set(bufferedChunks, null);
     responseWriter.flush();
-    if (eofPending && !isBlockedByFilter() && bufferedChunks.isEmpty()) {
+    if (eofPending && !isBlocked() && bufferedChunks.isEmpty()) {
       eofPending = false;
       listener.onUpstreamInputClosed();
     }
     reads.updateBrokerReads();
   }
 
-  /** Releases the input that was waiting for a filter, because the connection is closing. */
+  /** Releases the waiting input, because the connection is closing. */
   void discardBuffered() {
     releaseBufferedChunks();
     if (eofPending) {
@@ -131,13 +139,15 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
   public void channelWritabilityChanged(ChannelHandlerContext ctx) {
     if (ctx.channel().isWritable()) {
       reads.resume(PauseReason.UPSTREAM_UNWRITABLE);
+    } else {
+      reads.pause(PauseReason.UPSTREAM_UNWRITABLE);
     }
   }
 
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
     if (SocketChannels.isEndOfInput(event) && !broker.consumeExpectedEof()) {
-      eofPending = isBlockedByFilter();
+      eofPending = isBlocked();
       if (!eofPending) {
         listener.onUpstreamInputClosed();
       }
@@ -165,6 +175,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
   private void releaseBufferedChunks() {
     bufferedChunks.forEach(ByteBuf::release);
     bufferedChunks.clear();
+    bufferedBytes.set(0);
   }
 
   @Override
@@ -173,10 +184,13 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
   }
 
   private void consume(ByteBuf chunk) throws MalformedFrameException {
-    if ((partialHeader != null && !completeHeader(partialHeader, chunk)) || removed) {
+    if (partialHeader != null && !completeHeader(partialHeader, chunk) && !isBlocked()) {
       return;
     }
-    if (isBlockedByFilter()) {
+    if (removed) {
+      return;
+    }
+    if (isBlocked()) {
       bufferRemainder(chunk, chunk.readerIndex());
       return;
     }
@@ -196,7 +210,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
           frameReader.completeFrame();
         }
       }
-      if (isBlockedByFilter()) {
+      if (isBlocked()) {
         bufferRemainder(chunk, index);
         return;
       }
@@ -207,13 +221,18 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
         if (removed) {
           return;
         }
-        if (isBlockedByFilter()) { // A filter has suspended on a local response.
+        if (isBlocked()) { // A filter has suspended on a local response.
           bufferRemainder(chunk, index);
           return;
         }
       }
       if (end - index < ResponseFrameReader.HEADER_BYTES) {
         break;
+      }
+      if (!frameReader.tryReserveMemory(chunk, index)) {
+        forward(chunk, sliceStart, index);
+        bufferRemainder(chunk, index);
+        return;
       }
       if (!startFrame(chunk, sliceStart, index)) {
         forward(chunk, sliceStart, index);
@@ -236,6 +255,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
     reads.updateBrokerReads();
     if (index < chunk.writerIndex()) {
       bufferedChunks.addFirst(chunk.retainedSlice(index, chunk.writerIndex() - index));
+      bufferedBytes.add(chunk);
     }
   }
 
@@ -265,7 +285,8 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
   private boolean completeHeader(ByteBuf header, ByteBuf chunk) throws MalformedFrameException {
     int missingBytes = ResponseFrameReader.HEADER_BYTES - header.readableBytes();
     header.writeBytes(chunk, Math.min(missingBytes, chunk.readableBytes()));
-    if (header.readableBytes() < ResponseFrameReader.HEADER_BYTES) {
+    if (header.readableBytes() < ResponseFrameReader.HEADER_BYTES
+        || !frameReader.tryReserveMemory(header, 0)) {
       return false;
     }
     partialHeader = null;
@@ -279,7 +300,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
         frameReader.completeFrame();
       }
       forward(header, 0, unchangedBytes);
-      if (frameReader.remainingBytes() == 0 && !isBlockedByFilter()) {
+      if (frameReader.remainingBytes() == 0 && !isBlocked()) {
         frameReader.onFrameForwarded();
       }
       return true;

@@ -65,6 +65,7 @@ final class ResponseWriter {
 
   private final ConnectionState state;
   private final InFlightRequests inFlight;
+  private final ConnectionMemory memory;
   private final ReadController reads;
   private final ConnectionFilters filters;
   private final Listener listener;
@@ -76,11 +77,13 @@ final class ResponseWriter {
   ResponseWriter(
       ConnectionState state,
       InFlightRequests inFlight,
+      ConnectionMemory memory,
       ReadController reads,
       ConnectionFilters filters,
       Listener listener) {
     this.state = state;
     this.inFlight = inFlight;
+    this.memory = memory;
     this.reads = reads;
     this.filters = filters;
     this.listener = listener;
@@ -116,6 +119,7 @@ final class ResponseWriter {
       return;
     }
     inFlight.markWrittenUpTo(position);
+    memory.onResponsesWritten(position);
     state.metrics().recordCompleted(completedResponses);
     if (inFlight.size() < state.limits().maxInFlightRequests()) {
       reads.resume(PauseReason.AWAITING_RESPONSES);

@@ -10,6 +10,7 @@ import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.filter.FilterChain;
+import dev.sluice.proxy.memory.MemoryBudget;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.metrics.LogRateLimiter;
 import dev.sluice.proxy.metrics.VirtualClusterMetrics;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * keeps a connection open replaces its context as a whole.
  *
  * @param generation the generation number
+ * @param memory the virtual cluster's budget, which is the same in every generation
  * @param logLimiter the virtual cluster's rate limiter for disconnect messages
  */
 public record SharedConnectionContext(
@@ -38,6 +40,7 @@ public record SharedConnectionContext(
     UpstreamCluster upstream,
     ProxyContext network,
     VirtualClusterMetrics metrics,
+    MemoryBudget memory,
     LogRateLimiter<DisconnectCause> logLimiter) {
 
   public SharedConnectionContext {

@@ -26,6 +26,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -39,7 +40,8 @@ import org.jspecify.annotations.Nullable;
  * Sends a filter's own requests to the upstream cluster, in order, over one lazily opened
  * connection. A timeout closes the connection, because later responses would be late too.
  *
- * <p>Requests may be submitted from any thread; all I/O runs on one event loop.
+ * <p>Requests may be submitted from any thread; all I/O runs on one event loop, but the filter's
+ * callbacks never do.
  */
 public final class DefaultFilterKafkaClient implements FilterKafkaClient {
 
@@ -50,6 +52,9 @@ public final class DefaultFilterKafkaClient implements FilterKafkaClient {
   private final FilterConfig filter;
   private final UpstreamCluster upstream;
   private final EventLoop eventLoop;
+
+  /** Runs the filter's callbacks, in order. Its queue holds at most the in-flight requests. */
+  private final Executor callbackExecutor;
 
   private final AtomicInteger inFlightCount = new AtomicInteger();
 
@@ -68,25 +73,27 @@ public final class DefaultFilterKafkaClient implements FilterKafkaClient {
     this.filter = filter;
     this.upstream = upstream;
     this.eventLoop = eventLoop;
+    this.callbackExecutor = FilterChain.newExecutor("filter-client-" + filter.name() + "-", 1);
   }
 
   @Override
   @SuppressWarnings("UndefinedEquals") // Futures are compared by identity on purpose.
   public CompletionStage<ApiMessage> send(ApiMessage request, short version) {
     var future = new CompletableFuture<ApiMessage>();
-    int count = inFlightCount.incrementAndGet();
-    pendingFutures.add(future);
-    future.whenComplete(
-        (_, _) -> {
-          pendingFutures.remove(future);
-          inFlightCount.decrementAndGet();
-        });
-    if (count > MAX_IN_FLIGHT_REQUESTS) {
-      future.completeExceptionally(
+    if (inFlightCount.incrementAndGet() > MAX_IN_FLIGHT_REQUESTS) {
+      inFlightCount.decrementAndGet();
+      return CompletableFuture.failedStage(
           newException(
               "the limit of " + MAX_IN_FLIGHT_REQUESTS + " in-flight requests was reached"));
-      return future.minimalCompletionStage();
     }
+    pendingFutures.add(future);
+    var result =
+        future.whenCompleteAsync(
+            (_, _) -> {
+              pendingFutures.remove(future);
+              inFlightCount.decrementAndGet();
+            },
+            callbackExecutor);
     try {
       var frame = encode(clientId(filter), request, version);
       var call = new Call(request.apiKey(), version, frame, future);
@@ -96,7 +103,7 @@ public final class DefaultFilterKafkaClient implements FilterKafkaClient {
     } catch (RejectedExecutionException _) {
       future.completeExceptionally(closedException());
     }
-    return future.minimalCompletionStage();
+    return result.minimalCompletionStage();
   }
 
   static String clientId(FilterConfig filter) {

@@ -2,9 +2,13 @@ package dev.sluice.proxy.filter;
 
 import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.Filter;
+import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.proxy.config.FilterConfig;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -21,6 +25,8 @@ public final class FilterChain {
 
   private static final Logger LOG = LoggerFactory.getLogger(FilterChain.class);
 
+  private static final Duration BLOCKED_LOG_INTERVAL = Duration.ofMinutes(1);
+
   public record Entry(
       FilterConfig config,
       Filter filter,
@@ -32,6 +38,10 @@ public final class FilterChain {
   private final AtomicBoolean closed = new AtomicBoolean();
 
   private final ThreadPoolExecutor executor;
+  private final String virtualCluster;
+
+  /** When each filter was last logged as blocked, by name. */
+  private final Map<String, Long> blockedLogNanos = new HashMap<>();
 
   public FilterChain(List<Entry> entries) {
     this(entries, "", 1);
@@ -39,18 +49,26 @@ public final class FilterChain {
 
   public FilterChain(List<Entry> entries, String virtualCluster, int threads) {
     // maxConnections bounds the queue: a connection filters one request and one response at a time.
-    // Threads start on demand and exit when idle, so the pool needs no shutdown.
-    this.executor =
+    this.executor = newExecutor("filter-" + virtualCluster + "-", threads);
+    this.virtualCluster = virtualCluster;
+    this.entries = List.copyOf(entries);
+    this.selector = entries.stream().map(Entry::selector).reduce(ApiSelector.NONE, ApiSelector::or);
+  }
+
+  /**
+   * Returns a pool that needs no shutdown, because its threads start on demand and exit when idle.
+   */
+  static ThreadPoolExecutor newExecutor(String namePrefix, int threads) {
+    var executor =
         new ThreadPoolExecutor(
             threads,
             threads,
             5,
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
-            Thread.ofPlatform().daemon().name("filter-" + virtualCluster + "-", 0).factory());
+            Thread.ofPlatform().daemon().name(namePrefix, 0).factory());
     executor.allowCoreThreadTimeOut(true);
-    this.entries = List.copyOf(entries);
-    this.selector = entries.stream().map(Entry::selector).reduce(ApiSelector.NONE, ApiSelector::or);
+    return executor;
   }
 
   public static FilterChain empty() {
@@ -60,6 +78,26 @@ public final class FilterChain {
   /** Returns the threads that decode, filter and encode, which no other virtual cluster shares. */
   public ThreadPoolExecutor executor() {
     return executor;
+  }
+
+  /** Logs where a filter's call is stuck, at most once a minute for each filter. */
+  synchronized void logBlocked(FilterConfig filter, Thread thread, Duration duration) {
+    long nowNanos = System.nanoTime();
+    var last = blockedLogNanos.get(filter.name());
+    if (last != null && nowNanos - last < BLOCKED_LOG_INTERVAL.toNanos()) {
+      return;
+    }
+    blockedLogNanos.put(filter.name(), nowNanos);
+    var location = new Exception("Stack trace of thread " + thread.getName());
+    location.setStackTrace(thread.getStackTrace());
+    LOG.atWarn()
+        .addKeyValue("virtualCluster", virtualCluster)
+        .addKeyValue("type", filter.factory().type())
+        .setCause(location)
+        .log(
+            "Filter '{}' has blocked a filter thread for {}, which delays other clients of its virtual cluster",
+            filter.name(),
+            DurationFormat.format(duration));
   }
 
   int size() {

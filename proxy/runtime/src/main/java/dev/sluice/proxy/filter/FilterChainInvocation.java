@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import dev.sluice.filter.ClientIdentity;
 import dev.sluice.filter.CloseConnection;
 import dev.sluice.filter.FilterContext;
+import dev.sluice.filter.FilterExecutor;
 import dev.sluice.filter.Forward;
 import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.RequestHeader;
@@ -15,14 +16,20 @@ import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.protocol.DecodedResponse;
 import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.proxy.config.FilterConfig;
+import dev.sluice.proxy.memory.MemoryReservation;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
+import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -49,9 +56,15 @@ public final class FilterChainInvocation {
     /** Sends a filter's request to this connection's broker and returns the response frame. */
     CompletionStage<ByteBuf> send(ByteBuf frame);
 
+    /** Reserves memory for a filter's task. The wait is canceled if the connection closes. */
+    MemoryReservation reserveMemory(long bytes);
+
     /** Closes the connection. */
     void fail(Throwable failure);
   }
+
+  /** A call that takes longer is logged, because it delays the cluster's other connections. */
+  private static final Duration BLOCKED_THRESHOLD = Duration.ofMillis(500);
 
   private final FilterChain chain;
   private final RequestHeader header;
@@ -59,10 +72,9 @@ public final class FilterChainInvocation {
   private final int firstFilter;
   private final List<FilterContext> contexts;
 
-  // A filter's request can queue behind the client's long poll, so the wait is not the filter's
-  // time.
-  private final AtomicInteger upstreamRequests = new AtomicInteger();
-  private final AtomicLong upstreamWaitNanos = new AtomicLong();
+  // Waiting for memory, or for a response behind the client's long poll, is not the filter's time.
+  private final AtomicInteger waits = new AtomicInteger();
+  private final AtomicLong waitNanos = new AtomicLong();
 
   public FilterChainInvocation(FilterChain chain, RequestHeader header, Connection connection) {
     this(chain, header, connection, 0);
@@ -74,6 +86,7 @@ public final class FilterChainInvocation {
     this.header = header;
     this.connection = connection;
     this.firstFilter = firstFilter;
+    var executor = new TaskExecutor();
     this.contexts = new ArrayList<>(chain.size());
     for (int i = 0; i < chain.size(); i++) {
       int senderIndex = i;
@@ -82,7 +95,8 @@ public final class FilterChainInvocation {
               header,
               connection.clientAddress(),
               connection.clientIdentity(),
-              (request, version) -> sendUpstream(senderIndex, request, version)));
+              (request, version) -> sendUpstream(senderIndex, request, version),
+              executor));
     }
   }
 
@@ -92,6 +106,11 @@ public final class FilterChainInvocation {
    * @param body the request to forward, or a filter's response if {@code shortCircuit} is set
    */
   public record Result(ApiMessage body, boolean shortCircuit) {}
+
+  /** Returns whether a filter keeps a value for the response. Call after {@link #filterRequest}. */
+  public boolean hasAttachments() {
+    return contexts.stream().anyMatch(context -> context.attachment(Object.class) != null);
+  }
 
   public CompletionStage<Result> filterRequest(ApiMessage body) {
     return filterRequestFrom(firstFilter, body);
@@ -158,8 +177,7 @@ public final class FilterChainInvocation {
             new RequestHeader(request.apiKey(), version, -1, clientId),
             connection,
             senderIndex + 1);
-    long startNanos = System.nanoTime();
-    upstreamRequests.incrementAndGet();
+    var resumeTimeout = suspendTimeout();
     return completedFuture(copy)
         .thenComposeAsync(nested::filterRequest, chain.executor())
         .thenCompose(
@@ -169,11 +187,52 @@ public final class FilterChainInvocation {
                     : connection
                         .send(DefaultFilterKafkaClient.encode(clientId, result.body(), version))
                         .thenComposeAsync(nested::onUpstreamResponse, chain.executor()))
-        .whenComplete(
-            (_, _) -> {
-              upstreamWaitNanos.addAndGet(System.nanoTime() - startNanos);
-              upstreamRequests.decrementAndGet();
-            });
+        // Failures come from the event loop, on which the sender's callbacks must not run.
+        .whenCompleteAsync((_, _) -> resumeTimeout.run(), chain.executor());
+  }
+
+  /** Stops counting toward the filter's timeout until the returned action runs. */
+  private Runnable suspendTimeout() {
+    long startNanos = System.nanoTime();
+    waits.incrementAndGet();
+    return () -> {
+      waitNanos.addAndGet(System.nanoTime() - startNanos);
+      waits.decrementAndGet();
+    };
+  }
+
+  private final class TaskExecutor implements FilterExecutor {
+    private final AtomicInteger unfinished = new AtomicInteger();
+
+    @Override
+    public <T> CompletionStage<T> submit(long memoryBytes, Callable<T> task) {
+      if (unfinished.incrementAndGet() > MAX_TASKS) {
+        unfinished.decrementAndGet();
+        return CompletableFuture.failedFuture(
+            new RejectedExecutionException(
+                "Filters already have " + MAX_TASKS + " unfinished tasks for this message"));
+      }
+      var resumeTimeout = suspendTimeout();
+      var reservation = connection.reserveMemory(Math.max(1, memoryBytes));
+      return reservation
+          .whenGranted()
+          .handleAsync(
+              (_, canceled) -> {
+                resumeTimeout.run();
+                try {
+                  if (canceled != null) {
+                    throw new IOException("The client connection is closed");
+                  }
+                  return task.call();
+                } catch (Exception e) {
+                  throw new CompletionException(e);
+                } finally {
+                  reservation.release();
+                  unfinished.decrementAndGet();
+                }
+              },
+              chain.executor());
+    }
   }
 
   private CompletionStage<ApiMessage> onUpstreamResponse(ByteBuf frame) {
@@ -192,17 +251,22 @@ public final class FilterChainInvocation {
     private final long startNanos = filterClockNanos();
     private volatile @Nullable Future<?> timer;
 
+    /** The thread that has called the filter, until it returns or has been reported. */
+    private volatile @Nullable Thread caller;
+
     TimedCall(FilterConfig filter) {
       this.filter = filter;
     }
 
     CompletionStage<V> run(Supplier<CompletionStage<V>> call) {
-      scheduleTimeout(filter.timeout().toNanos());
+      caller = Thread.currentThread();
+      scheduleTimeout(Math.min(filter.timeout().toNanos(), BLOCKED_THRESHOLD.toNanos()));
       try {
         call.get().whenComplete(this::complete);
       } catch (Throwable t) {
         complete(null, t);
       }
+      caller = null;
       // The next filter must not run on whichever thread completes this filter's stage.
       return result.isDone()
           ? result
@@ -224,14 +288,12 @@ public final class FilterChainInvocation {
     }
 
     private long filterClockNanos() {
-      return System.nanoTime() - upstreamWaitNanos.get();
+      return System.nanoTime() - waitNanos.get();
     }
 
     private long remainingNanos() {
       long timeoutNanos = filter.timeout().toNanos();
-      return upstreamRequests.get() > 0
-          ? timeoutNanos
-          : timeoutNanos - (filterClockNanos() - startNanos);
+      return waits.get() > 0 ? timeoutNanos : timeoutNanos - (filterClockNanos() - startNanos);
     }
 
     private void scheduleTimeout(long delayNanos) {
@@ -243,7 +305,16 @@ public final class FilterChainInvocation {
       if (remaining <= 0) {
         timeOut();
       } else if (!result.isDone()) {
+        maybeLogBlocked();
         scheduleTimeout(remaining);
+      }
+    }
+
+    private void maybeLogBlocked() {
+      var thread = caller;
+      caller = null;
+      if (thread != null) {
+        chain.logBlocked(filter, thread, BLOCKED_THRESHOLD);
       }
     }
 

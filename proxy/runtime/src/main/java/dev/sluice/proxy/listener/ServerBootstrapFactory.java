@@ -1,5 +1,6 @@
 package dev.sluice.proxy.listener;
 
+import dev.sluice.proxy.net.LimitedRecvByteBufAllocator;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.SocketDefaults;
 import io.netty.bootstrap.ServerBootstrap;
@@ -42,7 +43,6 @@ final class ServerBootstrapFactory {
         .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
         .childOption(ChannelOption.SO_KEEPALIVE, true)
         .childOption(ChannelOption.TCP_NODELAY, true)
-        .childOption(ChannelOption.RECVBUF_ALLOCATOR, SocketDefaults.recvAllocator())
         .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, SocketDefaults.waterMark())
         .handler(
             new ChannelInitializer<ServerSocketChannel>() {
@@ -55,6 +55,7 @@ final class ServerBootstrapFactory {
             new ChannelInitializer<SocketChannel>() {
               @Override
               protected void initChannel(SocketChannel client) {
+                client.config().setRecvByteBufAllocator(new LimitedRecvByteBufAllocator());
                 childInitializer.accept(client);
               }
             });

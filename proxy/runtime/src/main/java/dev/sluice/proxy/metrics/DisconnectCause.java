@@ -28,7 +28,7 @@ public enum DisconnectCause {
   STALLED,
   /** The virtual cluster or the client's address was at its connection limit. */
   TOO_MANY_CONNECTIONS,
-  /** The proxy ran out of memory. */
+  /** The proxy ran out of memory, or the connection held too much of its cluster's budget. */
   OUT_OF_MEMORY,
   /** A drain closed the connection after all in-flight requests completed. */
   DRAINED,

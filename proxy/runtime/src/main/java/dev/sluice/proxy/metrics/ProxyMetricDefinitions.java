@@ -37,7 +37,8 @@ public final class ProxyMetricDefinitions {
           Stream.of(
                   LimitType.MAX_FRAME_SIZE,
                   LimitType.MAX_CONNECTIONS,
-                  LimitType.MAX_IN_FLIGHT_REQUESTS)
+                  LimitType.MAX_IN_FLIGHT_REQUESTS,
+                  LimitType.MAX_MEMORY)
               .map(LimitType::label));
   private static final Label TIMEOUT_LABEL =
       Label.of(
@@ -91,14 +92,14 @@ public final class ProxyMetricDefinitions {
   static final MetricDefinition LIMIT =
       MetricDefinition.gauge(
           "sluice.limit",
-          "Configured `limits`: frame size in bytes, connections, and in-flight requests per connection.",
+          "Configured `limits`: frame size and memory in bytes, connections, and in-flight requests per connection.",
           "Checking how close `sluice_client_connections` is to its limit.",
           CLUSTER_LABEL,
           LIMIT_LABEL);
   static final MetricDefinition LIMIT_REACHED =
       MetricDefinition.counter(
           "sluice.limit.reached",
-          "Times a limit was reached. `maxInFlightRequests` pauses reads from the client; other limits reject or close the connection.",
+          "Times a limit was reached. `maxInFlightRequests` and `maxMemory` pause reads; other limits reject or close the connection.",
           "Clients are disconnected or slow although Kafka and the network are healthy.",
           CLUSTER_LABEL,
           LIMIT_TYPE_LABEL);
@@ -120,11 +121,18 @@ public final class ProxyMetricDefinitions {
           "sluice.accept.pauses",
           "Times a listener paused after failing to accept a connection, for example because file descriptors ran out.",
           "Connection attempts hang. Increase the open file limit or reduce `limits.maxConnections`.");
+  static final MetricDefinition MEMORY_USED =
+      MetricDefinition.gauge(
+              "sluice.memory.used",
+              "Buffered, decoded and decompressed bytes that count toward `limits.maxMemory`.",
+              "Clients are slow. Backpressure can start well below the budget, because streamed bytes, requests, responses and filter tasks each have their own share.",
+              CLUSTER_LABEL)
+          .withUnit("bytes");
   static final MetricDefinition BUFFER_MEMORY =
       MetricDefinition.gauge(
               "sluice.buffer.memory",
               "Direct memory reserved for network buffers, including unused pooled buffers. Usually stays near its peak.",
-              "Process memory is growing. Each slow reader can hold up to 1.25 MiB.")
+              "Process memory is growing. `sluice_memory_used_bytes` shows which virtual cluster uses it.")
           .withUnit("bytes");
   static final MetricDefinition BUFFER_MEMORY_LIMIT =
       MetricDefinition.gauge(
@@ -240,6 +248,7 @@ public final class ProxyMetricDefinitions {
           DISCONNECTS,
           LIMIT,
           LIMIT_REACHED,
+          MEMORY_USED,
           REQUESTS,
           LATENCY,
           DRAIN_CONNECTIONS,

@@ -5,6 +5,7 @@ import dev.sluice.lifecycle.quiesce.QuiesceReport;
 import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.memory.MemoryBudget;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -111,6 +112,21 @@ public final class VirtualClusterMetrics {
                 limit.label())
             .strongReference(true) // Nothing else references the supplier.
             .register(registry));
+  }
+
+  public void registerMemory(MemoryBudget budget) {
+    track(
+        ProxyMetricDefinitions.MEMORY_USED
+            .newGauge(budget, MemoryBudget::usedBytes, virtualCluster)
+            .register(registry));
+    track(
+        ProxyMetricDefinitions.LIMIT
+            .newGauge(budget, MemoryBudget::limit, virtualCluster, LimitType.MAX_MEMORY.label())
+            .register(registry));
+  }
+
+  public long limitReachedCount(LimitType limit) {
+    return (long) Objects.requireNonNull(limitsReached.get(limit)).count();
   }
 
   public void recordLimitReached(LimitType limit) {

@@ -1,6 +1,7 @@
 package dev.sluice.proxy.net;
 
 import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.memory.MemoryManager;
 import dev.sluice.proxy.metrics.ProxyMetrics;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoopGroup;
@@ -25,4 +26,5 @@ public record ProxyContext(
     boolean closePortsFirst,
     MeterRegistry meterRegistry,
     ProxyMetrics metrics,
+    MemoryManager memoryManager,
     Clock clock) {}

@@ -4,6 +4,7 @@ import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.net.HostResolver;
+import dev.sluice.proxy.net.LimitedRecvByteBufAllocator;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.SocketChannels;
 import dev.sluice.proxy.net.SocketDefaults;
@@ -139,7 +140,7 @@ public final class BrokerConnector {
         .option(ChannelOption.ALLOW_HALF_CLOSURE, true)
         .option(ChannelOption.SO_KEEPALIVE, true)
         .option(ChannelOption.TCP_NODELAY, true)
-        .option(ChannelOption.RECVBUF_ALLOCATOR, SocketDefaults.recvAllocator())
+        .option(ChannelOption.RECVBUF_ALLOCATOR, new LimitedRecvByteBufAllocator())
         .option(ChannelOption.WRITE_BUFFER_WATER_MARK, SocketDefaults.waterMark())
         .handler(NO_OP_INITIALIZER)
         .connect(address, endpoint.port())

@@ -20,10 +20,12 @@ class DirectMemoryExhaustionTest {
 
   private static final int LARGE_RESPONSE_BYTES = 32 << 20;
   private static final int LARGE_CORRELATION_ID = 1_000;
-  private static final int READERS = 32;
+  private static final int READERS = 96;
 
-  /** Less than the proxy would buffer for all stalled readers. */
+  /** Less than the proxy would buffer for all stalled readers without a budget. */
   private static final String MAX_DIRECT_MEMORY_OPTION = "-XX:MaxDirectMemorySize=16m";
+
+  private static final String OVERSIZED_BUDGET_OPTION = "-DmaxMemory=" + (1 << 30);
 
   private static final int SMALL_BUFFER = 64 * 1024;
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -33,7 +35,9 @@ class DirectMemoryExhaustionTest {
     var response = KafkaFrames.opaqueResponse(LARGE_CORRELATION_ID, LARGE_RESPONSE_BYTES);
     var readers = new ArrayList<TestSocket>();
     try (var broker = new StubBroker(client -> serve(client, response));
-        var proxy = ForkedProxy.start(broker, ":", "-Xmx128m", MAX_DIRECT_MEMORY_OPTION)) {
+        var proxy =
+            ForkedProxy.start(
+                broker, ":", "-Xmx128m", MAX_DIRECT_MEMORY_OPTION, OVERSIZED_BUDGET_OPTION)) {
       for (int i = 0; i < READERS; i++) {
         var socket = new Socket();
         socket.setReceiveBufferSize(SMALL_BUFFER);

@@ -3,6 +3,7 @@ package dev.sluice.proxy.filter;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Level;
 import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
@@ -20,9 +21,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.message.HeartbeatResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class FilterExecutionTest {
   private static final ApiSelector HEARTBEATS = ApiSelector.NONE.withRequests(ApiKeys.HEARTBEAT);
@@ -90,6 +94,63 @@ class FilterExecutionTest {
           assertThat(KafkaFrames.correlationIdOfResponse(second.readFrame())).isEqualTo(id);
         }
       }
+    }
+  }
+
+  @Test
+  void shouldLogNameAndLocationOfFilterThatBlocks() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy = ProxyFixture.serving(broker, busy.timeout(Duration.ofMinutes(1)));
+        var client = proxy.connect().write(KafkaFrames.heartbeat(1))) {
+      var name = proxy.status().config().filters().getFirst().name();
+
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(proxy.log().atLeast(Level.WARN))
+                      .singleElement()
+                      .asString()
+                      .contains(
+                          "Filter '" + name + "' has blocked a filter thread",
+                          "at dev.sluice.proxy.filter.FilterExecutionTest"));
+
+      released.complete(true);
+      assertThat(KafkaFrames.correlationIdOfResponse(client.readFrame())).isEqualTo(1);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+  void shouldNotRunCallbacksOfKafkaRequestsOnEventLoop(boolean ownConnection, boolean brokerFails)
+      throws Exception {
+    var threadName = new CompletableFuture<String>();
+    var filter = new ScriptedFilter(HEARTBEATS);
+    filter.onRequest(
+        (context, body) -> {
+          var kafka = ownConnection ? filter.factoryContext().kafkaClient() : context.upstream();
+          var result =
+              kafka
+                  .send(body, (short) 4)
+                  .handle((_, _) -> threadName.complete(Thread.currentThread().getName()))
+                  .thenCompose(_ -> RequestFilterResult.shortCircuit(new HeartbeatResponseData()));
+          entered.complete(true);
+          return result;
+        });
+    try (var broker =
+            new StubBroker(
+                client -> {
+                  int id = KafkaFrames.correlationIdOfRequest(client.readFrame());
+                  entered.join();
+                  if (!brokerFails) {
+                    client.write(
+                        KafkaFrames.response(
+                            ApiKeys.HEARTBEAT, 4, id, new HeartbeatResponseData()));
+                    client.readToEnd();
+                  }
+                });
+        var proxy = ProxyFixture.serving(broker, filter);
+        var _ = proxy.connect().write(KafkaFrames.heartbeat(1))) {
+      assertThat(threadName.get(1, TimeUnit.MINUTES)).startsWith("filter-");
     }
   }
 

@@ -40,6 +40,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -83,7 +84,7 @@ class SniPortTest {
 
   @Test
   void shouldLimitConnectionsPerAddressAndRecordHostName() throws Exception {
-    var limits = new LimitsConfig(1 << 20, 10, 10, 1);
+    var limits = new LimitsConfig(1 << 20, 10, 10, 1, OptionalLong.empty());
     try (var broker = StubBroker.echo();
         var proxy = start(ConfigOverrides.withLimits(cluster(ONE, broker), limits));
         var first = new TestSocket(tls.connect(address, "one.example"))) {

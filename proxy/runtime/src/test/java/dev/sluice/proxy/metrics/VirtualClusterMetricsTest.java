@@ -12,6 +12,7 @@ import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.memory.MemoryManager;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -56,6 +58,7 @@ class VirtualClusterMetricsTest {
       metrics.recordQuiesced(quiesceReport(outcome));
     }
     metrics.recordDrain(Duration.ofMillis(1));
+    metrics.registerMemory(MemoryManager.forJvm().register(OptionalLong.empty()));
     new CertificateMetrics(registry, "one").update(Map.of("tls", Instant.EPOCH));
     new BrokerPortMetrics(registry, "one")
         .update(Map.of("local", new TreeMap<>(Map.of(1, new Endpoint("a", 1)))));

@@ -18,6 +18,7 @@ import dev.sluice.proxy.metrics.DisconnectCause;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 /** Tests connections from a load balancer that uses the PROXY protocol. */
@@ -103,7 +104,11 @@ class ProxyProtocolHeaderReaderTest {
   void shouldLimitConnectionsPerAddressInHeader() throws Exception {
     var request = KafkaFrames.heartbeat(1);
     try (var broker = StubBroker.echo();
-        var proxy = start(broker, ProxyProtocol.REQUIRED, new LimitsConfig(1 << 20, 10, 10, 1))) {
+        var proxy =
+            start(
+                broker,
+                ProxyProtocol.REQUIRED,
+                new LimitsConfig(1 << 20, 10, 10, 1, OptionalLong.empty()))) {
       try (var first = proxy.connect();
           var otherAddress = proxy.connect();
           var sameAddress = proxy.connect()) {

@@ -1,0 +1,88 @@
+package dev.sluice.proxy.memory;
+
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * The memory that the connections of one virtual cluster may use, across its generations.
+ *
+ * <p>One quarter is for streamed bytes that cannot be forwarded yet. They are counted after they
+ * have been read, and connections make only small reads while that quarter is used up. Each {@link
+ * MemoryPurpose} has a share of the rest, which is reserved before it is used. Thread-safe.
+ */
+public final class MemoryBudget {
+
+  /** More than a socket buffer, so that one client that closes cannot cause an overrun. */
+  private static final long MIN_OVERRUN_BYTES = 8 << 20;
+
+  private final Map<MemoryPurpose, MemoryPool> pools = newPools();
+  private final Map<MemoryPurpose, MemoryPool> overflowPools;
+  private final AtomicLong streamedBytes = new AtomicLong();
+  private final AtomicLong reservedBytes = new AtomicLong();
+
+  private volatile long limit;
+
+  MemoryBudget(Map<MemoryPurpose, MemoryPool> overflowPools) {
+    this.overflowPools = overflowPools;
+  }
+
+  static Map<MemoryPurpose, MemoryPool> newPools() {
+    var pools = new EnumMap<MemoryPurpose, MemoryPool>(MemoryPurpose.class);
+    for (var purpose : MemoryPurpose.values()) {
+      pools.put(purpose, new MemoryPool());
+    }
+    return pools;
+  }
+
+  /** Returns the size of the budget in bytes. */
+  public long limit() {
+    return limit;
+  }
+
+  void setLimit(long bytes) {
+    limit = bytes;
+    pools.forEach((purpose, pool) -> pool.setCapacity(purpose.shareOf(bytes)));
+  }
+
+  /** Returns the bytes in use, including those taken from the overflow pools. */
+  public long usedBytes() {
+    return streamedBytes.get() + reservedBytes.get();
+  }
+
+  /**
+   * Reserves memory, now or when it becomes available. An amount that can never fit into this
+   * budget comes from the proxy's overflow pool.
+   *
+   * @param bytes a positive amount
+   */
+  public MemoryReservation reserve(MemoryPurpose purpose, long bytes) {
+    var pool = Objects.requireNonNull(pools.get(purpose));
+    if (bytes > pool.capacity()) {
+      pool = Objects.requireNonNull(overflowPools.get(purpose));
+    }
+    var reservation = new MemoryReservation(this, pool, bytes);
+    pool.enqueue(reservation);
+    return reservation;
+  }
+
+  void addReserved(long delta) {
+    reservedBytes.addAndGet(delta);
+  }
+
+  /** Records a change in the streamed bytes that a connection holds. */
+  public void addStreamed(long delta) {
+    streamedBytes.addAndGet(delta);
+  }
+
+  /** Returns whether connections must limit themselves to small reads. */
+  public boolean isStreamingExhausted() {
+    return streamedBytes.get() >= limit / 4;
+  }
+
+  /** Returns whether backpressure has failed to contain the streamed bytes. */
+  public boolean isStreamingOverrun() {
+    return streamedBytes.get() > Math.max(limit / 2, MIN_OVERRUN_BYTES);
+  }
+}
