@@ -26,6 +26,9 @@ final class ProduceValidationFilter implements Filter {
 
   private static final long NO_OFFSET = -1;
 
+  /** Each filter thread may use this much for decompression without reserving it. */
+  private static final long MAX_INLINE_MEMORY_BYTES = 256 * 1024;
+
   private final RecordRules rules;
 
   ProduceValidationFilter(RecordRules rules) {
@@ -43,6 +46,23 @@ final class ProduceValidationFilter implements Filter {
   @Override
   public CompletionStage<RequestFilterResult> onRequest(FilterContext context, ApiMessage request) {
     var body = (ProduceRequestData) request;
+    long memoryBytes = 0;
+    for (var topic : body.topicData()) {
+      for (var partition : topic.partitionData()) {
+        memoryBytes =
+            Math.max(memoryBytes, RecordValidator.decompressionMemory(partition.records(), rules));
+      }
+    }
+    return memoryBytes <= MAX_INLINE_MEMORY_BYTES
+        ? validate(context, body)
+        : context
+            .executor()
+            .submit(memoryBytes, () -> validate(context, body))
+            .thenCompose(result -> result);
+  }
+
+  private CompletionStage<RequestFilterResult> validate(
+      FilterContext context, ProduceRequestData body) {
     var rejected = new ArrayList<TopicProduceResponse>();
     var validator = new RecordValidator(rules);
     for (var topic : body.topicData()) {

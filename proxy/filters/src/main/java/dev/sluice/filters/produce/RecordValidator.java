@@ -40,12 +40,6 @@ final class RecordValidator {
   /** Charged for an abandoned batch, of which the codec may have decompressed a whole LZ4 block. */
   private static final int READ_AHEAD_BYTES = 4 << 20;
 
-  private static final long SNAPPY_MAGIC = 0x82534e4150505900L;
-  private static final int SNAPPY_HEADER_BYTES = 16;
-
-  /** Snappy's densest element encodes 64 bytes in 3. */
-  private static final long SNAPPY_MAX_RATIO = 22;
-
   private final RecordRules rules;
   private final List<byte[]> requiredHeaders;
   private final BitSet foundHeaders = new BitSet();
@@ -63,6 +57,37 @@ final class RecordValidator {
             .toList();
     this.scratch =
         new byte[requiredHeaders.stream().mapToInt(name -> name.length).reduce(4096, Math::max)];
+  }
+
+  /** Returns the most memory that decompressing a partition's records can take. */
+  static long decompressionMemory(@Nullable BaseRecords records, RecordRules rules) {
+    try {
+      if (!(records instanceof MemoryRecords memory)
+          || !(memory.firstBatch() instanceof DefaultRecordBatch batch)) {
+        return 0;
+      }
+      long bytes =
+          switch (batch.compressionType()) {
+            case NONE, GZIP -> 0;
+            case SNAPPY -> DecompressionMemory.snappy(payload(memory)).largest();
+            case LZ4 -> DecompressionMemory.lz4(payload(memory));
+            case ZSTD -> DecompressionMemory.zstd(payload(memory));
+          };
+      return Math.min(bytes, limitOfDecompressionMemory(rules));
+    } catch (RuntimeException _) {
+      return limitOfDecompressionMemory(rules); // A decompressor may start on truncated data.
+    }
+  }
+
+  /**
+   * Snappy is not started beyond this, and zstd touches only the part of a window that it fills.
+   */
+  private static long limitOfDecompressionMemory(RecordRules rules) {
+    return Math.min(rules.maxDecompressedBytes(), Integer.MAX_VALUE) + 2L * READ_AHEAD_BYTES;
+  }
+
+  private static ByteBuffer payload(MemoryRecords records) {
+    return records.buffer().slice().position(DefaultRecordBatch.RECORD_BATCH_OVERHEAD).slice();
   }
 
   /** Returns a partition's errors. The list is empty only if every record was read and is valid. */
@@ -83,8 +108,7 @@ final class RecordValidator {
       }
       boolean snappy = batch.compressionType() == CompressionType.SNAPPY;
       if (snappy) {
-        chargeSnappyBlocks(
-            memory.buffer().slice().position(DefaultRecordBatch.RECORD_BATCH_OVERHEAD));
+        charge(DecompressionMemory.snappy(payload(memory)).uncompressedBytes());
       }
       scanBatch(batch, compressed && !snappy, errors);
     } catch (IOException | RuntimeException e) {
@@ -172,26 +196,6 @@ final class RecordValidator {
         : null;
   }
 
-  /** The Snappy library allocates the declared sizes of a block before it reads the block. */
-  private void chargeSnappyBlocks(ByteBuffer payload) {
-    boolean framed =
-        payload.remaining() >= SNAPPY_HEADER_BYTES
-            && payload.getLong(payload.position()) == SNAPPY_MAGIC;
-    if (framed) {
-      payload.position(payload.position() + SNAPPY_HEADER_BYTES);
-    }
-    do {
-      int length = framed ? payload.getInt() : payload.remaining();
-      require(length > 0 && length <= payload.remaining(), "a Snappy block is truncated");
-      int size = ByteUtils.readUnsignedVarint(payload.slice(payload.position(), length));
-      require(
-          size >= 0 && size <= length * SNAPPY_MAX_RATIO,
-          "a Snappy block declares an impossible size");
-      charge(size);
-      payload.position(payload.position() + length);
-    } while (payload.hasRemaining());
-  }
-
   private void charge(long bytes) {
     if (bytes > budgetBytes) {
       throw new InvalidRecordException(
@@ -200,7 +204,7 @@ final class RecordValidator {
     budgetBytes -= bytes;
   }
 
-  private static void require(boolean condition, String problem) {
+  static void require(boolean condition, String problem) {
     if (!condition) {
       throw new InvalidRecordException(problem);
     }
