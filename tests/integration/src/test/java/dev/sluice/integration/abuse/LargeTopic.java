@@ -88,12 +88,17 @@ final class LargeTopic implements AutoCloseable {
   /** Fetches the whole topic and slowly reads only a part of the response. */
   static void readSlowly(AbusiveClient client, AbuseTargets targets) throws IOException {
     var socket = client.connect(targets.largeTopicLeader(), CHUNK_BYTES);
-    RawKafkaClient.write(socket, fetchRequest(targets.largeTopic()), FETCH_VERSION);
+    sendFetch(socket, targets.largeTopic());
     var bytes = new byte[CHUNK_BYTES];
     for (int chunks = 0; chunks < MAX_CHUNKS; chunks++) {
       readChunk(socket, bytes);
       LockSupport.parkNanos(READ_INTERVAL_NANOS);
     }
+  }
+
+  /** Requests the whole topic without reading the response. */
+  static void sendFetch(Socket socket, String topic) throws IOException {
+    RawKafkaClient.write(socket, fetchRequest(topic), FETCH_VERSION);
   }
 
   private static void readChunk(Socket socket, byte[] bytes) throws IOException {
