@@ -16,5 +16,7 @@ virtualClusters:
       - name: local
         portIdentifiesNode:
           bootstrapAddress: localhost:9192
+          # With localhost, only this host can connect. In a container with published ports, add:
+          # bindAddress: 0.0.0.0
           # Brokers get ports from 9193 automatically. For fixed ports, list every broker ID:
           # nodeIdRanges: [ { name: brokers, start: 0, end: 3 } ]

@@ -1,5 +1,6 @@
 package dev.sluice.app.proxy.config;
 
+import dev.sluice.proxy.config.LocalAddresses;
 import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.app.config.ConfigValueParser;
 import dev.sluice.app.config.TlsConfigParser;
@@ -69,6 +70,22 @@ final class GatewayConfigParser {
     }
   }
 
+  private static void warnIfUnreachable(ConfigTreeNode section, GatewayConfig config) {
+    if (config.bindAddress().isEmpty()
+        && LocalAddresses.isLoopback(config.bootstrapAddress().host())) {
+      Stream.of(config.advertisedBootstrapAddress().host(), config.advertisedBrokerAddressPattern())
+          .filter(host -> !LocalAddresses.isLoopback(host))
+          .findFirst()
+          .ifPresent(
+              host ->
+                  section.warning(
+                      "bootstrapAddress",
+                      "the gateway listens only on loopback, but advertises "
+                          + host
+                          + "; set bindAddress if clients connect from other hosts"));
+    }
+  }
+
   private ProxyProtocol proxyProtocol() {
     var section = gateway.has("proxyProtocol") ? gateway : gateway.documentRoot();
     return section
@@ -101,6 +118,7 @@ final class GatewayConfigParser {
             .findFirst()
             .orElse("bootstrapAddress");
     rejectWildcardAddress(section, advertisedKey, config.advertisedBrokerAddressPattern());
+    warnIfUnreachable(section, config);
     ports.claimAll(section, config, nodes, owner);
     return Optional.of(config);
   }
@@ -159,6 +177,7 @@ final class GatewayConfigParser {
             Optional.empty(),
             proxyProtocol());
     rejectWildcardAddress(section, "bootstrapAddress", bootstrap.get().host());
+    warnIfUnreachable(section, config);
     ports.claimShared(section, config, SniHostPattern.of(config), owner);
     return Optional.of(config);
   }

@@ -1,5 +1,6 @@
 package dev.sluice.app.proxy.config;
 
+import dev.sluice.proxy.config.LocalAddresses;
 import dev.sluice.app.config.ConfigIssues;
 import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.lifecycle.reload.BindAddress;
@@ -33,11 +34,11 @@ final class PortConflictDetector {
   static final int MIN_DEFAULT_NODE_PORTS = 3;
 
   /**
-   * One use of an address.
+   * One use of a port.
    *
    * @param sni the SNI binding, or null if the port is exclusive
    */
-  private record Claim(BindAddress address, String owner, int line, @Nullable SniBinding sni) {}
+  private record Claim(List<BindAddress> addresses, String owner, int line, @Nullable SniBinding sni) {}
 
   private record SniBinding(GatewayConfig gateway, SniHostPattern hostPattern) {
     boolean isCompatibleWith(SniBinding other) {
@@ -49,7 +50,7 @@ final class PortConflictDetector {
   private final Map<Integer, List<Claim>> claims = new HashMap<>();
 
   /** The first node port of each gateway that {@link #extendDefaultPorts} applies to. */
-  private final Set<BindAddress> defaultSized = new HashSet<>();
+  private final Set<List<BindAddress>> defaultSized = new HashSet<>();
 
   PortConflictDetector(ConfigIssues issues) {
     this.issues = issues;
@@ -59,11 +60,9 @@ final class PortConflictDetector {
    * Claims a port exclusively and reports any conflict with both owners.
    *
    * @param path the path of the value that sets the port
-   * @param bindAddress the address, or empty for all local addresses
    */
-  void claim(String path, Optional<String> bindAddress, int port, String owner) {
-    claim(
-        path, port, new Claim(BindAddress.of(bindAddress, port), owner, issues.lineOf(path), null));
+  void claim(String path, List<BindAddress> addresses, String owner) {
+    claim(path, addresses.getFirst().port(), new Claim(addresses, owner, issues.lineOf(path), null));
   }
 
   /** Claims the port of an SNI gateway. */
@@ -72,7 +71,7 @@ final class PortConflictDetector {
     var path = section.path("bootstrapAddress");
     var claim =
         new Claim(
-            BindAddress.of(config.bindAddress(), config.bootstrapAddress().port()),
+            config.bindAddresses(config.bootstrapAddress().port()),
             owner,
             issues.lineOf(path),
             new SniBinding(config, hostPattern));
@@ -83,7 +82,7 @@ final class PortConflictDetector {
     var portClaims = claims.computeIfAbsent(port, _ -> new ArrayList<>());
     for (var other : portClaims) {
       var conflict =
-          claim.address().conflictsWith(other.address()) ? findConflict(port, claim, other) : null;
+          LocalAddresses.conflict(claim.addresses(), other.addresses()) ? findConflict(port, claim, other) : null;
       if (conflict != null) {
         issues.error(
             path,
@@ -97,7 +96,7 @@ final class PortConflictDetector {
   private static @Nullable String findConflict(int port, Claim claim, Claim other) {
     if (claim.sni != null
         && other.sni != null
-        && claim.address().equals(other.address())
+        && claim.addresses().getFirst().isWildcard() == other.addresses().getFirst().isWildcard()
         && claim.sni.isCompatibleWith(other.sni)) {
       return claim
           .sni
@@ -109,20 +108,18 @@ final class PortConflictDetector {
     return claim.sni != null && other.sni != null
         ? "gateways that share port "
             + port
-            + " must have the same bindAddress and proxyProtocol, but these differ between"
+            + " must have the same bindAddress and proxyProtocol (a loopback bootstrapAddress implies a loopback bindAddress), but these differ between"
         : "port " + port + " is used by both";
   }
 
   /** Claims the bootstrap and node ports of a {@code portIdentifiesNode} gateway. */
   void claimAll(
       ConfigTreeNode section, GatewayConfig config, NodeRouting.ByPort nodes, String owner) {
-    var bindAddress = config.bindAddress();
+    
     var key = section.has("nodeStartPort") ? "nodeStartPort" : "bootstrapAddress";
     claim(
         section.path("bootstrapAddress"),
-        bindAddress,
-        config.bootstrapAddress().port(),
-        owner + " (bootstrap)");
+        config.bindAddresses(config.bootstrapAddress().port()), owner + " (bootstrap)");
     long nodeCount = config.nodePortCount();
     boolean hasDefaultSize = config.hasAutomaticPorts() && !section.has("nodePortCount");
     if (!checkRange(section, key, nodes.startPort(), nodeCount, hasDefaultSize)) {
@@ -139,14 +136,14 @@ final class PortConflictDetector {
     var port = nodes.startPort();
     for (var range : nodes.ranges()) {
       for (long nodeId = range.start(); nodeId <= range.end(); nodeId++) {
-        claim(section.path(key), bindAddress, port++, owner + " (node " + nodeId + ")");
+        claim(section.path(key), config.bindAddresses(port++), owner + " (node " + nodeId + ")");
       }
     }
     for (int i = 0; i < nodes.automaticPorts(); i++) {
-      claim(section.path(key), bindAddress, port++, owner + " (broker port)");
+      claim(section.path(key), config.bindAddresses(port++), owner + " (broker port)");
     }
     if (hasDefaultSize) {
-      defaultSized.add(BindAddress.of(bindAddress, nodes.startPort()));
+      defaultSized.add(config.bindAddresses(nodes.startPort()));
     }
   }
 
@@ -178,7 +175,7 @@ final class PortConflictDetector {
    */
   GatewayConfig extendDefaultPorts(GatewayConfig gateway, List<Endpoint> bootstrapServers) {
     if (!(gateway.nodeRouting() instanceof NodeRouting.ByPort nodes)
-        || !defaultSized.contains(BindAddress.of(gateway.bindAddress(), nodes.startPort()))) {
+        || !defaultSized.contains(gateway.bindAddresses(nodes.startPort()))) {
       return gateway;
     }
     int limit =
@@ -193,9 +190,9 @@ final class PortConflictDetector {
   }
 
   private boolean isUnused(GatewayConfig gateway, int port, List<Endpoint> bootstrapServers) {
-    var address = BindAddress.of(gateway.bindAddress(), port);
+    var addresses = gateway.bindAddresses(port);
     return claims.getOrDefault(port, List.of()).stream()
-            .noneMatch(claim -> claim.address().conflictsWith(address))
+            .noneMatch(claim -> LocalAddresses.conflict(claim.addresses(), addresses))
         && bootstrapServers.stream()
             .noneMatch(
                 server ->

@@ -1,5 +1,6 @@
 package dev.sluice.app.proxy.config;
 
+import dev.sluice.proxy.config.LocalAddresses;
 import dev.sluice.app.config.ConfigIssue;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.config.ConfigTreeNode;
@@ -96,8 +97,7 @@ public final class ProxyConfigLoader {
     if (management.port() != 0) {
       ports.claim(
           "management.port",
-          Optional.of(management.bindAddress()),
-          management.port(),
+          LocalAddresses.of(management.bindAddress(), management.port()),
           "the management API");
     }
     var network = NetworkConfigParser.parse(root);

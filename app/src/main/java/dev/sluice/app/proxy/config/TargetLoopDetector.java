@@ -1,5 +1,6 @@
 package dev.sluice.app.proxy.config;
 
+import dev.sluice.proxy.config.LocalAddresses;
 import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.app.config.ConfigValueParser;
 import dev.sluice.lifecycle.reload.BindAddress;
@@ -49,12 +50,10 @@ final class TargetLoopDetector {
 
   static boolean listensOn(GatewayConfig gateway, String host) {
     int port = gateway.bootstrapAddress().port();
-    var bound = BindAddress.of(gateway.bindAddress(), port);
-    var target = BindAddress.of(Optional.of(host), port);
-    return bound.equals(target)
-        || (bound.isWildcard()
-            && ConfigValueParser.parseIpAddress(target.address())
-                .filter(InetAddress::isLoopbackAddress)
-                .isPresent());
+    var target = LocalAddresses.of(host, port).getFirst();
+    return gateway.bindAddresses(port).stream()
+        .anyMatch(
+            bound ->
+                bound.equals(target) || (bound.isWildcard() && LocalAddresses.isLoopback(host)));
   }
 }

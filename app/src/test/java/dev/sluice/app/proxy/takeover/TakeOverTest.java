@@ -1,5 +1,6 @@
 package dev.sluice.app.proxy.takeover;
 
+import java.net.NetworkInterface;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -103,6 +104,38 @@ class TakeOverTest {
       server.close();
     }
     broker.close();
+  }
+
+  @Test
+  void shouldKeepLocalhostGatewayOnLoopback() throws Exception {
+    var localhost = cluster("orders", orders).replace("bindAddress: 127.0.0.1, ", "");
+    start(config("", cluster("orders", orders)));
+    var ipv6 = InetAddress.ofLiteral("::1");
+
+    // The first take-over binds ::1, and the second inherits it.
+    for (int i = 0; i < 2; i++) {
+      var old = servers.getLast();
+      complete(begin(config("", localhost)));
+      assertThat(old.awaitShutdown()).isPresent();
+
+      assertServes(orders);
+      if (NetworkInterface.getByInetAddress(ipv6) != null) {
+        new Socket(ipv6, orders + 1).close();
+      }
+      assertThatThrownBy(() -> new Socket("127.0.0.2", orders).close())
+          .isInstanceOf(ConnectException.class);
+    }
+  }
+
+  @Test
+  void shouldNotInheritSocketOnAllInterfacesForLocalhostGateway() throws Exception {
+    var cluster = cluster("orders", orders);
+    start(config("", cluster.replace("bindAddress: 127.0.0.1", "bindAddress: 0.0.0.0")));
+
+    var server = begin(config("", cluster.replace("bindAddress: 127.0.0.1, ", "")));
+
+    assertThatThrownBy(() -> complete(server)).hasMessageContaining("already in use");
+    assertServes(orders);
   }
 
   @Test

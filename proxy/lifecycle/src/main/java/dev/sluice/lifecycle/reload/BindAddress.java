@@ -56,7 +56,7 @@ public record BindAddress(String address, int port, boolean shared)
   /** Returns whether the two addresses cannot be bound by different owners at the same time. */
   public boolean conflictsWith(BindAddress other) {
     return port == other.port
-        && !(shared && other.shared && address.equals(other.address))
+        && !(shared && other.shared)
         && (isWildcard() || other.isWildcard() || address.equals(other.address));
   }
 

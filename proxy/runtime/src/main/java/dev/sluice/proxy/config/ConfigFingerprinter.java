@@ -84,9 +84,9 @@ public final class ConfigFingerprinter {
     var bindAddresses = new TreeSet<BindAddress>();
     for (var gateway : config.gateways()) {
       for (int port : new NodeAddressMapping(gateway).ports().keySet()) {
-        var address = BindAddress.of(gateway.bindAddress(), port);
-        bindAddresses.add(
-            gateway.nodeRouting() instanceof NodeRouting.BySniHost ? address.asShared() : address);
+        for (var address : gateway.bindAddresses(port)) {
+ bindAddresses.add(gateway.nodeRouting() instanceof NodeRouting.BySniHost ? address.asShared() : address);
+}
       }
     }
     return bindAddresses;

@@ -1,5 +1,7 @@
 package dev.sluice.proxy.config;
 
+import java.util.stream.Stream;
+import dev.sluice.lifecycle.reload.BindAddress;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.tls.TlsConfig;
 import java.util.List;
@@ -9,7 +11,8 @@ import java.util.Optional;
  * The configuration of a gateway, through which clients connect to a virtual cluster.
  *
  * @param name a name that is unique within the virtual cluster
- * @param bindAddress the local address to listen on, or empty for all addresses
+ * @param bindAddress the local address to listen on, or empty for the default; see {@link
+ *     #bindAddresses}
  * @param bootstrapAddress the address that clients bootstrap from, unless another one is
  *     advertised; the proxy listens on its port
  * @param nodeRouting how a connection identifies its node
@@ -108,6 +111,28 @@ public record GatewayConfig(
    * @param end the last ID, at least {@code start}
    */
   public record NodeIdRange(String name, int start, int end) {}
+
+  /**
+   * Returns the addresses to listen on for one of the gateway's ports. Without a {@code
+   * bindAddress}, a gateway with a loopback bootstrap address listens only on the loopback
+   * addresses that it gives to clients, and any other gateway listens on all interfaces.
+   */
+  public List<BindAddress> bindAddresses(int port) {
+    if (bindAddress.isPresent()) {
+      return LocalAddresses.of(bindAddress.get(), port);
+    }
+    if (!LocalAddresses.isLoopback(bootstrapAddress.host())) {
+      return List.of(BindAddress.of(Optional.empty(), port));
+    }
+    return Stream.of(
+            bootstrapAddress.host(),
+            advertisedBootstrapAddress().host(),
+            advertisedBrokerAddressPattern)
+        .filter(LocalAddresses::isLoopback)
+        .flatMap(host -> LocalAddresses.of(host, port).stream())
+        .distinct()
+        .toList();
+  }
 
   /** Returns the port of the first node, or the shared port with SNI routing. */
   public int nodeStartPort() {

@@ -71,10 +71,10 @@ public final class NodeAddressMapping {
       GatewayConfig config, List<NodeAddressMapping> previous, Map<Integer, Integer> inherited) {
     int firstPort = config.nodeStartPort();
     int portCount = (int) config.nodePortCount();
-    var address = BindAddress.of(config.bindAddress(), firstPort);
+    var addresses = config.bindAddresses(firstPort);
     var nodeIdsByPort = new HashMap<>(inherited);
     for (var gateway : previous) {
-      if (address.conflictsWith(BindAddress.of(gateway.bindAddress(), firstPort))
+      if (LocalAddresses.conflict(addresses, gateway.config.bindAddresses(firstPort))
           || gateway.name().equals(config.name())) {
         if (gateway.allocator != null && gateway.allocator.hasRange(firstPort, portCount)) {
           return gateway.allocator;
@@ -165,10 +165,7 @@ public final class NodeAddressMapping {
     return config.proxyProtocol();
   }
 
-  /** Returns the local address to listen on, or empty for all addresses. */
-  public Optional<String> bindAddress() {
-    return config.bindAddress();
-  }
+  
 
   /** Returns the gateway's name, which identifies it across generations. */
   public String name() {

@@ -1,5 +1,9 @@
 package dev.sluice.proxy.listener;
 
+import java.net.SocketException;
+import java.net.NetworkInterface;
+import dev.sluice.proxy.config.LocalAddresses;
+import dev.sluice.lifecycle.reload.BindAddress;
 import dev.sluice.lifecycle.listener.ListenerKey;
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.NodeAddressMapping;
@@ -39,7 +43,16 @@ public final class GatewayEndpoints {
     var endpoints = new GatewayEndpoints(gateways);
     var combiner = new PromiseCombiner(controlExecutor);
     for (var gateway : gateways) {
-      combiner.add((Future<?>) endpoints.add(gateway, controlExecutor));
+      var addresses = gateway.config().bindAddresses(0);
+      for (var address : addresses) {
+        boolean unavailable =
+            addresses.size() > 1
+                && address.address().equals(LocalAddresses.IPV6_LOOPBACK)
+                && !hasIpv6Loopback();
+        if (!unavailable) {
+          combiner.add((Future<?>) endpoints.add(gateway, address, controlExecutor));
+        }
+      }
     }
     Promise<Void> allResolved = controlExecutor.newPromise();
     combiner.finish(allResolved);
@@ -55,21 +68,29 @@ public final class GatewayEndpoints {
     return result;
   }
 
-  private Future<Void> add(NodeAddressMapping gateway, EventExecutor controlExecutor) {
+  /** IPv6 is often disabled in containers. */
+  private static boolean hasIpv6Loopback() {
+    try {
+      return NetworkInterface.getByInetAddress(InetAddress.ofLiteral(LocalAddresses.IPV6_LOOPBACK)) != null;
+    } catch (SocketException _) {
+      return false;
+    }
+  }
+
+  private Future<Void> add(NodeAddressMapping gateway, BindAddress bindAddress, EventExecutor controlExecutor) {
     Promise<Void> promise = controlExecutor.newPromise();
-    var bindAddress = gateway.bindAddress();
-    if (bindAddress.isEmpty()) {
+    if (bindAddress.isWildcard()) {
       add(gateway, (InetAddress) null);
       return promise.setSuccess(null);
     }
-    HostResolver.resolve(bindAddress.get(), controlExecutor)
+    HostResolver.resolve(bindAddress.address(), controlExecutor)
         .addListener(
             (Future<List<InetAddress>> lookup) -> {
               if (lookup.isSuccess()) {
                 add(gateway, lookup.getNow().getFirst());
                 promise.setSuccess(null);
               } else {
-                promise.setFailure(unresolvable(gateway, bindAddress.get()));
+                promise.setFailure(unresolvable(gateway, bindAddress.address()));
               }
             });
     return promise;

@@ -59,12 +59,13 @@ public final class PortBindException extends Exception {
    * @param owners descriptions of the known port owners, by port
    */
   public InitializationException toInitializationException(Map<Integer, String> owners) {
-    // Other errors usually affect all ports of an address, so each is reported only once.
+    // A port can be in use on several addresses, and other errors usually affect all ports of an
+    // address. Each is reported only once.
     var reported = new HashSet<String>();
     var ports = new ArrayList<String>();
     for (var failure : failures) {
       var reason = failure.reason(owners);
-      if (failure.isAddressInUse() || reported.add(reason)) {
+      if (reported.add(failure.isAddressInUse() ? failure.port() + reason : reason)) {
         ports.add(
             "port " + failure.port() + " (" + failure.endpoint().description() + ") " + reason);
       }

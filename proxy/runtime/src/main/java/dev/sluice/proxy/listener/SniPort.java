@@ -1,5 +1,7 @@
 package dev.sluice.proxy.listener;
 
+import java.util.stream.Stream;
+import io.netty.channel.ChannelException;
 import dev.sluice.proxy.config.SniHostPattern;
 import dev.sluice.proxy.metrics.LogRateLimiter;
 import dev.sluice.proxy.metrics.SniRejectReason;
@@ -39,6 +41,12 @@ final class SniPort {
   private final Promise<Void> closePromise;
   private final LogRateLimiter<SniRejectReason> logLimiter;
   private final List<Registration> registrations = new CopyOnWriteArrayList<>();
+  /** The sockets that need SO_REUSEPORT until this one is bound. */
+  private List<SniPort> overlapping;
+
+  /** The number of binds in progress that need SO_REUSEPORT on this socket. */
+  private int overlappingBinds;
+
   private @Nullable Channel socket;
   private @Nullable AcceptController acceptController;
 
@@ -57,8 +65,10 @@ final class SniPort {
     this.logLimiter =
         new LogRateLimiter<>(
             SniRejectReason.class, network.config().logRateLimitInterval(), System::nanoTime);
+    this.overlapping = registry.overlapping(localAddress).toList();
+    overlapping.forEach(other -> other.countOverlappingBind(1));
     sockets
-        .open(network, localAddress, false, _ -> {}, this::initClientChannel)
+        .open(network, localAddress, !overlapping.isEmpty(), _ -> {}, this::initClientChannel)
         .addListener(
             (ChannelFuture future) ->
                 network.controlExecutor().execute(() -> onBindComplete(future)));
@@ -72,9 +82,27 @@ final class SniPort {
     return bindPromise;
   }
 
+  private void countOverlappingBind(int delta) {
+    overlappingBinds += delta;
+    try {
+      if (socket != null && socket.isOpen()) {
+        socket.config().setOption(network.transport().reusePortOption(), overlappingBinds > 0);
+      }
+    } catch (ChannelException | UnsupportedOperationException e) {
+      // The other socket's bind will report the error.
+      LOG.atDebug().setCause(e).log("Cannot set SO_REUSEPORT");
+    }
+  }
+
   private void onBindComplete(ChannelFuture future) {
+    boolean reusedPort = !overlapping.isEmpty();
+    overlapping.forEach(other -> other.countOverlappingBind(-1));
+    overlapping = List.of();
     if (future.isSuccess()) {
       socket = future.channel();
+      if (reusedPort) {
+        countOverlappingBind(0);
+      }
       acceptController = ListenerSocket.acceptController(socket);
       bindPromise.setSuccess(null);
       if (registrations.isEmpty()) {
@@ -199,6 +227,20 @@ final class SniPort {
   }
 
   /**
+   * Returns the listeners that this socket's clients can reach, newest first. The kernel prefers a
+   * specific address, so its socket also receives the clients of the wildcard's listeners.
+   */
+  private List<Registration> reachableRegistrations() {
+    var wildcard =
+        registry
+            .overlapping(localAddress)
+            .filter(other -> other.localAddress.getAddress().isAnyLocalAddress());
+    return Stream.concat(Stream.of(this), wildcard)
+        .flatMap(port -> port.registrations.stream())
+        .toList();
+  }
+
+  /**
    * Finds the listener for a host name. Accepting listeners are preferred, so that clients do not
    * wait for a generation that is being prepared. Retired listeners come last, and the newest wins
    * a tie.
@@ -206,8 +248,8 @@ final class SniPort {
   Optional<Route> findRoute(String hostName) {
     @Nullable Route best = null;
     int bestRank = Integer.MAX_VALUE;
-    for (var registration : registrations) {
-      var match = registration.sniHosts.match(hostName);
+    for (var registration : reachableRegistrations()) {
+ var match = registration.sniHosts.match(hostName);
       if (match.isPresent() && registration.rank() < bestRank) {
         bestRank = registration.rank();
         best = new Route(registration.listener, match.get());

@@ -1,5 +1,6 @@
 package dev.sluice.proxy.listener;
 
+import java.util.stream.Stream;
 import dev.sluice.proxy.config.SniHostPattern;
 import dev.sluice.proxy.net.ProxyContext;
 import io.netty.util.concurrent.EventExecutor;
@@ -24,7 +25,7 @@ public final class SniPortRegistry {
 
   private final ListeningSockets sockets;
   private final EventExecutor controlExecutor;
-  private final Map<InetSocketAddress, SniPort> ports = new HashMap<>();
+  private final Map<InetSocketAddress, SniPort> ports = new ConcurrentHashMap<>();
   private final Deque<SniHostPattern> evictionQueue = new ArrayDeque<>();
   private final Set<SniHostPattern> knownPatterns = ConcurrentHashMap.newKeySet();
 
@@ -54,9 +55,10 @@ public final class SniPortRegistry {
       return promise;
     }
     var port =
-        ports.computeIfAbsent(
-            endpoint.localAddress(),
-            address -> new SniPort(address, sockets, this, network, this::remove));
+        existing != null
+            ? existing
+            : new SniPort(endpoint.localAddress(), sockets, this, network, this::remove);
+    ports.put(endpoint.localAddress(), port);
     var registration = port.register(endpoint, listener);
     port.bindFuture()
         .addListener(
@@ -69,6 +71,19 @@ public final class SniPortRegistry {
               }
             });
     return promise;
+  }
+
+  /**
+   * Returns the other sockets on an address's port, if they or the address are the wildcard. They
+   * coexist while a reload moves the gateways from one to the other. Thread-safe.
+   */
+  Stream<SniPort> overlapping(InetSocketAddress address) {
+    return ports.values().stream()
+        .filter(port -> port.localAddress().getPort() == address.getPort())
+        .filter(
+            port ->
+                port.localAddress().getAddress().isAnyLocalAddress()
+                    != address.getAddress().isAnyLocalAddress());
   }
 
   public void logSuppressed() {
