@@ -75,13 +75,17 @@ public final class TlsConfigParser {
 
   private TrustConfig parseTrust(ConfigTreeNode tls) {
     var trust = tls.child("trust");
+    if (trust.has("crlFile") && !trust.has("storeFile")) {
+      trust.error("crlFile", "requires storeFile");
+    }
     if (trust.getBoolean("insecure").orElse(false)) {
       trust.warning(
           "insecure", "certificate verification is disabled; do not use this in production");
       return new TrustConfig.Insecure();
     }
     return parseStore(trust)
-        .<TrustConfig>map(store -> new TrustConfig.Store(store, clientAuth(trust)))
+        .<TrustConfig>map(
+            store -> new TrustConfig.Store(store, clientAuth(trust), parseFile(trust, "crlFile")))
         .orElseGet(TrustConfig.Platform::new);
   }
 

@@ -40,6 +40,10 @@ public final class ProxyTlsFixture {
     this.authority = TestCertificateAuthority.create("test");
   }
 
+  public TestCertificateAuthority authority() {
+    return authority;
+  }
+
   /** Issues a certificate for the loopback address and the given hostnames. */
   public IssuedCertificate issue(String name, String... hostnames) {
     var subjectAltNames = new ArrayList<String>(List.of("ip:127.0.0.1"));
@@ -131,7 +135,8 @@ public final class ProxyTlsFixture {
     return sslContext(certificate).getServerSocketFactory().createServerSocket(0);
   }
 
-  private SSLContext sslContext(@Nullable IssuedCertificate certificate) {
+  /** Returns a context that trusts the CA and presents the certificate, if any. */
+  public SSLContext sslContext(@Nullable IssuedCertificate certificate) {
     try {
       var trust = KeyStore.getInstance("PKCS12");
       trust.load(null, null);

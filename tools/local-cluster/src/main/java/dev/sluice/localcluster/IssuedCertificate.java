@@ -27,6 +27,21 @@ public record IssuedCertificate(PrivateKey key, List<Certificate> chain) {
 
   private static final String PBE_ALGORITHM = "PBEWithHmacSHA256AndAES_256";
 
+  /** Returns the leaf certificate as PEM. */
+  public String toPem() {
+    try {
+      return toPem("CERTIFICATE", chain.getFirst().getEncoded());
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  static String toPem(String label, byte[] content) {
+    return "-----BEGIN %s-----\n%s\n-----END %s-----\n"
+        .formatted(
+            label, Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(content), label);
+  }
+
   /** Writes the certificate chain as PEM. */
   public Path writeCertificateChain(Path file) {
     StringBuilder text = new StringBuilder();
@@ -108,12 +123,6 @@ public record IssuedCertificate(PrivateKey key, List<Certificate> chain) {
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException(e);
     }
-  }
-
-  private static String toPem(String label, byte[] content) {
-    return "-----BEGIN %s-----\n%s\n-----END %s-----\n"
-        .formatted(
-            label, Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(content), label);
   }
 
   private static Path write(Path file, byte[] content) {

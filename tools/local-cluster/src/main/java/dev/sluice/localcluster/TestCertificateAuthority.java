@@ -1,13 +1,23 @@
 package dev.sluice.localcluster;
 
 import io.netty.pkitesting.CertificateBuilder;
+import io.netty.pkitesting.CertificateBuilder.KeyUsage;
 import io.netty.pkitesting.X509Bundle;
 import java.io.ByteArrayOutputStream;
 import java.net.InetAddress;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.Signature;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * An in-memory certificate authority for tests and benchmarks.
@@ -21,6 +31,13 @@ public final class TestCertificateAuthority {
   private static final String DNS_PREFIX = "dns:";
   private static final String IP_PREFIX = "ip:";
   private static final String SUBJECT_ALT_NAME_OID = "2.5.29.17";
+  private static final byte[] ECDSA_WITH_SHA256 =
+      HexFormat.of().parseHex("300a06082a8648ce3d040302");
+  private static final DateTimeFormatter UTC_TIME =
+      DateTimeFormatter.ofPattern("yyMMddHHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
+  private static final int INTEGER_TAG = 0x02;
+  private static final int BIT_STRING_TAG = 0x03;
+  private static final int UTC_TIME_TAG = 0x17;
   private static final int SEQUENCE_TAG = 0x30;
   private static final int DNS_NAME_TAG = 0x82;
   private static final int IP_ADDRESS_TAG = 0x87;
@@ -62,6 +79,64 @@ public final class TestCertificateAuthority {
     return sign(builder(name).notBefore(expiry.minus(VALIDITY)).notAfter(expiry));
   }
 
+  /** Like {@link #issue}, but the certificate names a URL from which its CRL can be fetched. */
+  public IssuedCertificate issueWithCrlUrl(String name, URI url) {
+    return sign(builder(name).addCrlDistributionPoint(url));
+  }
+
+  /** Creates an intermediate certificate authority. */
+  public TestCertificateAuthority createIntermediate(String name) {
+    try {
+      return new TestCertificateAuthority(
+          builder(name)
+              .setIsCertificateAuthority(true)
+              .setKeyUsage(true, KeyUsage.keyCertSign, KeyUsage.cRLSign)
+              .buildIssuedBy(root));
+    } catch (Exception e) {
+      throw new IllegalStateException("Failed to create certificate authority " + name, e);
+    }
+  }
+
+  /** Returns a current certificate revocation list in PEM. */
+  public String crl(IssuedCertificate... revoked) {
+    return IssuedCertificate.toPem(
+        "X509 CRL", derCrl(Instant.now(), Instant.now().plus(VALIDITY), revoked));
+  }
+
+  /**
+   * Returns a certificate revocation list (RFC 5280, section 5.1) in DER.
+   *
+   * @param thisUpdate the time of issue and of each revocation
+   */
+  public byte[] derCrl(Instant thisUpdate, Instant nextUpdate, IssuedCertificate... revoked) {
+    var entries =
+        Arrays.stream(revoked)
+            .map(issued -> ((X509Certificate) issued.chain().getFirst()).getSerialNumber())
+            .map(
+                serial ->
+                    sequence(encodeDer(INTEGER_TAG, serial.toByteArray()), encodeTime(thisUpdate)))
+            .toArray(byte[][]::new);
+    var content =
+        sequence(
+            encodeDer(INTEGER_TAG, new byte[] {1}),
+            ECDSA_WITH_SHA256,
+            root.getCertificate().getSubjectX500Principal().getEncoded(),
+            encodeTime(thisUpdate),
+            encodeTime(nextUpdate),
+            entries.length == 0 ? new byte[0] : sequence(entries));
+    try {
+      var signer = Signature.getInstance("SHA256withECDSA");
+      signer.initSign(root.getKeyPair().getPrivate());
+      signer.update(content);
+      var bits = new ByteArrayOutputStream();
+      bits.write(0); // The number of unused bits.
+      bits.writeBytes(signer.sign());
+      return sequence(content, ECDSA_WITH_SHA256, encodeDer(BIT_STRING_TAG, bits.toByteArray()));
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("Failed to sign a CRL", e);
+    }
+  }
+
   /** Returns the CA certificate. */
   public IssuedCertificate root() {
     return new IssuedCertificate(root.getKeyPair().getPrivate(), List.of(root.getCertificate()));
@@ -81,8 +156,7 @@ public final class TestCertificateAuthority {
       }
       X509Bundle issued = builder.buildIssuedBy(root);
       return new IssuedCertificate(
-          issued.getKeyPair().getPrivate(),
-          List.of(issued.getCertificate(), root.getCertificate()));
+          issued.getKeyPair().getPrivate(), List.of(issued.getCertificatePathWithRoot()));
     } catch (Exception e) {
       throw new IllegalStateException("Failed to issue a certificate", e);
     }
@@ -109,13 +183,26 @@ public final class TestCertificateAuthority {
     return encodeDer(SEQUENCE_TAG, out.toByteArray());
   }
 
+  private static byte[] encodeTime(Instant time) {
+    return encodeDer(UTC_TIME_TAG, UTC_TIME.format(time).getBytes(StandardCharsets.US_ASCII));
+  }
+
+  private static byte[] sequence(byte[]... elements) {
+    var out = new ByteArrayOutputStream();
+    Arrays.stream(elements).forEach(out::writeBytes);
+    return encodeDer(SEQUENCE_TAG, out.toByteArray());
+  }
+
   private static byte[] encodeDer(int tag, byte[] value) {
-    if (value.length > 255) {
-      throw new IllegalArgumentException("Subject alternative names exceed 255 bytes");
+    if (value.length > 65_535) {
+      throw new IllegalArgumentException("A DER value exceeds 65,535 bytes");
     }
     var out = new ByteArrayOutputStream();
     out.write(tag);
-    if (value.length > 127) {
+    if (value.length > 255) {
+      out.write(0x82); // Long form with two length bytes.
+      out.write(value.length >> 8);
+    } else if (value.length > 127) {
       out.write(0x81); // Long form with one length byte.
     }
     out.write(value.length);

@@ -4,6 +4,7 @@ import dev.sluice.app.http.TlsRequiredException;
 import dev.sluice.app.proxy.config.ManagementConfig;
 import dev.sluice.app.proxy.reload.ManagementTlsReloader;
 import dev.sluice.proxy.tls.AllowDenyList;
+import dev.sluice.proxy.tls.PeerVerifier;
 import dev.sluice.proxy.tls.ServerTlsContext;
 import dev.sluice.proxy.tls.SslContextLoader;
 import dev.sluice.proxy.tls.TlsConfig;
@@ -11,8 +12,15 @@ import dev.sluice.proxy.tls.TlsMaterialException;
 import io.javalin.config.JavalinConfig;
 import java.nio.channels.ServerSocketChannel;
 import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import javax.net.ssl.SSLSession;
+import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpFields;
+import org.eclipse.jetty.http.HttpStatus;
+import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.ssl.SslConnection;
 import org.eclipse.jetty.server.DetectorConnectionFactory;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
@@ -21,13 +29,15 @@ import org.eclipse.jetty.server.SecureRequestCustomizer;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.SslConnectionFactory;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Configures the management API's Jetty connector for HTTP or HTTPS.
  *
- * <p>TLS keys can be replaced at run time. Existing connections keep their sessions.
+ * <p>TLS settings can be replaced at run time. Existing connections stay open only if the new
+ * settings accept their sessions.
  */
 public final class ManagementConnector implements ManagementTlsReloader {
 
@@ -35,6 +45,9 @@ public final class ManagementConnector implements ManagementTlsReloader {
 
   private final ManagementConfig config;
   private static final String[] NO_SUITES = {};
+
+  /** The protocol of an engine's session until the first handshake has completed. */
+  private static final String NO_PROTOCOL = "NONE";
 
   private final SslContextFactory.Server sslContextFactory = new SslContextFactory.Server();
 
@@ -44,6 +57,8 @@ public final class ManagementConnector implements ManagementTlsReloader {
   private Optional<ServerSocketChannel> inheritedSocket = Optional.empty();
   private Optional<TlsConfig> currentTls;
   private volatile Optional<Instant> notAfter;
+  private volatile @Nullable PeerVerifier verifier;
+  private volatile @Nullable SharedSocketConnector tlsConnector;
 
   private ManagementConnector(ManagementConfig config, Optional<ServerTlsContext> tls) {
     this.config = config;
@@ -105,10 +120,13 @@ public final class ManagementConnector implements ManagementTlsReloader {
     // Disable the SNI host check: clients verify the name, and probes connect by IP address.
     httpsConfig.addCustomizer(new SecureRequestCustomizer(false));
     httpsConfig.addCustomizer(ManagementConnector::requireTls);
+    httpsConfig.addCustomizer(this::requireTrust);
     var http = new HttpConnectionFactory(httpsConfig);
     var tls = new SslConnectionFactory(sslContextFactory, http.getProtocol());
     // Non-TLS connections fall through to HTTP, so that they receive a readable error.
-    return new SharedSocketConnector(server, new DetectorConnectionFactory(tls), http);
+    var connector = new SharedSocketConnector(server, new DetectorConnectionFactory(tls), http);
+    tlsConnector = connector;
+    return connector;
   }
 
   /** Checks the connection rather than the request's scheme, which the client controls. */
@@ -119,7 +137,54 @@ public final class ManagementConnector implements ManagementTlsReloader {
     return request;
   }
 
+  /** Covers handshakes that were in progress during a reload, and CRLs that have expired since. */
+  private Request requireTrust(Request request, HttpFields.Mutable response) {
+    var endPoint = request.getConnectionMetaData().getConnection().getEndPoint();
+    if (closeIfUntrusted(endPoint, endPoint.getSslSessionData().sslSession())) {
+      throw new HttpException.RuntimeException(HttpStatus.FORBIDDEN_403);
+    }
+    return request;
+  }
+
+  /** Ends idle connections and event streams, which send no further request. */
+  private void closeUntrustedConnections() {
+    var connector = tlsConnector;
+    if (connector != null) {
+      for (var endPoint : connector.getConnectedEndPoints()) {
+        if (endPoint.getConnection() instanceof SslConnection connection) {
+          var session = connection.getSSLEngine().getSession();
+          if (!session.getProtocol().equals(NO_PROTOCOL)) {
+            closeIfUntrusted(endPoint, session);
+          }
+        }
+      }
+    }
+  }
+
+  /** Synchronized, because Jetty has no selection while it reloads. */
+  private synchronized boolean closeIfUntrusted(EndPoint endPoint, SSLSession session) {
+    // Jetty selects the protocols and cipher suites, and has other defaults than a gateway.
+    boolean allowed =
+        List.of(sslContextFactory.getSelectedProtocols()).contains(session.getProtocol())
+            && List.of(sslContextFactory.getSelectedCipherSuites())
+                .contains(session.getCipherSuite());
+    var problem =
+        allowed
+            ? Objects.requireNonNull(verifier).checkCertificate(session, null)
+            : Optional.of(
+                session.getProtocol() + " with " + session.getCipherSuite() + " is not allowed");
+    if (problem.isPresent()) {
+      LOG.atWarn()
+          .addKeyValue("client", endPoint.getRemoteSocketAddress())
+          .addKeyValue("reason", problem.get())
+          .log("Closed a management connection that management.tls does not trust");
+      endPoint.close();
+    }
+    return problem.isPresent();
+  }
+
   private void configureTls(ServerTlsContext tls, TlsConfig tlsConfig) {
+    verifier = PeerVerifier.of(tls.context());
     sslContextFactory.setSslContext(tls.jdkContext());
     sslContextFactory.setExcludeProtocols();
     sslContextFactory.setIncludeProtocols(tls.protocols().toArray(String[]::new));
@@ -155,13 +220,14 @@ public final class ManagementConnector implements ManagementTlsReloader {
 
   @Override
   public synchronized void reconfigure(ManagementConfig next) {
-    if (next.tls().isEmpty() || isCurrent(next.tls().get())) {
+    if (next.tls().isEmpty() || next.tls().equals(currentTls)) {
       return;
     }
     try {
       var tls = SslContextLoader.forServer(next.tls().get());
       sslContextFactory.reload(_ -> configureTls(tls, next.tls().get()));
       currentTls = next.tls();
+      closeUntrustedConnections();
       notAfter = Optional.of(tls.certificate().notAfter());
       LOG.atInfo()
           .addKeyValue("subject", tls.certificate().subject())
@@ -177,12 +243,5 @@ public final class ManagementConnector implements ManagementTlsReloader {
           .setCause(e)
           .log("Failed to reload management.tls; keeping the previous certificate");
     }
-  }
-
-  private boolean isCurrent(TlsConfig next) {
-    return currentTls
-        .filter(current -> current.materialFingerprint().equals(next.materialFingerprint()))
-        .filter(current -> current.protocolFingerprint().equals(next.protocolFingerprint()))
-        .isPresent();
   }
 }

@@ -1,6 +1,5 @@
 package dev.sluice.app.proxy.config;
 
-import dev.sluice.proxy.config.LocalAddresses;
 import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.app.config.ConfigValueParser;
 import dev.sluice.app.config.TlsConfigParser;
@@ -8,17 +7,24 @@ import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
+import dev.sluice.proxy.config.IpRange;
+import dev.sluice.proxy.config.LocalAddresses;
 import dev.sluice.proxy.config.SniHostPattern;
 import java.net.InetAddress;
 import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /** Parses one element of {@code gateways}. */
 final class GatewayConfigParser {
 
   private static final String SNI_KEY = "sniHostIdentifiesNode";
+  private static final String PROXY_PROTOCOL_KEY = "proxyProtocol";
+  private static final String SENDERS_KEY = "trustedSenders";
   private static final String VIRTUAL_CLUSTER_NAME = "$(virtualClusterName)";
 
   private final ConfigTreeNode gateway;
@@ -62,8 +68,14 @@ final class GatewayConfigParser {
     return config.map(parsed -> parsed.withTls(tlsConfig));
   }
 
+  private static boolean isWildcard(String host) {
+    return ConfigValueParser.parseIpAddress(host)
+        .filter(InetAddress::isAnyLocalAddress)
+        .isPresent();
+  }
+
   private static void rejectWildcardAddress(ConfigTreeNode section, String key, String host) {
-    if (ConfigValueParser.parseIpAddress(host).filter(InetAddress::isAnyLocalAddress).isPresent()) {
+    if (isWildcard(host)) {
       section.error(
           key,
           "cannot advertise a wildcard address; use a host that clients can connect to, and set bindAddress to choose where the proxy listens");
@@ -74,7 +86,7 @@ final class GatewayConfigParser {
     if (config.bindAddress().isEmpty()
         && LocalAddresses.isLoopback(config.bootstrapAddress().host())) {
       Stream.of(config.advertisedBootstrapAddress().host(), config.advertisedBrokerAddressPattern())
-          .filter(host -> !LocalAddresses.isLoopback(host))
+          .filter(host -> !LocalAddresses.isLoopback(host) && !isWildcard(host))
           .findFirst()
           .ifPresent(
               host ->
@@ -86,13 +98,40 @@ final class GatewayConfigParser {
     }
   }
 
-  private ProxyProtocol proxyProtocol() {
-    var section = gateway.has("proxyProtocol") ? gateway : gateway.documentRoot();
-    return section
-        .getString("proxyProtocol")
-        .or(() -> section.child("proxyProtocol").getString("mode"))
-        .map(mode -> ProxyProtocol.valueOf(mode.toUpperCase(Locale.ROOT)))
-        .orElse(ProxyProtocol.DISABLED);
+  /** The mode and the trusted senders each default to those at the top level. */
+  private GatewayConfig withProxyProtocol(GatewayConfig config) {
+    var section = gateway.has(PROXY_PROTOCOL_KEY) ? gateway : gateway.documentRoot();
+    var mode =
+        section
+            .getString(PROXY_PROTOCOL_KEY)
+            .or(() -> section.child(PROXY_PROTOCOL_KEY).getString("mode"))
+            .map(name -> ProxyProtocol.valueOf(name.toUpperCase(Locale.ROOT)))
+            .orElse(ProxyProtocol.DISABLED);
+    if (mode == ProxyProtocol.DISABLED) {
+      return config;
+    }
+    var owner =
+        section.child(PROXY_PROTOCOL_KEY).has(SENDERS_KEY) ? section : gateway.documentRoot();
+    var settings = owner.child(PROXY_PROTOCOL_KEY);
+    if (!settings.has(SENDERS_KEY) || settings.children(SENDERS_KEY).isEmpty()) {
+      section.error(
+          PROXY_PROTOCOL_KEY,
+          "requires the addresses of the load balancers, such as { mode: %s, trustedSenders: [ 192.0.2.0/24 ] }"
+              .formatted(mode.name().toLowerCase(Locale.ROOT)));
+    }
+    var senders = new TreeSet<>(Comparator.comparing(IpRange::toString));
+    for (var entry : settings.children(SENDERS_KEY)) {
+      entry
+          .asText()
+          .flatMap(IpRange::parse)
+          .ifPresentOrElse(
+              senders::add,
+              () -> entry.error("must be an IP address or a CIDR range, such as 192.0.2.0/24"));
+    }
+    if (senders.stream().anyMatch(range -> range.prefixLength() == 0)) {
+      settings.warning(SENDERS_KEY, "trusts every sender, so any client can forge its address");
+    }
+    return config.withProxyProtocol(mode, List.copyOf(senders));
   }
 
   private Optional<GatewayConfig> parsePortGateway(String name, String owner) {
@@ -104,14 +143,15 @@ final class GatewayConfigParser {
     var nodes = parseNodePorts(section, bootstrap.get());
     var advertisedHost = nodes.advertisedBootstrapAddress().orElse(bootstrap.get()).host();
     var config =
-        new GatewayConfig(
-            name,
-            section.getString("bindAddress"),
-            bootstrap.get(),
-            nodes,
-            section.getString("advertisedBrokerAddressPattern").orElse(advertisedHost),
-            Optional.empty(),
-            proxyProtocol());
+        withProxyProtocol(
+            new GatewayConfig(
+                name,
+                section.getString("bindAddress"),
+                bootstrap.get(),
+                nodes,
+                section.getString("advertisedBrokerAddressPattern").orElse(advertisedHost),
+                Optional.empty(),
+                ProxyProtocol.DISABLED));
     var advertisedKey =
         Stream.of("advertisedBrokerAddressPattern", "advertisedBootstrapAddress")
             .filter(section::has)
@@ -168,14 +208,15 @@ final class GatewayConfigParser {
     var colon = pattern.get().lastIndexOf(':');
     var host = colon < 0 ? pattern.get() : pattern.get().substring(0, colon);
     var config =
-        new GatewayConfig(
-            name,
-            section.getString("bindAddress"),
-            bootstrap.get(),
-            new NodeRouting.BySniHost(advertisedPort(section, pattern.get(), bootstrap.get())),
-            host,
-            Optional.empty(),
-            proxyProtocol());
+        withProxyProtocol(
+            new GatewayConfig(
+                name,
+                section.getString("bindAddress"),
+                bootstrap.get(),
+                new NodeRouting.BySniHost(advertisedPort(section, pattern.get(), bootstrap.get())),
+                host,
+                Optional.empty(),
+                ProxyProtocol.DISABLED));
     rejectWildcardAddress(section, "bootstrapAddress", bootstrap.get().host());
     warnIfUnreachable(section, config);
     ports.claimShared(section, config, SniHostPattern.of(config), owner);

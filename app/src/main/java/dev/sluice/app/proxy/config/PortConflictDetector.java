@@ -1,19 +1,18 @@
 package dev.sluice.app.proxy.config;
 
-import dev.sluice.proxy.config.LocalAddresses;
 import dev.sluice.app.config.ConfigIssues;
 import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.lifecycle.reload.BindAddress;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
+import dev.sluice.proxy.config.LocalAddresses;
 import dev.sluice.proxy.config.SniHostPattern;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * Detects ports that are configured more than once.
  *
  * <p>SNI gateways may share a port if their host names are distinct and their bind address and
- * PROXY protocol mode match.
+ * PROXY protocol settings match.
  */
 final class PortConflictDetector {
 
@@ -38,11 +37,13 @@ final class PortConflictDetector {
    *
    * @param sni the SNI binding, or null if the port is exclusive
    */
-  private record Claim(List<BindAddress> addresses, String owner, int line, @Nullable SniBinding sni) {}
+  private record Claim(
+      List<BindAddress> addresses, String owner, int line, @Nullable SniBinding sni) {}
 
   private record SniBinding(GatewayConfig gateway, SniHostPattern hostPattern) {
     boolean isCompatibleWith(SniBinding other) {
-      return gateway.proxyProtocol() == other.gateway.proxyProtocol();
+      return gateway.proxyProtocol() == other.gateway.proxyProtocol()
+          && gateway.trustedSenders().equals(other.gateway.trustedSenders());
     }
   }
 
@@ -62,7 +63,8 @@ final class PortConflictDetector {
    * @param path the path of the value that sets the port
    */
   void claim(String path, List<BindAddress> addresses, String owner) {
-    claim(path, addresses.getFirst().port(), new Claim(addresses, owner, issues.lineOf(path), null));
+    claim(
+        path, addresses.getFirst().port(), new Claim(addresses, owner, issues.lineOf(path), null));
   }
 
   /** Claims the port of an SNI gateway. */
@@ -82,7 +84,9 @@ final class PortConflictDetector {
     var portClaims = claims.computeIfAbsent(port, _ -> new ArrayList<>());
     for (var other : portClaims) {
       var conflict =
-          LocalAddresses.conflict(claim.addresses(), other.addresses()) ? findConflict(port, claim, other) : null;
+          LocalAddresses.conflict(claim.addresses(), other.addresses())
+              ? findConflict(port, claim, other)
+              : null;
       if (conflict != null) {
         issues.error(
             path,
@@ -115,11 +119,12 @@ final class PortConflictDetector {
   /** Claims the bootstrap and node ports of a {@code portIdentifiesNode} gateway. */
   void claimAll(
       ConfigTreeNode section, GatewayConfig config, NodeRouting.ByPort nodes, String owner) {
-    
+
     var key = section.has("nodeStartPort") ? "nodeStartPort" : "bootstrapAddress";
     claim(
         section.path("bootstrapAddress"),
-        config.bindAddresses(config.bootstrapAddress().port()), owner + " (bootstrap)");
+        config.bindAddresses(config.bootstrapAddress().port()),
+        owner + " (bootstrap)");
     long nodeCount = config.nodePortCount();
     boolean hasDefaultSize = config.hasAutomaticPorts() && !section.has("nodePortCount");
     if (!checkRange(section, key, nodes.startPort(), nodeCount, hasDefaultSize)) {

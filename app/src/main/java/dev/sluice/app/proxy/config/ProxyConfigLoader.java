@@ -1,12 +1,12 @@
 package dev.sluice.app.proxy.config;
 
-import dev.sluice.proxy.config.LocalAddresses;
 import dev.sluice.app.config.ConfigIssue;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.app.config.FileReadResult;
 import dev.sluice.app.config.TlsConfigParser;
 import dev.sluice.app.config.YamlDocument;
+import dev.sluice.proxy.config.LocalAddresses;
 import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.config.ShutdownConfig;
 import java.nio.file.Path;

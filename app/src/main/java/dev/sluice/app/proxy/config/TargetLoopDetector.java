@@ -1,14 +1,10 @@
 package dev.sluice.app.proxy.config;
 
-import dev.sluice.proxy.config.LocalAddresses;
 import dev.sluice.app.config.ConfigTreeNode;
-import dev.sluice.app.config.ConfigValueParser;
-import dev.sluice.lifecycle.reload.BindAddress;
 import dev.sluice.proxy.config.GatewayConfig;
+import dev.sluice.proxy.config.LocalAddresses;
 import dev.sluice.proxy.config.VirtualClusterConfig;
-import java.net.InetAddress;
 import java.util.List;
-import java.util.Optional;
 
 /** Detects target clusters that point back at a gateway of this proxy, without resolving names. */
 final class TargetLoopDetector {

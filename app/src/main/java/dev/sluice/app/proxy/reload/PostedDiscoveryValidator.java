@@ -52,10 +52,14 @@ final class PostedDiscoveryValidator {
     return config.discoveryProperties().map(file -> file.path().toAbsolutePath());
   }
 
-  /** Identifies a truststore by its path, because its content may have been rotated. */
+  /**
+   * Identifies a truststore and its CRLs by their paths, because their content may have been
+   * rotated.
+   */
   private static Object trust(TlsConfig tls) {
-    return tls.trust() instanceof TrustConfig.Store(var store, _)
-        ? store.file().path().toAbsolutePath()
+    return tls.trust() instanceof TrustConfig.Store(var store, _, var crlFile)
+        ? List.of(
+            store.file().path().toAbsolutePath(), crlFile.map(file -> file.path().toAbsolutePath()))
         : tls.trust();
   }
 }

@@ -2,6 +2,7 @@ package dev.sluice.app.proxy.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import dev.sluice.app.cli.CommandLineFactory;
 import dev.sluice.app.cli.client.ManagementClientTls;
@@ -32,6 +33,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -39,6 +41,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLSocket;
@@ -47,6 +50,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests TLS between the command line and the management API. */
 class ManagementTlsTest {
@@ -167,6 +172,74 @@ class ManagementTlsTest {
     assertThat(runCommand("status", "--ca", writeCaFile(rootCa))).isEqualTo(ExitStatus.FAILURE);
     assertThat(err.toString())
         .contains("requires a trusted client certificate", "--client-key FILE");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"revoked", "clientAuth", "protocol"})
+  void shouldCloseEventStreamThatIsNoLongerTrusted(String change) throws Exception {
+    var authority = TestCertificateAuthority.create("operators");
+    var alice = authority.issue("alice");
+    Files.writeString(dir.resolve("operators.pem"), authority.root().toPem());
+    var crl = Files.writeString(dir.resolve("operators.crl"), authority.crl());
+    var trust =
+        "trust: { storeFile: operators.pem, crlFile: operators.crl, trustOptions: { clientAuth: REQUESTED } }";
+    start(firstCert, trust);
+    var context = clientContext(change.equals("clientAuth") ? null : alice);
+    try (var untrusted = connect(context, "TLSv1.2");
+        var trusted = connect(clientContext(authority.issue("bob")), "TLSv1.3")) {
+      assertThat(get(untrusted, "/api/v1/events")).contains("200");
+      trusted.startHandshake();
+      switch (change) {
+        case "revoked" -> Files.writeString(crl, authority.crl(alice));
+        case "clientAuth" -> writeConfig(tls(trust.replace("REQUESTED", "REQUIRED")));
+        default -> writeConfig(tls(trust + ", protocols: { allow: [ TLSv1.3 ] }"));
+      }
+
+      assertThat(
+              runCommand(
+                  "reload",
+                  "--ca",
+                  writeCaFile(rootCa),
+                  "--client-key",
+                  writeKeyFile(authority.issue("carol")).toString()))
+          .as(err.toString())
+          .isEqualTo(ExitStatus.SUCCESS);
+
+      assertTimeoutPreemptively(
+          Duration.ofSeconds(30), () -> untrusted.getInputStream().readAllBytes());
+      assertThat(get(trusted, "/livez")).contains("200");
+      try (var resumed = connect(context, "TLSv1.2")) {
+        assertThatThrownBy(() -> get(resumed, "/livez")).isInstanceOf(IOException.class);
+      }
+    }
+  }
+
+  private Path writeKeyFile(IssuedCertificate certificate) throws IOException {
+    var file = certificate.writePrivateKey(dir.resolve("client.pem"));
+    return Files.writeString(file, Files.readString(file) + certificate.toPem());
+  }
+
+  private SSLContext clientContext(@Nullable IssuedCertificate certificate) throws IOException {
+    return ManagementClientTls.createContext(
+            Optional.of(Path.of(writeCaFile(rootCa))),
+            certificate == null ? Optional.empty() : Optional.of(writeKeyFile(certificate)))
+        .orElseThrow();
+  }
+
+  private SSLSocket connect(SSLContext context, String protocol) throws IOException {
+    var socket =
+        (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", server().managementPort());
+    socket.setEnabledProtocols(new String[] {protocol});
+    return socket;
+  }
+
+  /** Returns the start of the status line. */
+  private static String get(SSLSocket socket, String path) throws IOException {
+    var request =
+        "GET %s HTTP/1.1\r\nHost: 127.0.0.1\r\nAccept: text/event-stream\r\nAuthorization: Bearer %s\r\n\r\n"
+            .formatted(path, TOKEN);
+    socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+    return new String(socket.getInputStream().readNBytes(12), StandardCharsets.US_ASCII);
   }
 
   @Test

@@ -1,17 +1,23 @@
 package dev.sluice.app.proxy.config;
 
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import java.nio.file.Path;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.Optional;
-import java.util.List;
-import org.junit.jupiter.params.provider.CsvSource;
-import dev.sluice.app.config.ConfigSchema;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.app.proxy.config.ProxyConfigLoader.Accepted;
+import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result;
+import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
+import dev.sluice.lifecycle.reload.ConfigFingerprint;
+import dev.sluice.proxy.config.ConfigFingerprinter;
+import dev.sluice.proxy.config.ConfigHash;
+import dev.sluice.proxy.config.ProxyConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the settings that decide who can connect to a gateway. */
 class GatewayAccessConfigTest {
@@ -67,6 +73,86 @@ class GatewayAccessConfigTest {
         .contains("warning", "listens only on loopback", "a.example", "bindAddress");
     assertThat(issues(config("", gateway.replace("a.example", "a.example, bindAddress: 0.0.0.0"))))
         .isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          required                                          | requires the addresses of the load balancers
+          { mode: allowed }                                 | requires the addresses of the load balancers
+          { mode: allowed, trustedSenders: [] }             | requires the addresses of the load balancers
+          { mode: allowed, trustedSenders: [ lb.example ] } | must be an IP address or a CIDR range
+          { mode: allowed, trustedSenders: [ 10.0.0.0/33 ] } | must be an IP address or a CIDR range
+          """)
+  void shouldRejectProxyProtocolWithoutValidSenders(String value, String message) {
+    var gateway = portGateway("a", "localhost:9192", "");
+    var setting = "proxyProtocol: " + value;
+    for (var text : List.of(config(setting, gateway), config("", gateway + ", " + setting))) {
+      assertThat(load(text)).isNotInstanceOf(Accepted.class);
+      assertThat(issues(text)).singleElement().asString().contains(message);
+    }
+  }
+
+  @Test
+  void shouldInheritTrustedSendersAndNoticeTheirChange() {
+    var gateway = portGateway("a", "localhost:9192", "") + ", proxyProtocol: required";
+    var text =
+        config("proxyProtocol: { mode: disabled, trustedSenders: [ 10.0.0.0/8, '::1' ] }", gateway);
+
+    assertThat(proxy(text).virtualClusters().getFirst().gateways().getFirst().trustedSenders())
+        .hasToString("[0:0:0:0:0:0:0:1/128, 10.0.0.0/8]");
+    assertChanged(text, text.replace("/8", "/9"));
+    assertThat(issues(text.replace("/8", "/0")))
+        .singleElement()
+        .asString()
+        .contains("trusts every sender");
+  }
+
+  @Test
+  void shouldWatchCrlFilesAndNoticeTheirChange() throws IOException {
+    var crl = Files.writeString(dir.resolve("a.crl"), "first");
+    var gateway = portGateway("a", "localhost:9192", "");
+    var trust = "trust: { storeFile: ca.pem, crlFile: a.crl }";
+    for (var text :
+        List.of(
+            config("", gateway + ", tls: { key: { storeFile: a.p12 }, " + trust + " }"),
+            config("", gateway).replace("9092\"", "9092\", tls: { " + trust + " }"))) {
+      assertChanged(text, text.replace(", crlFile: a.crl", ""));
+      assertThat(((Accepted) load(text)).config().referencedFiles()).containsKey(crl);
+      var before = fingerprint(text);
+      Files.writeString(crl, text);
+      assertThat(fingerprint(text)).isNotEqualTo(before);
+    }
+  }
+
+  @Test
+  void shouldRejectCrlFileWithoutTrustStore() {
+    var text =
+        config("", portGateway("a", "localhost:9192", ""))
+            .replace("9092\"", "9092\", tls: { trust: { insecure: true, crlFile: a.crl } }");
+
+    assertThat(load(text)).isNotInstanceOf(Accepted.class);
+    assertThat(issues(text)).anyMatch(issue -> issue.contains("crlFile: requires storeFile"));
+  }
+
+  private void assertChanged(String before, String after) {
+    assertThat(fingerprint(after)).isNotEqualTo(fingerprint(before));
+    assertThat(hash(after)).isNotEqualTo(hash(before));
+  }
+
+  private ConfigFingerprint fingerprint(String text) {
+    return ConfigFingerprinter.fingerprint(proxy(text).virtualClusters().getFirst());
+  }
+
+  private long hash(String text) {
+    var proxy = proxy(text);
+    return ConfigHash.of(proxy.virtualClusters().getFirst(), proxy);
+  }
+
+  private ProxyConfig proxy(String text) {
+    return ((Accepted) load(text)).config().proxy();
   }
 
   private static String portGateway(String name, String address, String settings) {

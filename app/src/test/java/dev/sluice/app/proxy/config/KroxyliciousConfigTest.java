@@ -160,7 +160,8 @@ class KroxyliciousConfigTest {
   @Test
   void shouldApplyTopLevelProxyProtocolUnlessGatewayOverridesIt() {
     var text =
-        TEMPLATE.replace("#root", "proxyProtocol: { mode: required }")
+        TEMPLATE.replace(
+                "#root", "proxyProtocol: { mode: required, trustedSenders: [ 192.0.2.10 ] }")
             + """
                   - name: other
                     proxyProtocol: { mode: allowed }

@@ -63,7 +63,7 @@ class NodePortConfigTest {
         "advertisedBootstrapAddress: 'k8s:443', advertisedNodeStartPort: 500 | k8s:443 | k8s:501"
       })
   void shouldAdvertiseMappedPorts(String keys, String bootstrap, String broker) {
-    var gateway = cluster(LOCAL + RANGES + ", " + keys).gateways().getFirst();
+    var gateway = cluster(LOCAL + RANGES + ", bindAddress: 0.0.0.0, " + keys).gateways().getFirst();
     var mapping = new NodeAddressMapping(gateway);
     assertThat(gateway.advertisedBootstrapAddress()).hasToString(bootstrap);
     assertThat(mapping.advertisedAddress(2)).hasToString(broker);

@@ -280,7 +280,10 @@ class TlsConfigParserTest {
     assertThat(
             errors(
                 sniConfig("orders", "b-$(nodeId).orders", "")
-                    + sniCluster("payments", "b-$(nodeId).payments", "proxyProtocol: required")))
+                    + sniCluster(
+                        "payments",
+                        "b-$(nodeId).payments",
+                        "proxyProtocol: { mode: required, trustedSenders: [ 192.0.2.10 ] }")))
         .singleElement()
         .asString()
         .contains("must have the same bindAddress and proxyProtocol", "payments", "orders");

@@ -6,6 +6,7 @@ import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.connection.SharedConnectionContext;
+import dev.sluice.proxy.connection.TrustPolicy;
 import dev.sluice.proxy.connection.UpstreamReconnectPolicy;
 import dev.sluice.proxy.listener.GatewayEndpoints;
 import dev.sluice.proxy.net.TlsContexts;
@@ -55,6 +56,10 @@ public final class Generation {
 
   GatewayEndpoints endpoints() {
     return endpoints;
+  }
+
+  TrustPolicy trustPolicy() {
+    return new TrustPolicy(context, endpoints);
   }
 
   void setReconnectPolicy(UpstreamReconnectPolicy policy) {

@@ -7,6 +7,7 @@ import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ConnectionLimiter;
 import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.connection.SharedConnectionContext;
+import dev.sluice.proxy.connection.TrustPolicy;
 import dev.sluice.proxy.filter.FilterChain;
 import dev.sluice.proxy.listener.GatewayEndpoints;
 import dev.sluice.proxy.listener.ListenerManager;
@@ -17,6 +18,7 @@ import dev.sluice.proxy.metrics.LogRateLimiter;
 import dev.sluice.proxy.metrics.VirtualClusterMetrics;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.TlsContexts;
+import dev.sluice.proxy.tls.PeerVerifier;
 import dev.sluice.proxy.upstream.DiscoveryCredentials;
 import dev.sluice.proxy.upstream.UpstreamCluster;
 import io.netty.util.concurrent.Future;
@@ -229,7 +231,33 @@ final class GenerationFactory {
         .addListener(
             (Future<GatewayEndpoints> future) -> {
               if (continueOrFail(future)) {
-                bindListeners(context, future.getNow(), discoveryTimeout);
+                prevalidateConnections(context, future.getNow(), discoveryTimeout);
+              }
+            });
+  }
+
+  /** Validating thousands of certificate chains would otherwise stall the event loops. */
+  private void prevalidateConnections(
+      SharedConnectionContext context, GatewayEndpoints endpoints, Duration discoveryTimeout) {
+    if (serving.isEmpty() || context.tlsContexts().equals(TlsContexts.PLAINTEXT)) {
+      bindListeners(context, endpoints, discoveryTimeout);
+      return;
+    }
+    Promise<Void> validated = network.controlExecutor().newPromise();
+    validated.addListener(
+        _ -> {
+          if (continueOrFail(validated)) {
+            bindListeners(context, endpoints, discoveryTimeout);
+          }
+        });
+    Thread.ofVirtual()
+        .name("tls-validator")
+        .start(
+            () -> {
+              try {
+                serving.get().connections().prevalidate(new TrustPolicy(context, endpoints));
+              } finally {
+                validated.setSuccess(null);
               }
             });
   }
@@ -279,8 +307,11 @@ final class GenerationFactory {
    */
   private void onDiscoveryComplete(
       Generation generation, Duration discoveryTimeout, Set<ListenerKey> listenerKeys) {
+    // Keeping the serving generation would keep trusting a broker that the new CRLs revoke.
+    var tls = generation.tlsContexts().upstreamContext();
+    boolean revoked = tls != null && PeerVerifier.of(tls).hasRejectedRevokedCertificate();
     var failure = tlsFailure(generation.upstream()).or(() -> rejection(generation.upstream()));
-    if (discoveryTimeout.isZero() || failure.isEmpty() || promise.isDone()) {
+    if (discoveryTimeout.isZero() || failure.isEmpty() || revoked || promise.isDone()) {
       promise.trySuccess(generation);
       return;
     }

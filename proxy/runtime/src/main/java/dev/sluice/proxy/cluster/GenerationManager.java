@@ -177,6 +177,12 @@ public final class GenerationManager {
     }
   }
 
+  /** Applies a generation's trust settings to the connections of all generations. */
+  void enforceTrust(int generation) {
+    var policy = get(generation).trustPolicy();
+    active.values().forEach(instance -> instance.connections().enforce(policy));
+  }
+
   /** Sends new connections to a generation. */
   void admit(Generation generation) {
     inherited = null;

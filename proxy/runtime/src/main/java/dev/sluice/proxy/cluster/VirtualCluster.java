@@ -357,6 +357,7 @@ public final class VirtualCluster {
     drainManager.complete();
     var admitted = generations.get(generation);
     admitted.connections().setDrainListener(null);
+    generations.enforceTrust(generation);
     generations.admit(admitted);
     certificateMetrics.update(admitted.tlsContexts().certificateExpiries());
     healthMonitor.start(admitted.upstream());
@@ -364,6 +365,7 @@ public final class VirtualCluster {
 
   private void takeOver(LifecycleAction.TakeOver takeOver) {
     var next = generations.get(takeOver.to());
+    generations.enforceTrust(takeOver.to());
     generations.admit(next);
     certificateMetrics.update(next.tlsContexts().certificateExpiries());
     healthMonitor.start(next.upstream());
@@ -382,6 +384,10 @@ public final class VirtualCluster {
 
   private void quiesce(LifecycleAction.Quiesce quiesce) {
     listenerManager.pauseAccepting();
+    if (quiesce.purpose() instanceof DrainPurpose.Reload(int next, _)
+        && generations.isActive(next)) {
+      generations.enforceTrust(next);
+    }
     drainManager.start(
         new DrainOperation.Scope(
             SwitchMode.DRAIN, generations.connectionsUpTo(quiesce.generation()), null),

@@ -85,8 +85,11 @@ public final class ConfigFingerprinter {
     for (var gateway : config.gateways()) {
       for (int port : new NodeAddressMapping(gateway).ports().keySet()) {
         for (var address : gateway.bindAddresses(port)) {
- bindAddresses.add(gateway.nodeRouting() instanceof NodeRouting.BySniHost ? address.asShared() : address);
-}
+          bindAddresses.add(
+              gateway.nodeRouting() instanceof NodeRouting.BySniHost
+                  ? address.asShared()
+                  : address);
+        }
       }
     }
     return bindAddresses;

@@ -1,6 +1,7 @@
 package dev.sluice.proxy.config;
 
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
+import dev.sluice.proxy.tls.TlsConfig;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -35,7 +36,8 @@ public final class ConfigHash {
             cluster.drain(),
             cluster.limits(),
             cluster.bootstrapServers().stream().map(Object::toString).sorted().toList(),
-            ConfigFingerprinter.upstreamTlsSettings(cluster),
+            ConfigFingerprinter.upstreamTlsSettings(cluster)
+                + cluster.upstreamTls().map(ConfigHash::crlSetting).orElse(""),
             cluster.discoveryProperties().isPresent(),
             cluster.filters().stream().map(ConfigHash::settings).toList(),
             cluster.gateways().stream()
@@ -60,6 +62,10 @@ public final class ConfigHash {
     }
   }
 
+  private static String crlSetting(TlsConfig tls) {
+    return tls.crlFile().isPresent() ? " crlFile" : "";
+  }
+
   private static List<?> settings(FilterConfig filter) {
     return List.of(
         filter.name(), filter.factory().type(), filter.timeout(), filter.settings().publicDigest());
@@ -69,8 +75,12 @@ public final class ConfigHash {
     return List.of(
         gateway.name(),
         gateway.advertisedBrokerAddressPattern(),
-        gateway.proxyProtocol(),
-        gateway.tls().map(tls -> List.of(tls.clientAuth(), tls.protocolFingerprint())),
+        gateway.trustedSenders().isEmpty()
+            ? gateway.proxyProtocol()
+            : List.of(gateway.proxyProtocol(), gateway.trustedSenders()),
+        gateway
+            .tls()
+            .map(tls -> List.of(tls.clientAuth(), tls.protocolFingerprint() + crlSetting(tls))),
         switch (gateway.nodeRouting()) {
           case NodeRouting.BySniHost(int port) -> List.of(gateway.bootstrapAddress().host(), port);
           case NodeRouting.ByPort ports ->

@@ -1,11 +1,12 @@
 package dev.sluice.proxy.config;
 
-import java.util.stream.Stream;
 import dev.sluice.lifecycle.reload.BindAddress;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.tls.TlsConfig;
+import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The configuration of a gateway, through which clients connect to a virtual cluster.
@@ -20,6 +21,7 @@ import java.util.Optional;
  *     substituted
  * @param tls the TLS settings, or empty for plaintext
  * @param proxyProtocol whether connections start with a PROXY protocol header
+ * @param trustedSenders the peers that may send that header; if empty, none may
  */
 public record GatewayConfig(
     String name,
@@ -28,7 +30,32 @@ public record GatewayConfig(
     NodeRouting nodeRouting,
     String advertisedBrokerAddressPattern,
     Optional<TlsConfig> tls,
-    ProxyProtocol proxyProtocol) {
+    ProxyProtocol proxyProtocol,
+    List<IpRange> trustedSenders) {
+
+  public GatewayConfig {
+    trustedSenders = List.copyOf(trustedSenders);
+  }
+
+  /** Creates a gateway that trusts no sender of PROXY protocol headers. */
+  public GatewayConfig(
+      String name,
+      Optional<String> bindAddress,
+      Endpoint bootstrapAddress,
+      NodeRouting nodeRouting,
+      String advertisedBrokerAddressPattern,
+      Optional<TlsConfig> tls,
+      ProxyProtocol proxyProtocol) {
+    this(
+        name,
+        bindAddress,
+        bootstrapAddress,
+        nodeRouting,
+        advertisedBrokerAddressPattern,
+        tls,
+        proxyProtocol,
+        List.of());
+  }
 
   /** Creates a plaintext gateway with one port per node. */
   public GatewayConfig(
@@ -134,6 +161,11 @@ public record GatewayConfig(
         .toList();
   }
 
+  /** Returns whether only clients on this host may connect. */
+  public boolean isLoopbackOnly() {
+    return LocalAddresses.isLoopback(bindAddress.orElse(bootstrapAddress.host()));
+  }
+
   /** Returns the port of the first node, or the shared port with SNI routing. */
   public int nodeStartPort() {
     return nodeRouting instanceof NodeRouting.ByPort routing
@@ -179,7 +211,8 @@ public record GatewayConfig(
         newRouting,
         advertisedBrokerAddressPattern,
         tls,
-        proxyProtocol);
+        proxyProtocol,
+        trustedSenders);
   }
 
   /** Returns a copy with the given TLS settings. */
@@ -191,6 +224,26 @@ public record GatewayConfig(
         nodeRouting,
         advertisedBrokerAddressPattern,
         newTls,
-        proxyProtocol);
+        proxyProtocol,
+        trustedSenders);
+  }
+
+  /** Returns a copy with the given PROXY protocol settings. */
+  public GatewayConfig withProxyProtocol(ProxyProtocol mode, List<IpRange> senders) {
+    return new GatewayConfig(
+        name,
+        bindAddress,
+        bootstrapAddress,
+        nodeRouting,
+        advertisedBrokerAddressPattern,
+        tls,
+        mode,
+        senders);
+  }
+
+  /** Returns whether the gateway accepts a PROXY protocol header from a socket's peer. */
+  public boolean acceptsProxyHeaderFrom(InetSocketAddress peer) {
+    return proxyProtocol != ProxyProtocol.DISABLED
+        && trustedSenders.stream().anyMatch(range -> range.contains(peer));
   }
 }

@@ -1,9 +1,7 @@
 package dev.sluice.proxy.config;
 
-import dev.sluice.lifecycle.reload.BindAddress;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
-import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -160,12 +158,6 @@ public final class NodeAddressMapping {
   public Optional<SniHostPattern> sniHosts() {
     return sniHosts;
   }
-
-  public ProxyProtocol proxyProtocol() {
-    return config.proxyProtocol();
-  }
-
-  
 
   /** Returns the gateway's name, which identifies it across generations. */
   public String name() {

@@ -20,6 +20,7 @@ import io.netty.channel.socket.SocketChannel;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +40,9 @@ final class BrokerConnection {
      * Adds the handlers to a new broker channel. The last one must be the one that reads responses.
      */
     void onBrokerConnected(SocketChannel channel, FilterOriginatedRequestHandler filterRequests);
+
+    /** Called after a connect, before the first request is forwarded. */
+    void onBrokerReady();
 
     /** Called when an {@code acks=0} request has completed. */
     void onServed();
@@ -62,7 +66,7 @@ final class BrokerConnection {
   private final ReadController reads;
   private final Listener listener;
 
-  private @Nullable BrokerChannel upstream;
+  private volatile @Nullable BrokerChannel upstream;
 
   /** The latest connection attempt. Results of earlier attempts are discarded. */
   private @Nullable Future<Channel> connectFuture;
@@ -100,6 +104,11 @@ final class BrokerConnection {
   /** Returns the current channel. The broker must be connected. */
   SocketChannel channel() {
     return requireNonNull(upstream).channel();
+  }
+
+  /** Returns the current channel, if any. Thread-safe. */
+  Optional<SocketChannel> currentChannel() {
+    return Optional.ofNullable(upstream).map(BrokerChannel::channel);
   }
 
   boolean isConnecting() {
@@ -277,6 +286,7 @@ final class BrokerConnection {
       discard(attempt);
     } else {
       attach((SocketChannel) attempt.getNow());
+      listener.onBrokerReady();
       reads.resume(PauseReason.CONNECTING);
     }
     listener.onBrokerOutputChanged();

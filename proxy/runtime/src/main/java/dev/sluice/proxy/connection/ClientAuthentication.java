@@ -10,7 +10,7 @@ import dev.sluice.protocol.FrameValidator;
 import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.protocol.RequestHeaderParser;
 import dev.sluice.proxy.metrics.DisconnectCause;
-import dev.sluice.proxy.net.SocketChannels;
+import dev.sluice.proxy.net.VerifiedSession;
 import io.netty.buffer.ByteBuf;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
@@ -72,9 +72,10 @@ final class ClientAuthentication {
     if (!started) {
       started = true;
       permit.onAddressKnown();
-      var tls = SocketChannels.sslHandler(state.clientChannel());
-      if (tls != null) {
-        var session = tls.engine().getSession();
+      // A reload checks this session, so a renegotiated one must not name the principal.
+      var verified = VerifiedSession.of(state.clientChannel());
+      if (verified.isPresent()) {
+        var session = verified.get().session();
         clientInfo.setIdentity(identity().withTls(peerChain(session), sniHostName(session)));
       }
     }

@@ -12,12 +12,14 @@ import dev.sluice.proxy.listener.GatewayEndpoint;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.net.AcceptedConnection;
 import dev.sluice.proxy.net.ProxyProtocolHeaderReader;
+import dev.sluice.proxy.net.SocketChannels;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.util.concurrent.Future;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +45,7 @@ public final class ClientConnection {
 
   private final Events events = new Events();
   private final InFlightRequests inFlight = new InFlightRequests();
+  private final GatewayEndpoint endpoint;
   private final ConnectionState state;
   private final ClientInfo clientInfo;
   private final ConnectionPermit permit;
@@ -72,6 +75,7 @@ public final class ClientConnection {
       GatewayEndpoint endpoint,
       AcceptedConnection accepted) {
     this.registry = registry;
+    this.endpoint = endpoint;
     state = new ConnectionState(registry.context(), endpoint, accepted);
     clientInfo = new ClientInfo();
     permit = new ConnectionPermit(state, limiter, events);
@@ -141,13 +145,44 @@ public final class ClientConnection {
     if (endpoint.sniHosts().isEmpty()) {
       ProxyProtocolHeaderReader.maybeInstall(
           channel,
-          endpoint.gateway().proxyProtocol(),
-          events::onClientAddress,
+          List.of(endpoint.gateway().config()),
+          address -> {
+            closeIfUntrusted(); // A reload may have removed the sender since it connected.
+            if (!state.isClosing()) {
+              events.onClientAddress(address);
+            }
+          },
           reason -> close(DisconnectCause.BAD_REQUEST, reason));
     }
     context.tlsContexts().addSslHandler(channel, endpoint.gateway(), context.network());
     channel.pipeline().addLast(requestHandler);
     BackpressureHandler.install(channel, state, memory::unwrittenBytes);
+    var sslHandler = SocketChannels.sslHandler(channel);
+    if (sslHandler != null) {
+      sslHandler
+          .handshakeFuture()
+          .addListener(
+              handshake -> {
+                if (handshake.isSuccess()) {
+                  closeIfUntrusted();
+                }
+              });
+    }
+  }
+
+  /** Closes a new connection if its gateway or the newest generation does not accept it. */
+  void onRegistered() {
+    var channel = state.clientChannel();
+    var gateway = endpoint.gateway().config();
+    var local = channel.localAddress();
+    if (local != null && !local.getAddress().isLoopbackAddress() && gateway.isLoopbackOnly()) {
+      // The previous generation's sockets stay open until the end of a handover.
+      closeUntrusted(endpoint.gateway() + " listens only on loopback");
+    } else if (endpoint.sniHosts().isPresent()) {
+      // An SNI port reads the header before it knows the gateway.
+      ProxyProtocolHeaderReader.check(channel, gateway).ifPresent(this::closeUntrusted);
+    }
+    closeIfUntrusted();
   }
 
   /** Completes the pipeline of a connected broker channel, which already has its TLS handler. */
@@ -251,6 +286,47 @@ public final class ClientConnection {
     }
   }
 
+  /**
+   * Closes the connection without a drain if the newest generation does not trust the client or the
+   * broker. Requests that have not been forwarded are discarded.
+   */
+  void closeIfUntrusted() {
+    var policy = registry.trustPolicy();
+    if (policy != null) {
+      checkClient(policy)
+          .ifPresentOrElse(
+              problem -> closeUntrusted("the client is not trusted: " + problem),
+              this::closeIfBrokerUntrusted);
+    }
+  }
+
+  private void closeIfBrokerUntrusted() {
+    var policy = registry.trustPolicy();
+    var problem = policy == null ? Optional.<String>empty() : checkBroker(policy);
+    if (problem.isPresent()) {
+      closeUntrusted("the broker is not trusted: " + problem.get());
+      SocketChannels.forceClose(broker.channel());
+    }
+  }
+
+  private void closeUntrusted(String reason) {
+    closer.close(DisconnectCause.UNTRUSTED, reason);
+    closer.forceClose();
+  }
+
+  /** See {@link ConnectionRegistry#prevalidate}. Thread-safe. */
+  void prevalidate(TrustPolicy policy) {
+    var _ = checkClient(policy).or(() -> checkBroker(policy));
+  }
+
+  private Optional<String> checkClient(TrustPolicy policy) {
+    return policy.checkClient(state.clientChannel(), endpoint);
+  }
+
+  private Optional<String> checkBroker(TrustPolicy policy) {
+    return broker.currentChannel().flatMap(channel -> policy.checkBroker(channel, state.context()));
+  }
+
   /** Closes both channels gracefully, and logs the reason unless it is null. */
   void close(DisconnectCause cause, @Nullable String reason) {
     closer.close(cause, reason);
@@ -338,6 +414,11 @@ public final class ClientConnection {
     public void onBrokerConnected(
         SocketChannel channel, FilterOriginatedRequestHandler filterRequests) {
       initBrokerPipeline(channel, filterRequests);
+    }
+
+    @Override
+    public void onBrokerReady() {
+      closeIfBrokerUntrusted(); // A reload may have started while connecting.
     }
 
     @Override
@@ -474,6 +555,8 @@ public final class ClientConnection {
         previousRegistry.onQuiesced(report);
         previousRegistry.onSwitchedAway(ClientConnection.this);
         previousRegistry = null;
+        // The switch may have kept a broker connection that the new settings do not allow.
+        eventLoop().execute(ClientConnection.this::closeIfBrokerUntrusted);
       }
     }
   }

@@ -35,7 +35,7 @@ final class ConnectionPermit {
     var gateway = state.gateway();
     if (!limiter.tryOpen(slot, maxConnections)) {
       reject(LimitType.MAX_CONNECTIONS, "the virtual cluster", maxConnections);
-    } else if (gateway.proxyProtocol() == ProxyProtocol.DISABLED
+    } else if (gateway.config().proxyProtocol() == ProxyProtocol.DISABLED
         || gateway.sniHosts().isPresent()) {
       onAddressKnown();
       if (!requiresAuthentication()) {

@@ -64,6 +64,7 @@ public final class ConnectionRegistry {
   /** Set on the control thread. */
   private volatile boolean released;
 
+  private volatile @Nullable TrustPolicy trustPolicy;
   private volatile @Nullable DrainListener drainListener;
   private volatile @Nullable ReconnectListener reconnectListener;
 
@@ -114,6 +115,7 @@ public final class ConnectionRegistry {
     if (!connection.acquirePermit()) {
       return;
     }
+    connection.onRegistered();
     var listener = drainListener;
     if (released) {
       var _ = connection.forceClose();
@@ -158,6 +160,29 @@ public final class ConnectionRegistry {
   /** Removes a connection switched to another generation. Called on its event loop. */
   void onSwitchedAway(ClientConnection connection) {
     remove(connection);
+  }
+
+  /**
+   * Closes the connections that a policy does not trust, before any task that is submitted to them
+   * later. The policy also applies to connections and handshakes that complete afterwards.
+   */
+  public void enforce(TrustPolicy policy) {
+    trustPolicy = policy;
+    context.upstream().requireTrustOf(policy.upstreamTlsFor(context));
+    connections.forEach(connection -> connection.eventLoop().execute(connection::closeIfUntrusted));
+  }
+
+  /**
+   * Validates the connections' certificates on the calling thread, so that {@link #enforce} need
+   * not do so on the event loops. Closes nothing.
+   */
+  public void prevalidate(TrustPolicy policy) {
+    connections.forEach(connection -> connection.prevalidate(policy));
+  }
+
+  /** Returns the policy of the newest generation, or null until one accepts clients. */
+  @Nullable TrustPolicy trustPolicy() {
+    return trustPolicy;
   }
 
   void onFirstResponse(ClientConnection connection) {

@@ -1,11 +1,9 @@
 package dev.sluice.proxy.listener;
 
-import java.net.SocketException;
-import java.net.NetworkInterface;
-import dev.sluice.proxy.config.LocalAddresses;
-import dev.sluice.lifecycle.reload.BindAddress;
 import dev.sluice.lifecycle.listener.ListenerKey;
+import dev.sluice.lifecycle.reload.BindAddress;
 import dev.sluice.proxy.config.InitializationException;
+import dev.sluice.proxy.config.LocalAddresses;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.net.HostResolver;
 import io.netty.util.concurrent.EventExecutor;
@@ -14,10 +12,13 @@ import io.netty.util.concurrent.Promise;
 import io.netty.util.concurrent.PromiseCombiner;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -71,13 +72,15 @@ public final class GatewayEndpoints {
   /** IPv6 is often disabled in containers. */
   private static boolean hasIpv6Loopback() {
     try {
-      return NetworkInterface.getByInetAddress(InetAddress.ofLiteral(LocalAddresses.IPV6_LOOPBACK)) != null;
+      return NetworkInterface.getByInetAddress(InetAddress.ofLiteral(LocalAddresses.IPV6_LOOPBACK))
+          != null;
     } catch (SocketException _) {
       return false;
     }
   }
 
-  private Future<Void> add(NodeAddressMapping gateway, BindAddress bindAddress, EventExecutor controlExecutor) {
+  private Future<Void> add(
+      NodeAddressMapping gateway, BindAddress bindAddress, EventExecutor controlExecutor) {
     Promise<Void> promise = controlExecutor.newPromise();
     if (bindAddress.isWildcard()) {
       add(gateway, (InetAddress) null);
@@ -144,12 +147,19 @@ public final class GatewayEndpoints {
       return new GatewayEndpoint(
           other.localAddress(), other.sniHosts(), wildcardMatch.gateway(), wildcardMatch.nodeId());
     }
-    var gateway =
-        gateways.stream()
-            .filter(candidate -> candidate.hasSameName(other.gateway()))
-            .findFirst()
-            .orElse(gateways.getFirst());
+    var gateway = successorOf(other).orElse(gateways.getFirst());
     return new GatewayEndpoint(
         other.localAddress(), other.sniHosts(), gateway, other.currentNodeId());
+  }
+
+  /**
+   * Returns the gateway that now has another generation's endpoint, or else the one of the same
+   * name. Empty if the gateway was removed.
+   */
+  public Optional<NodeAddressMapping> successorOf(GatewayEndpoint other) {
+    return Optional.ofNullable(byKey.get(other.listenerKey()))
+        .or(() -> Optional.ofNullable(byKey.get(other.wildcardKey())))
+        .map(GatewayEndpoint::gateway)
+        .or(() -> gateways.stream().filter(other.gateway()::hasSameName).findFirst());
   }
 }

@@ -1,12 +1,11 @@
 package dev.sluice.proxy.listener;
 
-import java.util.stream.Stream;
-import io.netty.channel.ChannelException;
 import dev.sluice.proxy.config.SniHostPattern;
 import dev.sluice.proxy.metrics.LogRateLimiter;
 import dev.sluice.proxy.metrics.SniRejectReason;
 import dev.sluice.proxy.net.ProxyContext;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.EventLoop;
 import io.netty.channel.socket.SocketChannel;
@@ -19,6 +18,7 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,6 +41,7 @@ final class SniPort {
   private final Promise<Void> closePromise;
   private final LogRateLimiter<SniRejectReason> logLimiter;
   private final List<Registration> registrations = new CopyOnWriteArrayList<>();
+
   /** The sockets that need SO_REUSEPORT until this one is bound. */
   private List<SniPort> overlapping;
 
@@ -214,16 +215,16 @@ final class SniPort {
   }
 
   private void initClientChannel(SocketChannel client) {
-    var newest = registrations.stream().findFirst();
-    if (newest.isEmpty()) {
+    // The gateways' PROXY protocol settings differ while a reload changes them one by one.
+    var gateways =
+        reachableRegistrations().stream()
+            .map(registration -> registration.listener.endpoint().gateway().config())
+            .toList();
+    if (gateways.isEmpty()) {
       DiscardAndCloseHandler.reject(client);
       return;
     }
-    SniRoutingHandler.install(
-        client,
-        newest.get().listener.endpoint().gateway().proxyProtocol(),
-        this,
-        network.config().tlsHandshakeTimeout());
+    SniRoutingHandler.install(client, gateways, this, network.config().tlsHandshakeTimeout());
   }
 
   /**
@@ -249,7 +250,7 @@ final class SniPort {
     @Nullable Route best = null;
     int bestRank = Integer.MAX_VALUE;
     for (var registration : reachableRegistrations()) {
- var match = registration.sniHosts.match(hostName);
+      var match = registration.sniHosts.match(hostName);
       if (match.isPresent() && registration.rank() < bestRank) {
         bestRank = registration.rank();
         best = new Route(registration.listener, match.get());

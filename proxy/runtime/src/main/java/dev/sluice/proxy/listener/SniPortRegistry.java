@@ -1,6 +1,5 @@
 package dev.sluice.proxy.listener;
 
-import java.util.stream.Stream;
 import dev.sluice.proxy.config.SniHostPattern;
 import dev.sluice.proxy.net.ProxyContext;
 import io.netty.util.concurrent.EventExecutor;
@@ -10,10 +9,10 @@ import io.netty.util.concurrent.PromiseNotifier;
 import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 /**
  * Tracks the ports that virtual clusters share through SNI routing. Use only on the control thread

@@ -1,7 +1,7 @@
 package dev.sluice.proxy.listener;
 
 import dev.sluice.lifecycle.DurationFormat;
-import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
+import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.metrics.LogRateLimiter;
 import dev.sluice.proxy.metrics.SniRejectReason;
@@ -19,6 +19,7 @@ import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
@@ -56,11 +57,12 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
   }
 
   /** Starts routing a channel from which nothing has been read. */
-  static void install(SocketChannel client, ProxyProtocol mode, SniPort port, Duration timeout) {
+  static void install(
+      SocketChannel client, List<GatewayConfig> gateways, SniPort port, Duration timeout) {
     var handler = new SniRoutingHandler(client, port);
     ProxyProtocolHeaderReader.maybeInstall(
         client,
-        mode,
+        gateways,
         address -> handler.remoteAddress = address,
         message -> handler.reject(SniRejectReason.BAD_PROXY_HEADER, message));
     client.pipeline().addLast(handler).addLast(handler.new FailureHandler());

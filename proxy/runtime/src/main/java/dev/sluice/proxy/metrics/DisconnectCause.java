@@ -20,6 +20,8 @@ public enum DisconnectCause {
   TLS_FAILED,
   /** The client did not authenticate in time, or sent another request first. */
   UNAUTHENTICATED,
+  /** The current configuration does not trust the client, its load balancer or its broker. */
+  UNTRUSTED,
   /** A filter failed or closed the connection. */
   FILTERED,
   /** An idle timeout expired. */

@@ -12,7 +12,7 @@ public enum SniRejectReason {
   CLUSTER_UNAVAILABLE,
   /** The client did not send a valid TLS handshake. */
   BAD_HANDSHAKE,
-  /** The PROXY protocol header was missing or malformed. */
+  /** The PROXY protocol header was missing, malformed or not from a trusted sender. */
   BAD_PROXY_HEADER,
   /** The ClientHello did not arrive in time. */
   HANDSHAKE_TIMEOUT;

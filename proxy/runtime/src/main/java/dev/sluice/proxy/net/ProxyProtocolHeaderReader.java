@@ -1,5 +1,6 @@
 package dev.sluice.proxy.net;
 
+import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
@@ -12,26 +13,35 @@ import io.netty.handler.codec.haproxy.HAProxyMessage;
 import io.netty.handler.codec.haproxy.HAProxyMessageDecoder;
 import io.netty.handler.codec.haproxy.HAProxyProtocolException;
 import io.netty.handler.codec.haproxy.HAProxyProxiedProtocol.AddressFamily;
+import io.netty.util.AttributeKey;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
  * Reads the client address from a PROXY protocol header (version 1 or 2), then removes itself from
- * the pipeline.
+ * the pipeline. Only the header of a trusted sender is parsed.
  */
 public final class ProxyProtocolHeaderReader extends ByteToMessageDecoder {
 
-  private final ProxyProtocol mode;
+  private static final AttributeKey<Boolean> HEADER_RECEIVED =
+      AttributeKey.valueOf(ProxyProtocolHeaderReader.class, "headerReceived");
+
+  private final SocketChannel client;
+  private final List<GatewayConfig> gateways;
   private final Consumer<InetSocketAddress> onClientAddress;
   private final Consumer<String> onRejected;
+  private boolean rejected;
 
   private ProxyProtocolHeaderReader(
-      ProxyProtocol mode,
+      SocketChannel client,
+      List<GatewayConfig> gateways,
       Consumer<InetSocketAddress> onClientAddress,
       Consumer<String> onRejected) {
-    this.mode = mode;
+    this.client = client;
+    this.gateways = gateways;
     this.onClientAddress = onClientAddress;
     this.onRejected = onRejected;
   }
@@ -39,38 +49,75 @@ public final class ProxyProtocolHeaderReader extends ByteToMessageDecoder {
   /**
    * Appends a reader to the pipeline unless the PROXY protocol is disabled.
    *
+   * @param gateways the gateways that the connection may be for. It is rejected if none accepts it,
+   *     so with more than one, the caller must {@link #check} it again after routing.
    * @param onClientAddress receives the client's address; not called for the load balancer's own
    *     connections
-   * @param onRejected receives the error for a missing or malformed header, and must close the
-   *     connection
+   * @param onRejected receives the error for a missing, untrusted or malformed header, and must
+   *     close the connection
    */
   public static void maybeInstall(
       SocketChannel client,
-      ProxyProtocol mode,
+      List<GatewayConfig> gateways,
       Consumer<InetSocketAddress> onClientAddress,
       Consumer<String> onRejected) {
-    if (mode != ProxyProtocol.DISABLED) {
-      client.pipeline().addLast(new ProxyProtocolHeaderReader(mode, onClientAddress, onRejected));
+    if (gateways.stream().anyMatch(gateway -> gateway.proxyProtocol() != ProxyProtocol.DISABLED)) {
+      client
+          .pipeline()
+          .addLast(new ProxyProtocolHeaderReader(client, gateways, onClientAddress, onRejected));
     }
+  }
+
+  /** Returns whether the connection has started with a header. Thread-safe. */
+  public static boolean hasHeader(SocketChannel client) {
+    return client.hasAttr(HEADER_RECEIVED);
+  }
+
+  /**
+   * Returns why a gateway rejects a connection's header, or the lack of one, if it does.
+   * Thread-safe.
+   */
+  public static Optional<String> check(SocketChannel client, GatewayConfig gateway) {
+    if (hasHeader(client)) {
+      var sender = AcceptedConnection.remoteAddressOf(client);
+      return gateway.acceptsProxyHeaderFrom(sender)
+          ? Optional.empty()
+          : Optional.of(
+              "PROXY protocol header from "
+                  + sender.getAddress().getHostAddress()
+                  + ", which is not in proxyProtocol.trustedSenders");
+    }
+    return gateway.proxyProtocol() == ProxyProtocol.REQUIRED
+        ? Optional.of(
+            "missing PROXY protocol header. The gateway has 'proxyProtocol: required', so clients must connect through a load balancer that sends the header.")
+        : Optional.empty();
   }
 
   @Override
   protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
+    if (rejected) {
+      in.skipBytes(in.readableBytes());
+      return;
+    }
     var state = HAProxyMessageDecoder.detectProtocol(in).state();
+    if (state == ProtocolDetectionState.NEEDS_MORE_DATA) {
+      return;
+    }
+    if (state == ProtocolDetectionState.DETECTED) {
+      client.attr(HEADER_RECEIVED).set(true);
+    }
+    if (gateways.stream().allMatch(gateway -> check(client, gateway).isPresent())) {
+      rejected = true;
+      in.skipBytes(in.readableBytes());
+      onRejected.accept(check(client, gateways.getFirst()).orElseThrow());
+      return;
+    }
     if (state == ProtocolDetectionState.DETECTED) {
       var name = ctx.name();
       ctx.pipeline().addAfter(name, "proxy-header-message", new HeaderHandler());
       ctx.pipeline().addAfter(name, "proxy-header-decoder", new HAProxyMessageDecoder());
-      ctx.pipeline().remove(this);
-    } else if (state == ProtocolDetectionState.INVALID) {
-      if (mode == ProxyProtocol.ALLOWED) {
-        ctx.pipeline().remove(this);
-      } else {
-        in.skipBytes(in.readableBytes());
-        onRejected.accept(
-            "missing PROXY protocol header. The gateway has 'proxyProtocol: required', so clients must connect through a load balancer that sends the header.");
-      }
     }
+    ctx.pipeline().remove(this);
   }
 
   private final class HeaderHandler extends ChannelInboundHandlerAdapter {

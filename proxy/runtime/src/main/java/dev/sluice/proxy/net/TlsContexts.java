@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The TLS contexts of one generation. A connection keeps the context of its handshake across
- * reloads.
+ * reloads, which check its {@link VerifiedSession} against the new contexts.
  *
  * @param gatewayContexts the contexts by gateway name; plaintext gateways are absent
  * @param upstreamContext the context for broker connections, or null for plaintext
@@ -40,6 +40,7 @@ public record TlsContexts(
     var serverContext = gatewayContexts.get(gateway.name());
     if (serverContext != null) {
       var handler = serverContext.context().newHandler(client.alloc(), network.tlsExecutor());
+      VerifiedSession.track(client, handler, serverContext.context());
       client.pipeline().addLast(withHandshakeTimeout(handler, network));
     }
   }
@@ -53,6 +54,7 @@ public record TlsContexts(
       var handler =
           upstreamContext.newHandler(
               broker.alloc(), endpoint.host(), endpoint.port(), network.tlsExecutor());
+      VerifiedSession.track(broker, handler, upstreamContext);
       broker.pipeline().addLast(withHandshakeTimeout(handler, network));
     }
   }

@@ -5,8 +5,10 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.CRLException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
+import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -37,6 +39,10 @@ record PemFile(String configKey, Path path, List<Block> blocks) {
       return label;
     }
 
+    boolean isCrl() {
+      return label.endsWith("CRL");
+    }
+
     byte[] content() {
       return content;
     }
@@ -48,13 +54,22 @@ record PemFile(String configKey, Path path, List<Block> blocks) {
   }
 
   private static final String CERTIFICATE = "CERTIFICATE";
+  private static final Pattern CRL_START = Pattern.compile("-----BEGIN [A-Z0-9 ]*CRL");
   private static final Pattern BLOCK =
       Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----\\s(.*?)-----END \\1-----", Pattern.DOTALL);
 
   /** Reads and parses a file. Blocking. */
   static PemFile read(String configKey, Path path) throws TlsMaterialException {
     try {
-      var text = Files.readString(path, StandardCharsets.ISO_8859_1);
+      return parse(configKey, path, Files.readString(path, StandardCharsets.ISO_8859_1));
+    } catch (IOException _) {
+      throw TlsMaterialException.unreadable(configKey, path);
+    }
+  }
+
+  /** Parses the content of a file. */
+  static PemFile parse(String configKey, Path path, String text) throws TlsMaterialException {
+    try {
       var blocks = new ArrayList<Block>();
       for (var match : BLOCK.matcher(text).results().toList()) {
         var body = match.group(2);
@@ -65,9 +80,12 @@ record PemFile(String configKey, Path path, List<Block> blocks) {
                 : Base64.getMimeDecoder().decode(body.replaceAll("\\s", ""));
         blocks.add(new Block(match.group(1), content, legacyEncrypted));
       }
+      // Skipping a truncated CRL like other text would trust the certificates that it revokes.
+      if (CRL_START.matcher(text).results().count()
+          != blocks.stream().filter(Block::isCrl).count()) {
+        throw TlsMaterialException.of(configKey, "Incomplete CRL in " + path + ".");
+      }
       return new PemFile(configKey, path, List.copyOf(blocks));
-    } catch (IOException _) {
-      throw TlsMaterialException.unreadable(configKey, path);
     } catch (IllegalArgumentException _) {
       throw TlsMaterialException.of(configKey, "Invalid Base64 in PEM file " + path + ".");
     }
@@ -93,6 +111,23 @@ record PemFile(String configKey, Path path, List<Block> blocks) {
           "No 'BEGIN CERTIFICATE' block in " + path + ". Check that it is a PEM certificate file.");
     }
     return certificates;
+  }
+
+  /** Returns the certificate revocation lists, if any. */
+  List<X509CRL> crls() throws TlsMaterialException {
+    var crls = new ArrayList<X509CRL>();
+    try {
+      var factory = CertificateFactory.getInstance("X.509");
+      for (var block : blocks) {
+        if (block.isCrl()) {
+          var crl = factory.generateCRL(new ByteArrayInputStream(block.content()));
+          crls.add((X509CRL) crl);
+        }
+      }
+    } catch (CertificateException | CRLException _) {
+      throw TlsMaterialException.of(configKey, "Malformed CRL in " + path + ".");
+    }
+    return crls;
   }
 
   /** Returns the first private key block, if any. */

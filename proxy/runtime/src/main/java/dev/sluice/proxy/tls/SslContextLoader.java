@@ -7,16 +7,28 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
 import java.security.NoSuchAlgorithmException;
+import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509ExtendedTrustManager;
+import javax.net.ssl.X509TrustManager;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Builds SSL contexts from a {@link TlsConfig}. Reads files, so it must not run on an event loop.
+ *
+ * <p>Each context has its own session cache and ticket keys, so a session cannot be resumed with
+ * other settings than those that verified it.
  */
 public final class SslContextLoader {
 
@@ -76,7 +88,7 @@ public final class SslContextLoader {
                   case REQUIRED -> ClientAuth.REQUIRE;
                 });
     return new ServerTlsContext(
-        build(builder),
+        build(builder, config.clientAuth() != TrustConfig.ClientAuth.NONE),
         protocols(),
         config.clientAuth(),
         CertificateInfo.of(keyAndChain.chain().getFirst()));
@@ -89,23 +101,37 @@ public final class SslContextLoader {
       builder.keyManager(keyAndChain.key(), keyAndChain.chain());
     }
     builder.endpointIdentificationAlgorithm(config.verifiesPeer() ? "HTTPS" : null);
-    return build(builder);
+    return build(builder, config.verifiesPeer());
   }
 
-  private JdkSslContext build(SslContextBuilder builder) throws TlsMaterialException {
-    switch (config.trust()) {
-      case TrustConfig.Platform() -> {}
-      case TrustConfig.Insecure() -> builder.trustManager(InsecureTrustManagerFactory.INSTANCE);
-      case TrustConfig.Store(var store, _) -> builder.trustManager(loadTrustedCertificates(store));
-    }
+  private JdkSslContext build(SslContextBuilder builder, boolean verifiesPeer)
+      throws TlsMaterialException {
     builder.sslProvider(SslProvider.JDK).protocols(protocols());
     if (!config.cipherSuites().equals(AllowDenyList.DEFAULT)) {
       builder.ciphers(cipherSuites(), IdentityCipherSuiteFilter.INSTANCE);
     }
     try {
+      var trustManager =
+          switch (config.trust()) {
+            case TrustConfig.Platform() -> verifiesPeer ? trustManager(null) : null;
+            case TrustConfig.Insecure() ->
+                InsecureTrustManagerFactory.INSTANCE.getTrustManagers()[0];
+            case TrustConfig.Store store -> loadTrustManager(store);
+          };
+      if (trustManager != null) {
+        builder.trustManager(trustManager);
+      }
       // The JDK provider always builds this type.
-      return (JdkSslContext) builder.build();
-    } catch (SSLException | IllegalArgumentException e) {
+      var context = (JdkSslContext) builder.build();
+      var verifier =
+          new PeerVerifier(
+              context,
+              protocols(),
+              context.isClient() || config.clientAuth() == TrustConfig.ClientAuth.REQUIRED,
+              verifiesPeer ? (X509TrustManager) trustManager : null);
+      context.attributes().attr(PeerVerifier.KEY).set(verifier);
+      return context;
+    } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
       throw new TlsMaterialException("tls: Cannot create the TLS context: " + e.getMessage());
     }
   }
@@ -142,11 +168,37 @@ public final class SslContextLoader {
     return new KeyAndChain(keyReader.read(), chain);
   }
 
-  private static List<X509Certificate> loadTrustedCertificates(KeyStoreConfig store)
-      throws TlsMaterialException {
-    return store.type() == KeyStoreConfig.Type.PEM
-        ? PemFile.read(TRUST_PREFIX + ".storeFile", store.file().path()).certificates()
-        : LoadedKeyStore.load(TRUST_PREFIX, store).trustedCertificates();
+  private static X509ExtendedTrustManager loadTrustManager(TrustConfig.Store trust)
+      throws TlsMaterialException, GeneralSecurityException, IOException {
+    List<X509Certificate> certificates;
+    var crls = new ArrayList<X509CRL>();
+    if (trust.store().type() == KeyStoreConfig.Type.PEM) {
+      var file = PemFile.read(TRUST_PREFIX + ".storeFile", trust.store().file().path());
+      certificates = file.certificates();
+      crls.addAll(file.crls());
+    } else {
+      certificates = LoadedKeyStore.load(TRUST_PREFIX, trust.store()).trustedCertificates();
+    }
+    if (trust.crlFile().isPresent()) {
+      crls.addAll(RevocationLists.read(trust.crlFile().get().path()));
+    }
+    var store = KeyStore.getInstance("PKCS12");
+    store.load(null, null);
+    for (int i = 0; i < certificates.size(); i++) {
+      store.setCertificateEntry(Integer.toString(i), certificates.get(i));
+    }
+    return crls.isEmpty()
+        ? trustManager(store)
+        : new CrlTrustManager(
+            trustManager(store), RevocationLists.validate(crls, certificates, Instant.now()));
+  }
+
+  /** Returns the JDK's trust manager for a store, or for the platform's if it is null. */
+  private static X509ExtendedTrustManager trustManager(@Nullable KeyStore store)
+      throws GeneralSecurityException {
+    var factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+    factory.init(store);
+    return (X509ExtendedTrustManager) factory.getTrustManagers()[0];
   }
 
   private List<String> protocols() throws TlsMaterialException {

@@ -35,10 +35,16 @@ public record TlsConfig(
           }
           keyConfig.keyPassword().flatMap(PasswordSource::passwordFile).ifPresent(files::add);
         });
-    if (trust instanceof TrustConfig.Store(var store, _)) {
+    if (trust instanceof TrustConfig.Store(var store, _, _)) {
       addStoreFiles(store, files);
     }
+    crlFile().ifPresent(files::add);
     return files;
+  }
+
+  /** Returns the separate file of certificate revocation lists, if any. */
+  public Optional<FileReference> crlFile() {
+    return trust instanceof TrustConfig.Store store ? store.crlFile() : Optional.empty();
   }
 
   private static void addStoreFiles(KeyStoreConfig store, List<FileReference> files) {
@@ -58,7 +64,11 @@ public record TlsConfig(
    * digests.
    */
   public String materialFingerprint() {
-    return key + " " + (trust instanceof TrustConfig.Store(var store, _) ? store : trust);
+    return key
+        + " "
+        + (trust instanceof TrustConfig.Store(var store, _, var crlFile)
+            ? store + " " + crlFile
+            : trust);
   }
 
   /** Returns a string that changes when the protocols or cipher suites do. */
@@ -68,7 +78,7 @@ public record TlsConfig(
 
   /** Returns the client authentication mode. */
   public TrustConfig.ClientAuth clientAuth() {
-    return trust instanceof TrustConfig.Store(_, var clientAuth)
+    return trust instanceof TrustConfig.Store(_, var clientAuth, _)
         ? clientAuth
         : TrustConfig.ClientAuth.NONE;
   }

@@ -9,6 +9,7 @@ import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.SocketChannels;
 import dev.sluice.proxy.net.SocketDefaults;
 import dev.sluice.proxy.net.TlsContexts;
+import dev.sluice.proxy.net.VerifiedSession;
 import dev.sluice.proxy.upstream.StaggeredAttempts.Attempt;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
@@ -21,6 +22,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.EventLoop;
 import io.netty.channel.socket.SocketChannel;
+import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
@@ -28,8 +30,10 @@ import io.netty.util.concurrent.PromiseNotifier;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Opens broker connections with the TLS settings of one generation. Thread-safe. */
 public final class BrokerConnector {
@@ -44,12 +48,25 @@ public final class BrokerConnector {
   private final ProxyContext network;
   private final Consumer<LimitType> onLimitReached;
   private final TlsContexts tlsContexts;
+  private volatile @Nullable SslContext requiredTrust;
 
   public BrokerConnector(
       ProxyContext network, TlsContexts tlsContexts, Consumer<LimitType> onLimitReached) {
     this.network = network;
     this.tlsContexts = tlsContexts;
     this.onLimitReached = onLimitReached;
+  }
+
+  /** See {@link UpstreamCluster#requireTrustOf}. */
+  void requireTrustOf(@Nullable SslContext context) {
+    requiredTrust = context;
+  }
+
+  private Optional<String> checkRequiredTrust(Channel channel) {
+    var context = requiredTrust;
+    return context == null
+        ? Optional.empty()
+        : VerifiedSession.of(channel).flatMap(session -> session.checkCertificate(context));
   }
 
   boolean usesTls() {
@@ -187,6 +204,12 @@ public final class BrokerConnector {
         .handshakeFuture()
         .addListener(
             handshake -> {
+              var distrust = checkRequiredTrust(channel);
+              if (distrust.isPresent()) {
+                SocketChannels.forceClose(channel);
+                result.setFailure(failure("the broker is not trusted: " + distrust.get(), true));
+                return;
+              }
               if (handshake.isSuccess()) {
                 channel.config().setAutoRead(false);
                 channel.pipeline().remove(failureHandler);

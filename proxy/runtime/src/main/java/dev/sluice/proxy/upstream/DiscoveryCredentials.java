@@ -2,6 +2,7 @@ package dev.sluice.proxy.upstream;
 
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.tls.FileReference;
+import dev.sluice.proxy.tls.PeerVerifier;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.SslContext;
 import java.io.ByteArrayInputStream;
@@ -77,6 +78,11 @@ public final class DiscoveryCredentials {
     var properties = read(file);
     var protocol = securityProtocol(file, properties, upstreamTls != null);
     boolean ownTls = properties.keySet().stream().anyMatch(OWN_TLS_KEYS.asMatchPredicate());
+    if (upstreamTls != null && ownTls && PeerVerifier.hasCrls(upstreamTls)) {
+      throw invalid(
+          file,
+          "has its own TLS settings, to which the CRLs of targetCluster.tls.trust cannot be applied. Remove its ssl.* settings.");
+    }
     if (upstreamTls != null && !ownTls) {
       properties.put(SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG, UpstreamSslEngineFactory.class);
       properties.put(SSL_CONTEXT_CONFIG, upstreamTls);

@@ -12,6 +12,7 @@ import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.TlsContexts;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
+import io.netty.handler.ssl.SslContext;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import java.time.Duration;
@@ -151,6 +152,16 @@ public final class UpstreamCluster {
   /** Returns whether a discovery without credentials has yet to finish. Thread-safe. */
   public boolean isFirstAnonymousDiscoveryPending() {
     return !discovery.hasCredentials() && !discovery.firstDiscovery().isDone();
+  }
+
+  /**
+   * Makes new connections, including those for discovery and probes, fail unless another context
+   * also trusts the broker. Thread-safe.
+   *
+   * @param context the context of the newest generation, or null for no further check
+   */
+  public void requireTrustOf(@Nullable SslContext context) {
+    connector.requireTrustOf(context);
   }
 
   /** Releases the login of the discovery credentials. Does not block. */

@@ -1,47 +1,50 @@
 package dev.sluice.proxy.listener;
 
-import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
-import dev.sluice.proxy.config.VirtualClusterConfig;
-import org.junit.jupiter.params.provider.ValueSource;
-import dev.sluice.proxy.tls.TlsConfig;
-import dev.sluice.proxy.TestSocket;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-import dev.sluice.proxy.StubBroker;
-import dev.sluice.lifecycle.VirtualClusterState.Serving;
-import java.net.ServerSocket;
-import dev.sluice.proxy.reload.ReloadRequest;
-import dev.sluice.proxy.reload.ReloadReport;
-import dev.sluice.lifecycle.reload.ReloadPolicy;
-import dev.sluice.proxy.ProxyTlsFixture;
-import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
-import dev.sluice.proxy.ProxyOperations;
-import dev.sluice.proxy.ProxyFixture;
-import java.nio.file.Path;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.Optional;
-import org.jspecify.annotations.Nullable;
-import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
-import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
-import java.net.NetworkInterface;
-import dev.sluice.proxy.config.NetworkConfig;
-import java.util.List;
-import dev.sluice.proxy.KafkaFrames;
-import java.net.InetAddress;
-import java.io.IOException;
-import dev.sluice.proxy.config.GatewayConfig;
-import dev.sluice.localcluster.FreePorts;
-import dev.sluice.protocol.Endpoint;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.params.provider.CsvSource;
-import dev.sluice.proxy.reload.ReloadReport.Outcome;
 import static dev.sluice.proxy.ProxyFixture.assertEchoedAt;
 import static dev.sluice.proxy.ProxyFixture.assertRefusedAt;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.lifecycle.reload.ReloadPolicy;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.KafkaFrames;
+import dev.sluice.proxy.ProxyFixture;
+import dev.sluice.proxy.ProxyOperations;
+import dev.sluice.proxy.ProxyTlsFixture;
+import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.config.GatewayConfig;
+import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
+import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
+import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
+import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.metrics.DisconnectCause;
+import dev.sluice.proxy.reload.ReloadReport;
+import dev.sluice.proxy.reload.ReloadReport.Outcome;
+import dev.sluice.proxy.reload.ReloadRequest;
+import dev.sluice.proxy.tls.TlsConfig;
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the addresses that a gateway without a {@code bindAddress} listens on. */
 class LoopbackBindingTest {
@@ -78,7 +81,8 @@ class LoopbackBindingTest {
 
   @ParameterizedTest
   @CsvSource({"localhost,0.0.0.0", "localhost.example,", "notlocalhost,"})
-  void shouldOtherwiseListenOnAllInterfaces(String host, @Nullable String bindAddress) throws Exception {
+  void shouldOtherwiseListenOnAllInterfaces(String host, @Nullable String bindAddress)
+      throws Exception {
     try (var _ = start(cluster(host, bindAddress))) {
       assertEchoedAt(new Endpoint(OTHER_ADDRESS, port + 1));
     }
@@ -93,6 +97,26 @@ class LoopbackBindingTest {
         reload(proxy, cluster("proxy.example", null));
         assertEchoedAt(new Endpoint(OTHER_ADDRESS, port));
       }
+    }
+  }
+
+  @Test
+  void shouldNotServeNewRemoteClientDuringHandoverToLoopback() throws Exception {
+    var remote =
+        NetworkInterface.networkInterfaces()
+            .flatMap(NetworkInterface::inetAddresses)
+            .filter(address -> address instanceof Inet4Address && !address.isLoopbackAddress())
+            .map(address -> new Endpoint(address.getHostAddress(), port))
+            .findFirst();
+    assumeTrue(remote.isPresent(), "the host has no other address");
+    try (var proxy = start(cluster("proxy.example", null));
+        var stalled = TestSocket.connect(remote.get())) {
+      stalled.write(KafkaFrames.heartbeat(1, 100), 0, 50);
+      await().until(() -> broker.connectionCount() == 1);
+      ProxyOperations.switchTo(proxy, cluster("localhost", null), SwitchMode.HANDOVER);
+
+      assertThatThrownBy(() -> assertEchoedAt(remote.get())).isInstanceOf(IOException.class);
+      proxy.awaitDisconnect(DisconnectCause.UNTRUSTED);
     }
   }
 

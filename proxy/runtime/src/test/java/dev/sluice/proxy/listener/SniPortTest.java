@@ -24,6 +24,7 @@ import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
+import dev.sluice.proxy.config.IpRange;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NetworkConfig;
@@ -300,6 +301,46 @@ class SniPortTest {
     }
   }
 
+  @Test
+  void shouldRejectProxyHeaderFromUntrustedSender() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy =
+            start(withProxyProtocol(cluster(ONE, broker), ProxyProtocol.ALLOWED, "127.0.0.3"))) {
+      assertThatThrownBy(() -> sendHeartbeatWithHeaderTo("one.example"))
+          .isInstanceOf(IOException.class);
+
+      assertThat(proxy.sniRejections(SniRejectReason.BAD_PROXY_HEADER)).isEqualTo(1);
+      sendHeartbeatTo("one.example");
+    }
+  }
+
+  /** The settings differ during a reload, and after one that failed for one of the clusters. */
+  @Test
+  void shouldApplyProxyProtocolSettingsOfRequestedGateway() throws Exception {
+    try (var broker = StubBroker.echo();
+        var _ =
+            start(
+                withProxyProtocol(cluster(ONE, broker), ProxyProtocol.ALLOWED, "127.0.0.3"),
+                withProxyProtocol(cluster(TWO, broker), ProxyProtocol.REQUIRED))) {
+      assertThatThrownBy(() -> sendHeartbeatWithHeaderTo("one.example"))
+          .isInstanceOf(IOException.class);
+      assertThatThrownBy(() -> sendHeartbeatTo("two.example")).isInstanceOf(IOException.class);
+
+      sendHeartbeatTo("one.example");
+      sendHeartbeatWithHeaderTo("two.example");
+    }
+  }
+
+  private void sendHeartbeatWithHeaderTo(String name) throws IOException {
+    try (var plain = TestSocket.connect(address)) {
+      plain.write(
+          "PROXY TCP4 192.0.2.7 192.0.2.1 5555 443\r\n".getBytes(StandardCharsets.US_ASCII));
+      try (var client = new TestSocket(tls.wrap(plain.socket(), address, name))) {
+        client.write(KafkaFrames.heartbeat(1)).readFrame();
+      }
+    }
+  }
+
   private VirtualClusterConfig cluster(String name, StubBroker broker) {
     return withGateways(
         ProxyFixture.clusterConfig(name, broker.endpoint(), 1),
@@ -316,18 +357,14 @@ class SniPortTest {
 
   private static VirtualClusterConfig withProxyProtocol(
       VirtualClusterConfig cluster, ProxyProtocol mode) {
-    var gateway = cluster.gateways().getFirst();
+    return withProxyProtocol(cluster, mode, "127.0.0.1");
+  }
+
+  private static VirtualClusterConfig withProxyProtocol(
+      VirtualClusterConfig cluster, ProxyProtocol mode, String trustedSender) {
+    var senders = List.of(IpRange.parse(trustedSender).orElseThrow());
     return withGateways(
-        cluster,
-        List.of(
-            new GatewayConfig(
-                gateway.name(),
-                gateway.bindAddress(),
-                gateway.bootstrapAddress(),
-                gateway.nodeRouting(),
-                gateway.advertisedBrokerAddressPattern(),
-                gateway.tls(),
-                mode)));
+        cluster, List.of(cluster.gateways().getFirst().withProxyProtocol(mode, senders)));
   }
 
   private static ProxyFixture start(VirtualClusterConfig... clusters) {

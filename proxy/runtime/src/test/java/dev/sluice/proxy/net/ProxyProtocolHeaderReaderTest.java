@@ -2,24 +2,36 @@ package dev.sluice.proxy.net;
 
 import static dev.sluice.proxy.ConfigOverrides.withGateways;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.ConfigOverrides;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
+import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.StubBroker;
-import dev.sluice.proxy.config.GatewayConfig;
+import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
+import dev.sluice.proxy.config.IpRange;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests connections from a load balancer that uses the PROXY protocol. */
 class ProxyProtocolHeaderReaderTest {
@@ -127,6 +139,92 @@ class ProxyProtocolHeaderReaderTest {
     }
   }
 
+  @ParameterizedTest
+  @EnumSource(names = {"ALLOWED", "REQUIRED"})
+  void shouldAcceptHeaderOnlyFromTrustedSender(ProxyProtocol mode) throws Exception {
+    int port = FreePorts.allocateRange(ProxyFixture.NODES + 1);
+    try (var broker = StubBroker.echo();
+        var proxy = start(cluster(broker, port, mode, "::1", "127.0.0.2/31"))) {
+      for (var header : List.of(VERSION_1, VERSION_2, LOCAL)) {
+        try (var trusted = connectFrom("127.0.0.3", port + 1);
+            var untrusted = connectFrom("127.0.0.4", port + 1)) {
+          assertServed(trusted, header);
+          assertNotServed(untrusted, header);
+        }
+      }
+
+      assertThat(broker.connectionCount()).isEqualTo(3);
+      assertThat(proxy.log().connectionWarnings().getFirst())
+          .contains("from 127.0.0.4, which is not in proxyProtocol.trustedSenders")
+          .doesNotContain("192.0.2.7");
+    }
+  }
+
+  @Test
+  void shouldTrustNoSenderWithoutList() throws Exception {
+    int port = FreePorts.allocateRange(ProxyFixture.NODES + 1);
+    try (var broker = StubBroker.echo();
+        var proxy = start(cluster(broker, port, ProxyProtocol.ALLOWED));
+        var forger = proxy.connect();
+        var direct = proxy.connect()) {
+      assertNotServed(forger, VERSION_1);
+      assertServed(direct, new byte[0]);
+    }
+  }
+
+  @Test
+  void shouldNotAcceptSecondHeaderFromClientBehindLoadBalancer() throws Exception {
+    assertThat(
+            warningAfterSending(
+                ProxyProtocol.REQUIRED, VERSION_2, VERSION_1, KafkaFrames.heartbeat(1)))
+        .contains("2001:db8:0:0:0:0:0:7")
+        .doesNotContain("192.0.2.7");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"HANDOVER", "DRAIN"})
+  void shouldApplyNewListToOpenAndQueuedConnections(SwitchMode mode) throws Exception {
+    int port = FreePorts.allocateRange(ProxyFixture.NODES + 1);
+    try (var broker = StubBroker.echo();
+        var proxy = start(cluster(broker, port, ProxyProtocol.REQUIRED, "127.0.0.0/8"));
+        var open = connectFrom("127.0.0.4", port);
+        var stalled = connectFrom("127.0.0.3", port)) {
+      assertServed(open, VERSION_1);
+      stalled.write(VERSION_1).write(KafkaFrames.heartbeat(1, 100), 0, 50);
+      await().until(() -> broker.connectionCount() == 2);
+
+      ProxyOperations.switchTo(
+          proxy, cluster(broker, port, ProxyProtocol.REQUIRED, "127.0.0.3"), mode);
+
+      assertNotServed(open, new byte[0]);
+      proxy.awaitDisconnect(DisconnectCause.UNTRUSTED);
+      try (var untrusted = connectFrom("127.0.0.4", port);
+          var trusted = connectFrom("127.0.0.3", port)) {
+        stalled.reset(); // Ends the drain.
+        assertNotServed(untrusted, VERSION_1);
+        assertServed(trusted, VERSION_1);
+      }
+    }
+  }
+
+  @Test
+  void shouldCheckSenderOfConnectionThatArrivesDuringFinalDrain() throws Exception {
+    int port = FreePorts.allocateRange(ProxyFixture.NODES + 1);
+    try (var broker = StubBroker.echo();
+        var proxy = start(cluster(broker, port, ProxyProtocol.REQUIRED, "127.0.0.3"));
+        var stalled = connectFrom("127.0.0.3", port)) {
+      stalled.write(VERSION_1).write(KafkaFrames.heartbeat(1, 100), 0, 50);
+      await().until(() -> broker.connectionCount() == 1);
+      ProxyOperations.awaitResult(proxy.proxy().drain(ProxyFixture.NAME));
+
+      try (var untrusted = connectFrom("127.0.0.4", port);
+          var trusted = connectFrom("127.0.0.3", port)) {
+        assertNotServed(untrusted, VERSION_1);
+        assertServed(trusted, VERSION_1);
+      }
+    }
+  }
+
   private static String warningAfterSending(ProxyProtocol mode, byte[]... chunks) throws Exception {
     try (var broker = StubBroker.echo();
         var proxy = start(broker, mode);
@@ -144,26 +242,36 @@ class ProxyProtocolHeaderReaderTest {
   }
 
   private static ProxyFixture start(StubBroker broker, ProxyProtocol mode, LimitsConfig limits) {
-    var plain =
-        ProxyFixture.clusterConfig(
-            ProxyFixture.NAME, broker.endpoint(), FreePorts.allocateRange(ProxyFixture.NODES + 1));
-    var gateway = plain.gateways().getFirst();
-    var cluster =
-        withGateways(
-            ConfigOverrides.withLimits(plain, limits),
-            List.of(
-                new GatewayConfig(
-                    gateway.name(),
-                    gateway.bindAddress(),
-                    gateway.bootstrapAddress(),
-                    gateway.nodeRouting(),
-                    gateway.advertisedBrokerAddressPattern(),
-                    gateway.tls(),
-                    mode)));
+    int port = FreePorts.allocateRange(ProxyFixture.NODES + 1);
+    return start(ConfigOverrides.withLimits(cluster(broker, port, mode, "127.0.0.1"), limits));
+  }
+
+  private static ProxyFixture start(VirtualClusterConfig cluster) {
     var proxy =
         ProxyFixture.start(
             NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster));
     proxy.awaitState(ProxyFixture.NAME, Serving.class);
     return proxy;
+  }
+
+  private static VirtualClusterConfig cluster(
+      StubBroker broker, int port, ProxyProtocol mode, String... trustedSenders) {
+    var plain = ProxyFixture.clusterConfig(ProxyFixture.NAME, broker.endpoint(), port);
+    var senders = Stream.of(trustedSenders).map(text -> IpRange.parse(text).orElseThrow()).toList();
+    return withGateways(
+        plain, List.of(plain.gateways().getFirst().withProxyProtocol(mode, senders)));
+  }
+
+  private static TestSocket connectFrom(String source, int port) throws IOException {
+    return new TestSocket(new Socket("127.0.0.1", port, InetAddress.ofLiteral(source), 0));
+  }
+
+  private static void assertServed(TestSocket client, byte[] header) throws IOException {
+    assertThat(client.write(KafkaFrames.concat(header, KafkaFrames.heartbeat(1))).readFrame())
+        .isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)));
+  }
+
+  private static void assertNotServed(TestSocket client, byte[] header) {
+    assertThatThrownBy(() -> assertServed(client, header)).isInstanceOf(IOException.class);
   }
 }

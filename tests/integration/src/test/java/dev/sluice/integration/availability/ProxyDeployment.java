@@ -193,6 +193,7 @@ final class ProxyDeployment implements AutoCloseable {
                   bindAddress: %s
                   nodeIdRanges: [{ name: brokers, start: 1, end: %d }]
                 %s
+                %s
         """
         .formatted(
             name,
@@ -201,7 +202,10 @@ final class ProxyDeployment implements AutoCloseable {
             port,
             hosts.get(instance),
             BROKERS,
-            target.gatewayTlsYaml());
+            target.gatewayTlsYaml(),
+            haProxy == null
+                ? ""
+                : "proxyProtocol: { mode: required, trustedSenders: [ " + CLIENT_HOST + " ] }");
   }
 
   private SluiceProcess launch(int instance, String config, String... options) throws IOException {

@@ -73,6 +73,7 @@ class TlsGuideIT {
             .withHosts(hosts)
             .withManagementUrl("http://127.0.0.1:" + (port + MANAGEMENT_PORT_OFFSET))
             .withReplacement("proxy.example:9192", "proxy.example:" + port)
+            .withReplacement("192.0.2.10", "127.0.0.1")
             .withReplacement("localhost:9192", "localhost:" + port)
             .withReplacement(":9443", ":" + (port + SNI_PORT_OFFSET))
             .withReplacement(":443", ":" + (port + SNI_PORT_OFFSET))

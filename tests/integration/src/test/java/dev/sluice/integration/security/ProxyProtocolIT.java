@@ -26,6 +26,7 @@ import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
+import dev.sluice.proxy.config.IpRange;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -155,7 +156,8 @@ class ProxyProtocolIT {
                 new NodeRouting.ByPort(port + 1, List.of(new NodeIdRange("all", 1, NODES))),
                 HAPROXY_HOST,
                 Optional.empty(),
-                mode)));
+                mode,
+                List.of(IpRange.parse(HAPROXY_SOURCE_HOST).orElseThrow()))));
   }
 
   private record HaproxyProcess(Process process) implements AutoCloseable {

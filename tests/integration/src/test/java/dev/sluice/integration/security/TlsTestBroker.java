@@ -70,10 +70,16 @@ final class TlsTestBroker implements AutoCloseable {
   private final Path dir;
   private final TestCertificateAuthority authority;
   private final LocalCluster cluster;
+  private final IssuedCertificate brokerCertificate;
   private final IssuedCertificate gatewayCertificate;
   private final IssuedCertificate clientCertificate;
 
-  private TlsTestBroker(Path dir, TestCertificateAuthority authority, LocalCluster cluster) {
+  private TlsTestBroker(
+      Path dir,
+      TestCertificateAuthority authority,
+      IssuedCertificate brokerCertificate,
+      LocalCluster cluster) {
+    this.brokerCertificate = brokerCertificate;
     this.dir = dir;
     this.authority = authority;
     this.cluster = cluster;
@@ -101,7 +107,8 @@ final class TlsTestBroker implements AutoCloseable {
               .entrySet()) {
         clusterConfig = clusterConfig.withProperty(property.getKey(), property.getValue());
       }
-      return new TlsTestBroker(dir, authority, LocalCluster.start(clusterConfig));
+      return new TlsTestBroker(
+          dir, authority, brokerCertificate, LocalCluster.start(clusterConfig));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {
@@ -214,6 +221,10 @@ final class TlsTestBroker implements AutoCloseable {
         FileReference.read(trustStore()),
         KeyStoreConfig.Type.PKCS12,
         Optional.of(new PasswordSource.Inline(PASSWORD)));
+  }
+
+  IssuedCertificate brokerCertificate() {
+    return brokerCertificate;
   }
 
   IssuedCertificate clientCertificate() {

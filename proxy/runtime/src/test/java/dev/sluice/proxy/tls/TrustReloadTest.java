@@ -1,0 +1,475 @@
+package dev.sluice.proxy.tls;
+
+import dev.sluice.protocol.MetadataProbeCodec;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.message.MetadataResponseData;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.lifecycle.reload.ReloadPolicy;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.IssuedCertificate;
+import dev.sluice.localcluster.TestCertificateAuthority;
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.ConfigOverrides;
+import dev.sluice.proxy.KafkaFrames;
+import dev.sluice.proxy.ProxyFixture;
+import dev.sluice.proxy.ProxyOperations;
+import dev.sluice.proxy.ProxyTlsFixture;
+import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.cluster.RestartMode;
+import dev.sluice.proxy.config.GatewayConfig;
+import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
+import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
+import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.metrics.DisconnectCause;
+import dev.sluice.proxy.reload.ReloadReport;
+import dev.sluice.proxy.reload.ReloadReport.Outcome;
+import dev.sluice.proxy.reload.ReloadRequest;
+import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
+import java.io.FilterOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests what a change of the trust settings does to open connections. */
+class TrustReloadTest {
+
+  /** Longer than any wait of a test, so that a drain's deadline cannot close a connection. */
+  private static final Duration DRAIN_TIMEOUT = Duration.ofMinutes(10);
+
+  /** The correlation ID of a request that must not reach the broker. */
+  private static final int FORBIDDEN = 666;
+
+  @TempDir private static Path dir;
+  private static ProxyTlsFixture tls;
+  private static TestCertificateAuthority root;
+  private static TestCertificateAuthority intermediate;
+  private static IssuedCertificate server;
+  private static IssuedCertificate alice;
+  private static IssuedCertificate bob;
+  private static Optional<PrivateKeyConfig> serverKey;
+
+  private final int port = FreePorts.allocateRange(2 * (ProxyFixture.NODES + 1));
+  private final Endpoint address = new Endpoint("127.0.0.1", port);
+  private final Set<Integer> received = ConcurrentHashMap.newKeySet();
+  private final StubBroker broker = new StubBroker(this::recordAndEcho);
+
+  @BeforeAll
+  static void issueCertificates() {
+    tls = new ProxyTlsFixture(dir);
+    root = tls.authority();
+    intermediate = root.createIntermediate("intermediate");
+    server = tls.issue("server");
+    alice = intermediate.issue("alice");
+    bob = root.issue("bob");
+    serverKey = tls.serverConfig(server).key();
+  }
+
+  @AfterEach
+  void tearDown() throws IOException {
+    broker.close();
+    assertThat(received).doesNotContain(FORBIDDEN);
+  }
+
+  @ParameterizedTest
+  @EnumSource(SwitchMode.class)
+  void shouldCloseRevokedClientThatStallsTheDrain(SwitchMode mode) throws Exception {
+    try (var proxy = start(cluster(trusting(withCrls())));
+        var revoked = connect(alice)) {
+      var request = KafkaFrames.heartbeat(FORBIDDEN, 100);
+      assertServed(revoked).write(request, 0, 50);
+      await().until(() -> proxy.status().requestsInFlight() == 1);
+
+      ProxyOperations.switchTo(proxy, cluster(trusting(withCrls(alice))), mode);
+
+      assertClosed(revoked, Arrays.copyOfRange(request, 50, request.length));
+      proxy.awaitDisconnect(DisconnectCause.UNTRUSTED);
+      ProxyOperations.awaitReloadComplete(proxy);
+      assertThat(proxy.log().connectionWarnings())
+          .singleElement()
+          .asString()
+          .contains("is revoked");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"certificate revoked", "intermediate revoked", "CA removed"})
+  void shouldCloseOnlyClientsThatAreNoLongerTrusted(String change) throws Exception {
+    var other = TestCertificateAuthority.create("other");
+    var ca = root.root().toPem();
+    var after =
+        switch (change) {
+          case "certificate revoked" -> withCrls(alice);
+          case "intermediate revoked" -> ca + root.crl(intermediate.root()) + intermediate.crl();
+          default -> ca;
+        };
+    try (var proxy = start(cluster(trusting(ca + other.root().toPem())));
+        var untrusted = connect(change.equals("CA removed") ? other.issue("carol") : alice);
+        var trusted = connect(bob)) {
+      assertServed(untrusted);
+      assertServed(trusted);
+
+      reload(proxy, cluster(trusting(after)));
+
+      assertClosed(untrusted);
+      assertServed(trusted);
+    }
+  }
+
+  @Test
+  void shouldApplyChangedFilesOnRestart() throws Exception {
+    var config = trusting(withCrls());
+    try (var proxy = start(cluster(config));
+        var revoked = connect(alice);
+        var trusted = connect(bob)) {
+      assertServed(revoked);
+      assertServed(trusted);
+      Files.writeString(config.files().getLast().path(), withCrls(alice));
+
+      ProxyOperations.awaitResult(
+          proxy.proxy().restart(ProxyFixture.NAME, RestartMode.KEEP_CONNECTIONS));
+
+      assertClosed(revoked);
+      assertServed(trusted);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"clientAuth", "protocol", "cipher suite", "renamed", "moved", "plaintext"})
+  void shouldCloseSessionThatNewSettingsDoNotAllow(String change) throws Exception {
+    var requested = new TrustConfig.Store(pemStore(root.root().toPem()), ClientAuth.REQUESTED);
+    var before = new TlsConfig(serverKey, requested, AllowDenyList.DEFAULT, AllowDenyList.DEFAULT);
+    var required = trusting(root.root().toPem());
+    boolean plaintext = change.equals("plaintext");
+    try (var proxy = start(cluster(gateway("local", port, plaintext ? null : before)));
+        var client = plaintext ? TestSocket.connect(address) : connect(null)) {
+      assertServed(client);
+      var after =
+          switch (change) {
+            case "protocol" -> {
+              var deny = new AllowDenyList(List.of(), List.of("TLSv1.3"));
+              yield cluster(new TlsConfig(serverKey, requested, deny, AllowDenyList.DEFAULT));
+            }
+            case "cipher suite" -> {
+              var suite = ((SSLSocket) client.socket()).getSession().getCipherSuite();
+              var deny = new AllowDenyList(List.of(), List.of(suite));
+              yield cluster(new TlsConfig(serverKey, requested, AllowDenyList.DEFAULT, deny));
+            }
+            case "renamed" -> cluster(gateway("renamed", port, required));
+            case "moved" -> cluster(gateway("renamed", port + ProxyFixture.NODES + 1, required));
+            default -> cluster(required);
+          };
+
+      ProxyOperations.switchTo(proxy, after, SwitchMode.HANDOVER);
+
+      assertClosed(client);
+      proxy.awaitDisconnect(DisconnectCause.UNTRUSTED);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"TLSv1.2,false", "TLSv1.3,false", "TLSv1.3,true"})
+  void shouldCheckHandshakeThatStartedBeforeReload(String protocol, boolean sni) throws Exception {
+    var before = trusting(withCrls());
+    var after = trusting(withCrls(alice));
+    try (var proxy = start(cluster(sni ? sniGateway(before) : gateway("local", port, before)));
+        var revokedSocket = new PausingSocket();
+        var trustedSocket = new PausingSocket()) {
+      var revoked = startHandshake(revokedSocket, alice, protocol);
+      var trusted = startHandshake(trustedSocket, bob, protocol);
+
+      reload(proxy, cluster(sni ? sniGateway(after) : gateway("local", port, after)));
+      revokedSocket.resumed.complete(true);
+      trustedSocket.resumed.complete(true);
+
+      assertThatThrownBy(() -> revoked.get().write(KafkaFrames.heartbeat(FORBIDDEN)).readFrame())
+          .isInstanceOfAny(IOException.class, ExecutionException.class);
+      proxy.awaitDisconnect(DisconnectCause.UNTRUSTED);
+      assertServed(trusted.get());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
+  void shouldNotResumeSessionOfRevokedClient(String protocol) throws Exception {
+    var context = tls.sslContext(alice);
+    try (var proxy = start(cluster(trusting(withCrls())))) {
+      var created = new HashSet<Long>();
+      for (int i = 0; i < 2; i++) {
+        var socket = wrap(new Socket(address.host(), port), context, protocol);
+        try (var client = new TestSocket(socket)) {
+          assertServed(client);
+          created.add(socket.getSession().getCreationTime());
+        }
+      }
+      assertThat(created).as("the second connection resumes the session").hasSize(1);
+
+      reload(proxy, cluster(trusting(withCrls(alice))));
+
+      try (var client = new TestSocket(wrap(new Socket(address.host(), port), context, protocol))) {
+        assertClosed(client);
+      }
+      proxy.awaitDisconnect(DisconnectCause.TLS_FAILED);
+    }
+  }
+
+  @Test
+  void shouldKeepConnectionsIfReloadFails() throws Exception {
+    try (var proxy = start(cluster(trusting(withCrls())));
+        var client = connect(bob)) {
+      assertServed(client);
+      var forged = root.root().toPem() + TestCertificateAuthority.create("test").crl(bob);
+
+      var report = tryReload(proxy, cluster(trusting(forged)));
+
+      assertThat(report.clusters().getFirst().outcome().orElseThrow().message())
+          .contains("gateway local: tls.trust: The signature of the CRL of 'CN=test'");
+      assertServed(client);
+    }
+  }
+
+  @Test
+  void shouldCloseConnectionsToRevokedBrokerAndNotOpenNewOnes() throws Exception {
+    var discoveries = new AtomicInteger();
+    StubBroker.Script discovery =
+        socket -> {
+          discoveries.incrementAndGet();
+          var metadata = new MetadataResponseData();
+          socket.write(KafkaFrames.response(ApiKeys.METADATA, MetadataProbeCodec.VERSION, 0, metadata));
+        };
+    try (var upstream = new StubBroker(tls.listen(server), this::recordAndEcho, discovery);
+        var proxy = start(withUpstream(upstream, withCrls()));
+        var client = proxy.connect()) {
+      assertServed(client);
+      reload(proxy, withUpstream(upstream, withCrls(alice)));
+      assertServed(client);
+
+      reload(proxy, withUpstream(upstream, root.root().toPem() + root.crl(server)));
+
+      int discoveriesBefore = discoveries.get();
+      assertClosed(client);
+      proxy.awaitDisconnect(DisconnectCause.UNTRUSTED);
+      try (var later = TestSocket.connect(proxy.node(1))) {
+        assertClosed(later);
+      }
+      assertThat(proxy.log().connectionWarnings())
+          .hasSize(2)
+          .allMatch(line -> line.contains("is revoked"));
+      assertThat(discoveries).hasValue(discoveriesBefore);
+    }
+  }
+
+  @Test
+  void shouldNotConnectToRevokedBrokerWithSettingsOfDrainingGeneration() throws Exception {
+    try (var upstream = new StubBroker(tls.listen(server), this::recordAndEcho, _ -> {});
+        var proxy = start(withUpstream(upstream, withCrls()));
+        var client = proxy.connect()) {
+      var request = KafkaFrames.heartbeat(FORBIDDEN);
+      client.write(request, 0, 2); // Too little to connect to the broker.
+      await().until(() -> proxy.status().connections() == 1);
+      var draining =
+          proxy
+              .clusterManager()
+              .cluster(ProxyFixture.NAME)
+              .orElseThrow()
+              .generations()
+              .active()
+              .iterator()
+              .next()
+              .connections()
+              .context();
+
+      ProxyOperations.switchTo(
+          proxy, withUpstream(upstream, root.root().toPem() + root.crl(server)), SwitchMode.DRAIN);
+
+      var attempt =
+          draining.upstream().connect(OptionalInt.empty(), draining.network().workerGroup().next());
+      assertThat(attempt.await().cause()).hasMessageContaining("is revoked");
+    }
+  }
+
+  private void recordAndEcho(TestSocket client) throws IOException {
+    for (var frame = client.tryReadFrame(); frame.isPresent(); frame = client.tryReadFrame()) {
+      received.add(KafkaFrames.correlationIdOfRequest(frame.get()));
+      client.write(KafkaFrames.echoResponse(frame.get()));
+    }
+  }
+
+  private static TestSocket assertServed(TestSocket client) throws IOException {
+    assertThat(client.write(KafkaFrames.heartbeat(1)).readFrame())
+        .isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)));
+    return client;
+  }
+
+  private static void assertClosed(TestSocket client) {
+    assertClosed(client, KafkaFrames.heartbeat(FORBIDDEN));
+  }
+
+  private static void assertClosed(TestSocket client, byte[] request) {
+    assertThatThrownBy(() -> client.write(request).readFrame())
+        .isInstanceOf(IOException.class)
+        .isNotInstanceOf(SocketTimeoutException.class);
+  }
+
+  /** Holds back everything that a client sends after its ClientHello. */
+  private static final class PausingSocket extends Socket {
+    final CompletableFuture<Boolean> paused = new CompletableFuture<>();
+    final CompletableFuture<Boolean> resumed = new CompletableFuture<>();
+    private boolean helloSent;
+
+    @Override
+    public OutputStream getOutputStream() throws IOException {
+      return new FilterOutputStream(super.getOutputStream()) {
+        @Override
+        public void write(byte[] bytes, int offset, int length) throws IOException {
+          if (helloSent) {
+            paused.complete(true);
+            resumed.join();
+          }
+          helloSent = true;
+          out.write(bytes, offset, length);
+        }
+      };
+    }
+  }
+
+  private FutureTask<TestSocket> startHandshake(
+      PausingSocket plain, IssuedCertificate certificate, String protocol) throws Exception {
+    plain.connect(new InetSocketAddress(address.host(), port));
+    var socket = wrap(plain, tls.sslContext(certificate), protocol);
+    var handshake =
+        new FutureTask<>(
+            () -> {
+              socket.startHandshake();
+              return new TestSocket(socket);
+            });
+    Thread.ofVirtual().start(handshake);
+    plain.paused.get(60, TimeUnit.SECONDS);
+    return handshake;
+  }
+
+  private TestSocket connect(@Nullable IssuedCertificate certificate) throws IOException {
+    return new TestSocket(
+        wrap(new Socket(address.host(), port), tls.sslContext(certificate), "TLSv1.3"));
+  }
+
+  private SSLSocket wrap(Socket plain, SSLContext context, String protocol) throws IOException {
+    var socket =
+        (SSLSocket) context.getSocketFactory().createSocket(plain, "one.example", port, true);
+    socket.setEnabledProtocols(new String[] {protocol});
+    return socket;
+  }
+
+  /** Returns the root certificate, its empty CRL and the intermediate's CRL. */
+  private static String withCrls(IssuedCertificate... revokedByIntermediate) {
+    return root.root().toPem() + root.crl() + intermediate.crl(revokedByIntermediate);
+  }
+
+  private static KeyStoreConfig pemStore(String pem) throws IOException {
+    var file = Files.writeString(Files.createTempFile(dir, "trust", ".pem"), pem);
+    return new KeyStoreConfig(FileReference.read(file), KeyStoreConfig.Type.PEM, Optional.empty());
+  }
+
+  private static TlsConfig trusting(String pem) throws IOException {
+    var trust = new TrustConfig.Store(pemStore(pem), ClientAuth.REQUIRED);
+    return new TlsConfig(serverKey, trust, AllowDenyList.DEFAULT, AllowDenyList.DEFAULT);
+  }
+
+  private static GatewayConfig gateway(String name, int port, @Nullable TlsConfig config) {
+    var plain = ProxyFixture.gatewayConfig("127.0.0.1", port);
+    return new GatewayConfig(
+        name,
+        plain.bindAddress(),
+        plain.bootstrapAddress(),
+        plain.nodeRouting(),
+        plain.advertisedBrokerAddressPattern(),
+        Optional.ofNullable(config),
+        ProxyProtocol.DISABLED);
+  }
+
+  private GatewayConfig sniGateway(TlsConfig config) {
+    return new GatewayConfig(
+        "shared",
+        Optional.of("127.0.0.1"),
+        new Endpoint("one.example", port),
+        new NodeRouting.BySniHost(port),
+        "broker-$(nodeId).one.example",
+        Optional.of(config),
+        ProxyProtocol.DISABLED);
+  }
+
+  private VirtualClusterConfig cluster(TlsConfig config) {
+    return cluster(gateway("local", port, config));
+  }
+
+  private VirtualClusterConfig cluster(GatewayConfig gateway) {
+    return new VirtualClusterConfig(
+        ProxyFixture.NAME,
+        DRAIN_TIMEOUT,
+        List.of(broker.endpoint()),
+        List.of(gateway),
+        LimitsConfig.DEFAULT);
+  }
+
+  private VirtualClusterConfig withUpstream(StubBroker upstream, String pem) throws IOException {
+    return ConfigOverrides.withUpstream(
+        cluster(gateway("local", port, null)),
+        List.of(upstream.endpoint()),
+        Optional.of(trusting(pem)));
+  }
+
+  private static ProxyFixture start(VirtualClusterConfig cluster) {
+    var proxy =
+        ProxyFixture.start(
+            NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster));
+    proxy.awaitState(cluster.name(), Serving.class);
+    return proxy;
+  }
+
+  private static void reload(ProxyFixture proxy, VirtualClusterConfig cluster) {
+    var report = tryReload(proxy, cluster);
+    assertThat(report.outcome()).as("%s", report).isEqualTo(Outcome.APPLIED);
+  }
+
+  private static ReloadReport tryReload(ProxyFixture proxy, VirtualClusterConfig cluster) {
+    return ProxyOperations.awaitResult(
+        proxy.proxy().reload(new ReloadRequest(List.of(cluster), ReloadPolicy.DEFAULT)));
+  }
+}
