@@ -65,6 +65,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 class TakeOverTest {
 
+  private static final short METADATA = 3;
   private static final short HEARTBEAT = 12;
   private static final short API_VERSIONS = 18;
   private static final int HELD_REQUEST = 99;
@@ -662,6 +663,12 @@ class TakeOverTest {
       var in = new DataInputStream(connection.getInputStream());
       while (true) {
         var request = ByteBuffer.wrap(in.readNBytes(in.readInt()));
+        if (request.getShort(0) == METADATA) {
+          // An empty version 2 response, from which the proxy learns that SASL is not required.
+          var metadata = ByteBuffer.allocate(22).putInt(18).putInt(request.getInt(Integer.BYTES));
+          connection.getOutputStream().write(metadata.putInt(0).putShort((short) -1).array());
+          continue;
+        }
         if (request.getShort(0) != HEARTBEAT && request.getShort(0) != API_VERSIONS) {
           return;
         }

@@ -1,8 +1,5 @@
 package dev.sluice.proxy.tls;
 
-import dev.sluice.protocol.MetadataProbeCodec;
-import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.message.MetadataResponseData;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -15,6 +12,7 @@ import dev.sluice.localcluster.FreePorts;
 import dev.sluice.localcluster.IssuedCertificate;
 import dev.sluice.localcluster.TestCertificateAuthority;
 import dev.sluice.protocol.Endpoint;
+import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.ConfigOverrides;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
@@ -57,6 +55,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -272,7 +272,8 @@ class TrustReloadTest {
         socket -> {
           discoveries.incrementAndGet();
           var metadata = new MetadataResponseData();
-          socket.write(KafkaFrames.response(ApiKeys.METADATA, MetadataProbeCodec.VERSION, 0, metadata));
+          socket.write(
+              KafkaFrames.response(ApiKeys.METADATA, MetadataProbeCodec.VERSION, 0, metadata));
         };
     try (var upstream = new StubBroker(tls.listen(server), this::recordAndEcho, discovery);
         var proxy = start(withUpstream(upstream, withCrls()));
