@@ -8,7 +8,11 @@ import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.ClientIdentity;
 import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.ResponseFilterResult;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.proxy.ConfigOverrides;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
@@ -16,13 +20,18 @@ import dev.sluice.proxy.ScriptedFilter;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.config.LimitType;
+import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
@@ -161,6 +170,31 @@ class ClientAuthenticationTest {
       assertThat(received).isEmpty();
       try (var client = proxy.connect()) {
         readFrames(client.write(handshake("GSSAPI")).write(token("x".repeat(65_535))), 2);
+      }
+    }
+  }
+
+  @Test
+  void shouldServeUsersWhileAnonymousClientsUseUpTheirMemory() throws Exception {
+    var limits = new LimitsConfig(1 << 20, 100, 100, 100, OptionalLong.of(8 << 20));
+    var cluster =
+        ProxyFixture.clusterConfig(
+            ProxyFixture.NAME, broker.endpoint(), FreePorts.allocateRange(3));
+    var unfinished = ByteBuffer.wrap(API_VERSIONS.clone()).putInt(100_000).array();
+    try (var proxy =
+        ProxyFixture.start(
+            NetworkConfig.DEFAULT,
+            VirtualClusterFailurePolicy.DEFAULT,
+            List.of(ScriptedFilter.addTo(ConfigOverrides.withLimits(cluster, limits), recorder)))) {
+      proxy.awaitState(ProxyFixture.NAME, VirtualClusterState.Serving.class);
+      try (var _ = proxy.connect().write(unfinished);
+          var _ = proxy.connect().write(unfinished);
+          var user = proxy.connect()) {
+        await().until(() -> proxy.limitReachedCount(LimitType.MAX_MEMORY) == 1);
+
+        readFrames(user.write(ALICE).write(KafkaFrames.heartbeat(4, 30_000)), 3);
+
+        assertThat(proxy.limitReachedCount(LimitType.MAX_MEMORY)).isEqualTo(1);
       }
     }
   }

@@ -65,7 +65,9 @@ class IsolationBenchmarkIT {
   void shouldServeOneVirtualClusterWhileAnotherIsAttacked(boolean tenants) throws Exception {
     assumeTrue(CpuScheduling.isSupported(), "SKIPPED: requires permission to run chrt");
     try (var kafka = LocalCluster.start(LocalClusterConfig.combined(1));
-        var attackedKafka = LocalCluster.start(LocalClusterConfig.combined(1));
+        var attackedKafka =
+            LocalCluster.start(
+                LocalClusterConfig.combined(1).withProperty("socket.listen.backlog.size", "4096"));
         var proxy = startProxy(kafka, attackedKafka, tenants)) {
       var topic = new LargeTopic(attackedKafka).name();
       var attacker =
@@ -85,6 +87,11 @@ class IsolationBenchmarkIT {
 
   private void measure(Process attacker, boolean tenants) throws Exception {
     var config = AuditConfig.of("127.0.0.1:" + port).withLoad(LOAD);
+    // Otherwise the pauses of cold JVMs would inflate the baseline.
+    try (var warmUp = Audit.start(config, new LogbackSource())) {
+      assertThat(warmUp.warmUp(System.out::println)).as("clients without progress").isEmpty();
+      var _ = runPhase(warmUp);
+    }
     try (var audit = Audit.start(config, new LogbackSource())) {
       assertThat(audit.warmUp(System.out::println)).as("clients without progress").isEmpty();
       var _ = runPhase(audit);
@@ -92,23 +99,30 @@ class IsolationBenchmarkIT {
 
       audit.enterPhase(AuditPhase.EVENT);
       signal(attacker);
+      await()
+          .atMost(JavaClients.TIMEOUT)
+          .pollInterval(Duration.ofSeconds(1))
+          .until(
+              () ->
+                  metric("sluice_requests_total{api=\"Fetch\"", "attacked")
+                      >= ResourceAttack.READERS);
       double peakMemory = runPhase(audit);
 
       disconnects = metric("sluice_disconnects_total", "audited") - disconnects;
       double connections = metric("sluice_client_connections", "attacked");
-      double fetches = metric("sluice_requests_total{api=\"Fetch\"", "attacked");
+      double delays = metric("sluice_limit_reached_total{limit=\"maxMemory\"", "attacked");
       signal(attacker);
       var counts = ResourceAttack.Counts.parse(readMessage(attacker));
       var report = audit.finish();
 
       System.out.printf(
-          "TopicPrefix: %s; %s; attacked cluster: %.0f connections, %.0f Fetch requests, peak of %.0f MiB; audited cluster: %.0f disconnects%n",
-          tenants, counts, connections, fetches, peakMemory / (1 << 20), disconnects);
+          "TopicPrefix: %s; %s; attacked cluster: %.0f connections, %.0f delays for memory, peak of %.0f MiB; audited cluster: %.0f disconnects%n",
+          tenants, counts, connections, delays, peakMemory / (1 << 20), disconnects);
       printPauses(report);
       DeliveryAudits.assertNoViolations(report);
       assertThat(disconnects).isZero();
       assertThat(report.total(AuditMetric.ERRORS)).isZero();
-      assertThat(fetches).isGreaterThanOrEqualTo(ResourceAttack.READERS);
+      assertThat(delays).isPositive();
       assertThat(connections).isGreaterThanOrEqualTo(ResourceAttack.READERS);
       assertThat(counts.rejectedBombs()).isPositive();
       assertThat(counts.unfinishedFrames()).isEqualTo(ResourceAttack.UNFINISHED_FRAMES);
