@@ -2,6 +2,7 @@ package dev.sluice.filters.prefix;
 
 import dev.sluice.filter.FilterContext;
 import java.util.ArrayList;
+import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterConfigsResponseData;
@@ -17,6 +18,7 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /** Adds the prefix in configuration and ACL requests, and removes the resources that are denied. */
@@ -116,13 +118,10 @@ final class ConfigAndAclRequestRewriter {
     var denied =
         DeniedResults.remove(
             body.resources(),
-            resource -> TenantAllowList.isTenantConfigType(resource.resourceType()),
             resource ->
-                new IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse()
-                    .setResourceType(resource.resourceType())
-                    .setResourceName(resource.resourceName())
-                    .setErrorCode(AuthorizationErrors.CODE)
-                    .setErrorMessage(AuthorizationErrors.MESSAGE),
+                TenantAllowList.isTenantConfigType(resource.resourceType())
+                    && hasKnownOperations(resource),
+            ConfigAndAclRequestRewriter::rejection,
             context);
     if (denied != null) {
       return new IncrementalAlterConfigsResponseData().setResponses(denied);
@@ -138,6 +137,30 @@ final class ConfigAndAclRequestRewriter {
           }
         });
     return null;
+  }
+
+  /**
+   * An unknown operation makes the active controller fail and resign, which affects all tenants.
+   */
+  private static boolean hasKnownOperations(
+      IncrementalAlterConfigsRequestData.AlterConfigsResource resource) {
+    return resource.configs().stream()
+        .allMatch(config -> AlterConfigOp.OpType.forId(config.configOperation()) != null);
+  }
+
+  private static IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse rejection(
+      IncrementalAlterConfigsRequestData.AlterConfigsResource resource) {
+    var result =
+        new IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse()
+            .setResourceType(resource.resourceType())
+            .setResourceName(resource.resourceName());
+    return TenantAllowList.isTenantConfigType(resource.resourceType())
+        ? result
+            .setErrorCode(Errors.INVALID_REQUEST.code())
+            .setErrorMessage("Unknown config operation.")
+        : result
+            .setErrorCode(AuthorizationErrors.CODE)
+            .setErrorMessage(AuthorizationErrors.MESSAGE);
   }
 
   private @Nullable ApiMessage createAcls(CreateAclsRequestData body, FilterContext context) {
