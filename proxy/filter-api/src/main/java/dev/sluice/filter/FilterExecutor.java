@@ -9,8 +9,8 @@ import java.util.concurrent.RejectedExecutionException;
  * Runs a filter's expensive work, such as decompression, within the CPU and memory limits of its
  * virtual cluster. Thread-safe.
  *
- * <p>Tasks share the virtual cluster's filter threads, so they must not wait for I/O or for each
- * other.
+ * <p>Each virtual cluster runs tasks on its own threads, at most one for every two CPUs. Tasks must
+ * not wait for I/O or for each other.
  */
 public interface FilterExecutor {
 
@@ -36,7 +36,7 @@ public interface FilterExecutor {
    *
    * @param memoryBytes the most heap and native memory that the task uses at a time, which counts
    *     toward {@code limits.maxMemory} until the task returns
-   * @return the task's result, completed on a filter thread. Fails with {@link
+   * @return the task's result, completed on a task thread. Fails with {@link
    *     RejectedExecutionException} beyond {@link #MAX_TASKS} tasks, and without running the task
    *     if the connection closes first.
    */

@@ -24,7 +24,7 @@
  * may complete on any thread within the filter's timeout. The proxy preserves the order of requests
  * and responses on each connection. Filters never run on an event loop: each virtual cluster has
  * its own filter threads, and a call that occupies one for 500 ms is logged. Work that needs much
- * memory belongs on the {@link dev.sluice.filter.FilterExecutor}.
+ * CPU or memory belongs on the {@link dev.sluice.filter.FilterExecutor}.
  *
  * <p><b>Querying Kafka.</b> The factory context provides a {@link
  * dev.sluice.filter.FilterKafkaClient} that is independent of client connections.

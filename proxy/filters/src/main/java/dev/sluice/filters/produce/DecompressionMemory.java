@@ -10,6 +10,9 @@ import org.apache.kafka.common.utils.internals.ByteUtils;
  */
 final class DecompressionMemory {
 
+  /** The fixed window of the format, and Kafka's stream buffers. */
+  static final long GZIP_BYTES = 64 * 1024;
+
   private static final int ZSTD_MAGIC = 0xFD2FB528;
   private static final int ZSTD_RLE_BLOCK = 1;
   private static final int[] ZSTD_DICTIONARY_ID_BYTES = {0, 1, 2, 4};

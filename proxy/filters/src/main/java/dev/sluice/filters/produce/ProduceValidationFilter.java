@@ -26,9 +26,6 @@ final class ProduceValidationFilter implements Filter {
 
   private static final long NO_OFFSET = -1;
 
-  /** Each filter thread may use this much for decompression without reserving it. */
-  private static final long MAX_INLINE_MEMORY_BYTES = 256 * 1024;
-
   private final RecordRules rules;
 
   ProduceValidationFilter(RecordRules rules) {
@@ -53,7 +50,7 @@ final class ProduceValidationFilter implements Filter {
             Math.max(memoryBytes, RecordValidator.decompressionMemory(partition.records(), rules));
       }
     }
-    return memoryBytes <= MAX_INLINE_MEMORY_BYTES
+    return memoryBytes == 0
         ? validate(context, body)
         : context
             .executor()

@@ -59,7 +59,10 @@ final class RecordValidator {
         new byte[requiredHeaders.stream().mapToInt(name -> name.length).reduce(4096, Math::max)];
   }
 
-  /** Returns the most memory that decompressing a partition's records can take. */
+  /**
+   * Returns the most memory that decompressing a partition's records can take, or zero if they are
+   * not compressed.
+   */
   static long decompressionMemory(@Nullable BaseRecords records, RecordRules rules) {
     try {
       if (!(records instanceof MemoryRecords memory)
@@ -68,12 +71,13 @@ final class RecordValidator {
       }
       long bytes =
           switch (batch.compressionType()) {
-            case NONE, GZIP -> 0;
+            case NONE -> 0;
+            case GZIP -> DecompressionMemory.GZIP_BYTES;
             case SNAPPY -> DecompressionMemory.snappy(payload(memory)).largest();
             case LZ4 -> DecompressionMemory.lz4(payload(memory));
             case ZSTD -> DecompressionMemory.zstd(payload(memory));
           };
-      return Math.min(bytes, limitOfDecompressionMemory(rules));
+      return batch.isCompressed() ? Math.clamp(bytes, 1, limitOfDecompressionMemory(rules)) : 0;
     } catch (RuntimeException _) {
       return limitOfDecompressionMemory(rules); // A decompressor may start on truncated data.
     }

@@ -26,8 +26,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DecompressionMemoryTest {
 
   @ParameterizedTest
-  @CsvSource({"none, 0", "gzip, 0", "snappy, 0", "lz4, 0", "zstd, 2097152"})
-  void shouldReserveMemoryOnlyForLargeBuffersOfJavaProducer(String codec, long expectedBytes) {
+  @CsvSource({"none, 0", "gzip, 65536", "snappy, 34000", "lz4, 131072", "zstd, 2097152"})
+  void shouldDecompressInTaskThatReservesItsBuffers(String codec, long expectedBytes) {
     var reserved = new ArrayList<Long>();
     var executor =
         new FilterExecutor() {
@@ -57,7 +57,9 @@ class DecompressionMemoryTest {
     var filter = new ProduceValidationFilter(new RecordRules(2 << 20, false, List.of(), 64 << 20));
 
     assertThat(filter.onRequest(context, request)).isCompletedWithValue(new Forward(request));
-    assertThat(reserved).isEqualTo(expectedBytes == 0 ? List.of() : List.of(expectedBytes));
+    assertThat(reserved)
+        .hasSize(expectedBytes == 0 ? 0 : 1)
+        .allSatisfy(bytes -> assertThat(bytes).isBetween(expectedBytes, expectedBytes + 1024));
   }
 
   @ParameterizedTest

@@ -8,6 +8,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundBuffer;
+import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import java.util.function.LongSupplier;
@@ -28,6 +29,12 @@ final class BackpressureHandler extends ChannelDuplexHandler {
 
   /** The TLS decoder's buffer holds a read and a partial record, and grows in powers of two. */
   private static final int MAX_TLS_READ_BYTES = 192 * 1024;
+
+  /**
+   * The bytes that the kernel may queue beyond those in transit, with epoll. By default it queues 4
+   * MiB for a peer that has stopped reading, out of a limit that all sockets of the host share.
+   */
+  private static final long MAX_UNSENT_BYTES = 256 * 1024;
 
   private static final int WRITABILITY_INDEX = 1;
 
@@ -58,6 +65,7 @@ final class BackpressureHandler extends ChannelDuplexHandler {
   static void install(SocketChannel channel, ConnectionState state, LongSupplier reservedBytes) {
     var handler = new BackpressureHandler(state, reservedBytes);
     channel.pipeline().addFirst(handler);
+    channel.config().setOption(EpollChannelOption.TCP_NOTSENT_LOWAT, MAX_UNSENT_BYTES);
     var tls = SocketChannels.sslHandler(channel);
     if (tls != null) {
       tls.setCumulator(

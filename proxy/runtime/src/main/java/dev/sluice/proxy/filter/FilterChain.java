@@ -38,6 +38,7 @@ public final class FilterChain {
   private final AtomicBoolean closed = new AtomicBoolean();
 
   private final ThreadPoolExecutor executor;
+  private final ThreadPoolExecutor taskExecutor;
   private final String virtualCluster;
 
   /** When each filter was last logged as blocked, by name. */
@@ -50,6 +51,8 @@ public final class FilterChain {
   public FilterChain(List<Entry> entries, String virtualCluster, int threads) {
     // maxConnections bounds the queue: a connection filters one request and one response at a time.
     this.executor = newExecutor("filter-" + virtualCluster + "-", threads);
+    int taskThreads = Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 1, threads);
+    this.taskExecutor = newExecutor("filter-" + virtualCluster + "-task-", taskThreads);
     this.virtualCluster = virtualCluster;
     this.entries = List.copyOf(entries);
     this.selector = entries.stream().map(Entry::selector).reduce(ApiSelector.NONE, ApiSelector::or);
@@ -78,6 +81,11 @@ public final class FilterChain {
   /** Returns the threads that decode, filter and encode, which no other virtual cluster shares. */
   public ThreadPoolExecutor executor() {
     return executor;
+  }
+
+  /** Returns the threads for the filters' expensive tasks, which use at most half of the CPUs. */
+  ThreadPoolExecutor taskExecutor() {
+    return taskExecutor;
   }
 
   /** Logs where a filter's call is stuck, at most once a minute for each filter. */

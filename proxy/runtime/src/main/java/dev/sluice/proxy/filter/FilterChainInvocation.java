@@ -231,7 +231,7 @@ public final class FilterChainInvocation {
                   unfinished.decrementAndGet();
                 }
               },
-              chain.executor());
+              chain.taskExecutor());
     }
   }
 

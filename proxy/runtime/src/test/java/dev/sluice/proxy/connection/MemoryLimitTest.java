@@ -346,7 +346,7 @@ class MemoryLimitTest {
       assertResponse(client, 1);
       assertThat(threadNames)
           .hasSize(FilterExecutor.MAX_TASKS)
-          .allMatch(name -> name.startsWith("filter-one-"));
+          .allMatch(name -> name.startsWith("filter-one-task-"));
     }
   }
 
