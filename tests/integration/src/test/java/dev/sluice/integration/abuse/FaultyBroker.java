@@ -2,7 +2,9 @@ package dev.sluice.integration.abuse;
 
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.FrameMutator;
+import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.protocol.RandomFrames;
+import dev.sluice.proxy.KafkaFrames;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -10,11 +12,13 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /** A fake broker that misbehaves in a configurable way. */
@@ -91,7 +95,16 @@ final class FaultyBroker implements AutoCloseable {
         }
         var request = new byte[size];
         in.readFully(request);
-        keepOpen = respond(socket, request, new SplittableRandom(requestCount.incrementAndGet()));
+        if (new String(request, StandardCharsets.ISO_8859_1).contains("sluice-discovery")) {
+          // Otherwise the proxy would assume SASL, and no client request would reach this broker.
+          var metadata = new MetadataResponseData().setClusterId("faulty");
+          socket
+              .getOutputStream()
+              .write(
+                  KafkaFrames.response(ApiKeys.METADATA, MetadataProbeCodec.VERSION, 0, metadata));
+        } else {
+          keepOpen = respond(socket, request, new SplittableRandom(requestCount.incrementAndGet()));
+        }
       }
     } catch (IOException _) {
       // The proxy closed the connection.
