@@ -196,7 +196,10 @@ public final class GenerationManager {
                 discoveryComplete = true;
               }
             });
-    listenerManager.admit(generation.endpoints(), generation.connections()::tryAccept);
+    listenerManager.admit(
+        generation.endpoints(),
+        generation.connections()::tryAccept,
+        generation.connections().context().config().limits().maxConnectionsPerAddress());
   }
 
   /** Cancels an initialization and releases its resources, including any it acquires later. */

@@ -42,10 +42,12 @@ public final class ListenerManager {
 
   private static final Logger LOG = LoggerFactory.getLogger(ListenerManager.class);
 
-  private record Target(GatewayEndpoints endpoints, ConnectionAcceptor acceptor) {
+  private record Target(
+      GatewayEndpoints endpoints, ConnectionAcceptor acceptor, int maxConnectionsPerAddress) {
 
     void startAccepting(PortListener listener) {
       var endpoint = endpoints.replacementFor(listener.endpoint());
+      listener.setMaxConnectionsPerAddress(maxConnectionsPerAddress);
       listener.startAccepting(endpoint, client -> acceptor.tryAccept(client, endpoint));
     }
   }
@@ -330,8 +332,9 @@ public final class ListenerManager {
    * Passes queued and new connections on all listeners to the acceptor. Each listener's endpoint is
    * mapped to one of the given endpoints.
    */
-  public void admit(GatewayEndpoints endpoints, ConnectionAcceptor acceptor) {
-    target = new Target(endpoints, acceptor);
+  public void admit(
+      GatewayEndpoints endpoints, ConnectionAcceptor acceptor, int maxConnectionsPerAddress) {
+    target = new Target(endpoints, acceptor, maxConnectionsPerAddress);
     listeners.values().forEach(target::startAccepting);
     apply(listenerSet.activate(endpoints.gatewayNames(), network.clock().instant()));
   }

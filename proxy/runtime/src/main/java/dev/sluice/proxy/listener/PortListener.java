@@ -63,6 +63,7 @@ final class PortListener {
   private @Nullable ListenerSocket listenerSocket;
   private volatile GatewayEndpoint endpoint;
   private volatile boolean retired;
+  private volatile int maxConnectionsPerAddress;
 
   /** The number of binds in progress that need SO_REUSEPORT on this socket. */
   private int overlappingBinds;
@@ -78,6 +79,15 @@ final class PortListener {
   /** Returns the endpoint of the most recently admitted generation. Thread-safe. */
   GatewayEndpoint endpoint() {
     return endpoint;
+  }
+
+  /** Returns the virtual cluster's limit, or zero until it has served. Thread-safe. */
+  int maxConnectionsPerAddress() {
+    return maxConnectionsPerAddress;
+  }
+
+  void setMaxConnectionsPerAddress(int max) {
+    maxConnectionsPerAddress = max;
   }
 
   Future<Void> bindFuture() {

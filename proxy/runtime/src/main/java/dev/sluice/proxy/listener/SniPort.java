@@ -11,11 +11,14 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -48,6 +51,7 @@ final class SniPort {
   /** The number of binds in progress that need SO_REUSEPORT on this socket. */
   private int overlappingBinds;
 
+  private final Map<InetAddress, Integer> unroutedByAddress = new ConcurrentHashMap<>();
   private @Nullable Channel socket;
   private @Nullable AcceptController acceptController;
 
@@ -190,6 +194,24 @@ final class SniPort {
       acceptController.setAccepting(
           registrations.stream().anyMatch(registration -> registration.accepting));
     }
+  }
+
+  /**
+   * Counts a connection that has not sent its host name yet, until {@link #removeUnrouted}.
+   * Thread-safe.
+   *
+   * @return false if the address has more of them than the listeners would accept together
+   */
+  boolean addUnrouted(InetAddress address) {
+    long limit =
+        reachableRegistrations().stream()
+            .mapToLong(registration -> registration.listener.maxConnectionsPerAddress())
+            .sum();
+    return unroutedByAddress.merge(address, 1, Integer::sum) <= limit || limit == 0;
+  }
+
+  void removeUnrouted(InetAddress address) {
+    unroutedByAddress.computeIfPresent(address, (_, count) -> count == 1 ? null : count - 1);
   }
 
   /** Counts a rejection and returns the result of {@link LogRateLimiter#tryAcquire}. */

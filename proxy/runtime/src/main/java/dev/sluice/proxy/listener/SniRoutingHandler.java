@@ -63,7 +63,7 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
     ProxyProtocolHeaderReader.maybeInstall(
         client,
         gateways,
-        address -> handler.remoteAddress = address,
+        handler::onAddressKnown,
         message -> handler.reject(SniRejectReason.BAD_PROXY_HEADER, message));
     client.pipeline().addLast(handler).addLast(handler.new FailureHandler());
     var timer =
@@ -72,6 +72,27 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
             .schedule(() -> handler.onTimeout(timeout), timeout.toMillis(), TimeUnit.MILLISECONDS);
     handler.handoffPromise.addListener(_ -> timer.cancel(false));
     client.closeFuture().addListener(_ -> timer.cancel(false));
+    var sender = handler.remoteAddress;
+    if (gateways.stream().noneMatch(gateway -> gateway.acceptsProxyHeaderFrom(sender))) {
+      handler.onAddressKnown(sender);
+    }
+  }
+
+  private void onAddressKnown(InetSocketAddress clientAddress) {
+    remoteAddress = clientAddress;
+    var address = clientAddress.getAddress();
+    boolean allowed = port.addUnrouted(address);
+    Promise<Void> finished = client.eventLoop().newPromise();
+    finished.addListener(_ -> port.removeUnrouted(address));
+    handoffPromise.addListener(_ -> finished.trySuccess(null));
+    client.closeFuture().addListener(_ -> finished.trySuccess(null));
+    if (!allowed) {
+      decided = true;
+      recordRejection(
+          SniRejectReason.TOO_MANY_CONNECTIONS,
+          "the client's address has reached limits.maxConnectionsPerAddress");
+      client.close();
+    }
   }
 
   private void onTimeout(Duration timeout) {
@@ -99,6 +120,10 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
 
   @Override
   protected Future<Void> lookup(ChannelHandlerContext ctx, @Nullable String hostName) {
+    if (decided) {
+      handoffPromise.trySuccess(null); // Already rejected for its address.
+      return handoffPromise;
+    }
     decided = true;
     var route = hostName == null ? null : port.findRoute(hostName).orElse(null);
     client.pipeline().remove(FailureHandler.class);

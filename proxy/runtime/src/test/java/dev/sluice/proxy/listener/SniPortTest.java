@@ -102,6 +102,27 @@ class SniPortTest {
   }
 
   @Test
+  void shouldLimitConnectionsPerAddressBeforeClientHello() throws Exception {
+    var limits = new LimitsConfig(1 << 20, 10, 10, 2, OptionalLong.empty());
+    try (var broker = StubBroker.echo();
+        var proxy = start(ConfigOverrides.withLimits(cluster(ONE, broker), limits))) {
+      try (var _ = TestSocket.connect(address);
+          var _ = TestSocket.connect(address);
+          var _ = TestSocket.connect(address)) {
+        await().until(() -> proxy.sniRejections(SniRejectReason.TOO_MANY_CONNECTIONS) == 1);
+      }
+      await()
+          .ignoreExceptionsInstanceOf(IOException.class)
+          .untilAsserted(
+              () -> {
+                try (var client = new TestSocket(tls.connect(address, "one.example"))) {
+                  client.write(KafkaFrames.heartbeat(1)).readFrame();
+                }
+              });
+    }
+  }
+
+  @Test
   void shouldServeClientHelloThatArrivesAfterTakeOver() throws Exception {
     try (var broker = StubBroker.echo();
         var proxy = start(cluster(ONE, broker));
