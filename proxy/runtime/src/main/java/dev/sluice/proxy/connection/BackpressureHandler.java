@@ -31,10 +31,11 @@ final class BackpressureHandler extends ChannelDuplexHandler {
   private static final int MAX_TLS_READ_BYTES = 192 * 1024;
 
   /**
-   * The bytes that the kernel may queue beyond those in transit, with epoll. By default it queues 4
-   * MiB for a peer that has stopped reading, out of a limit that all sockets of the host share.
+   * The bytes that the kernel may queue beyond those in transit while the budget is used up (epoll
+   * only). By default it queues 4 MiB for a peer that has stopped reading, out of a limit that all
+   * sockets of the host share.
    */
-  private static final long MAX_UNSENT_BYTES = 256 * 1024;
+  private static final long MAX_UNSENT_BYTES = 64 * 1024;
 
   private static final int WRITABILITY_INDEX = 1;
 
@@ -44,6 +45,7 @@ final class BackpressureHandler extends ChannelDuplexHandler {
   private final StreamedBytes undecrypted;
 
   private boolean awaitingFlush;
+  private boolean unsentBytesLimited;
 
   /** The TLS decoder's buffer during a read. Not retained. */
   private @Nullable ByteBuf tlsInput;
@@ -65,7 +67,6 @@ final class BackpressureHandler extends ChannelDuplexHandler {
   static void install(SocketChannel channel, ConnectionState state, LongSupplier reservedBytes) {
     var handler = new BackpressureHandler(state, reservedBytes);
     channel.pipeline().addFirst(handler);
-    channel.config().setOption(EpollChannelOption.TCP_NOTSENT_LOWAT, MAX_UNSENT_BYTES);
     var tls = SocketChannels.sslHandler(channel);
     if (tls != null) {
       tls.setCumulator(
@@ -97,6 +98,14 @@ final class BackpressureHandler extends ChannelDuplexHandler {
 
   @Override
   public void flush(ChannelHandlerContext ctx) throws Exception {
+    boolean exhausted = state.context().memory().isStreamingExhausted();
+    if (exhausted != unsentBytesLimited && ctx.channel().isActive()) {
+      unsentBytesLimited = exhausted;
+      // Zero restores the kernel's default, which needs fewer system calls.
+      ctx.channel()
+          .config()
+          .setOption(EpollChannelOption.TCP_NOTSENT_LOWAT, exhausted ? MAX_UNSENT_BYTES : 0);
+    }
     ctx.flush();
     var outbound = ctx.channel().unsafe().outboundBuffer();
     if (outbound != null && !outbound.isEmpty() && ctx.channel().isActive()) {
