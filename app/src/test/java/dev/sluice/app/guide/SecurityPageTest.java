@@ -3,13 +3,8 @@ package dev.sluice.app.guide;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
@@ -29,7 +24,9 @@ class SecurityPageTest {
   void shouldLinkOnlyToExistingTests() throws IOException {
     var page = Files.readString(PAGE);
     var links = TEST_LINK.matcher(page).results().toList();
-    assertThat(links).as("names that are links").hasSize((int) TEST_NAME.matcher(page).results().count());
+    assertThat(links)
+        .as("names that are links")
+        .hasSize((int) TEST_NAME.matcher(page).results().count());
     for (var link : links) {
       var label = "[" + link.group(1) + "]: ";
       var definition = page.lines().filter(line -> line.startsWith(label)).findFirst();
@@ -45,7 +42,9 @@ class SecurityPageTest {
   void shouldLinkToTestForEveryThreat() throws IOException {
     var lines = Files.readAllLines(PAGE);
     var threats =
-        lines.stream().skip(lines.indexOf(THREATS_HEADER) + 2L).takeWhile(line -> line.startsWith("|"));
+        lines.stream()
+            .skip(lines.indexOf(THREATS_HEADER) + 2L)
+            .takeWhile(line -> line.startsWith("|"));
 
     assertThat(threats).hasSizeGreaterThan(20).allMatch(row -> TEST_LINK.matcher(row).find());
   }

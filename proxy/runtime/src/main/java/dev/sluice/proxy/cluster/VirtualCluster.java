@@ -202,7 +202,7 @@ public final class VirtualCluster {
     if (count > loggedMemoryWaits && !now.isBefore(nextMemoryWarning)) {
       LOG.atWarn()
           .addKeyValue("virtualCluster", lifecycle().name())
-          .addKeyValue("delayed", count - loggedMemoryWaits)
+          .addKeyValue("delaysSinceLastWarning", count - loggedMemoryWaits)
           .log(
               "Slowing down clients to stay within the memory budget of {} MiB. Look for clients that have stopped reading or send large requests, or raise limits.maxMemory.",
               memory.limit() >> 20);

@@ -119,7 +119,7 @@ final class AuthenticationGate {
   private void reject(short apiKey) {
     listener.onCloseRequired(
         DisconnectCause.UNAUTHENTICATED,
-        "the client sent %s without authenticating, and the broker did not serve the connection. Check the client's security.protocol and SASL settings."
+        "the client sent %s without authenticating, but the broker requires SASL or has closed the connection. Check the client's security.protocol and SASL settings."
             .formatted(ApiRegistry.name(apiKey)));
   }
 }

@@ -17,7 +17,7 @@ public final class MemoryBudget {
   /** More than a socket buffer, so that one client that closes cannot cause an overrun. */
   private static final long MIN_OVERRUN_BYTES = 8 << 20;
 
-  private final Map<MemoryPurpose, MemoryPool> pools = newPools();
+  private final Map<MemoryPurpose, MemoryPool> pools = newPools(false);
   private final Map<MemoryPurpose, MemoryPool> overflowPools;
   private final AtomicLong streamedBytes = new AtomicLong();
   private final AtomicLong reservedBytes = new AtomicLong();
@@ -28,10 +28,10 @@ public final class MemoryBudget {
     this.overflowPools = overflowPools;
   }
 
-  static Map<MemoryPurpose, MemoryPool> newPools() {
+  static Map<MemoryPurpose, MemoryPool> newPools(boolean shared) {
     var pools = new EnumMap<MemoryPurpose, MemoryPool>(MemoryPurpose.class);
     for (var purpose : MemoryPurpose.values()) {
-      pools.put(purpose, new MemoryPool());
+      pools.put(purpose, new MemoryPool(shared));
     }
     return pools;
   }

@@ -19,7 +19,7 @@ public final class MemoryManager {
   private static final Logger LOG = LoggerFactory.getLogger(MemoryManager.class);
 
   private final long budgetBytes;
-  private final Map<MemoryPurpose, MemoryPool> overflowPools = MemoryBudget.newPools();
+  private final Map<MemoryPurpose, MemoryPool> overflowPools = MemoryBudget.newPools(true);
   private final Map<MemoryBudget, OptionalLong> configuredLimits = new HashMap<>();
 
   private boolean overcommitted;
@@ -74,7 +74,7 @@ public final class MemoryManager {
     overcommitted = configured + remaining > budgetBytes;
     if (overcommitted && !wasOvercommitted) {
       LOG.warn(
-          "The memory budgets of the virtual clusters add up to {} MiB, but the JVM can safely provide only {} MiB. Lower limits.maxMemory, or raise -Xmx and -XX:MaxDirectMemorySize.",
+          "The memory budgets of the virtual clusters add up to {} MiB, but only {} MiB, half of the JVM's memory, is set aside for them. Lower limits.maxMemory, or raise -Xmx and -XX:MaxDirectMemorySize.",
           (configured + remaining) >> 20,
           budgetBytes >> 20);
     }

@@ -1,26 +1,39 @@
 package dev.sluice.proxy.memory;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.SequencedMap;
 import java.util.SequencedSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Grants reservations up to a capacity. It only counts bytes and allocates nothing.
  *
- * <p>A reservation is granted whole or not at all. Each budget's reservations are granted in order,
- * and budgets that share a pool take turns. A reservation larger than the capacity is granted when
- * the pool is empty. Thread-safe.
+ * <p>A reservation is granted whole or not at all, and each budget's reservations in order. One
+ * that is larger than the capacity is granted when the pool is empty.
+ *
+ * <p>In a pool that budgets share, they take turns, and each holds one reservation at a time. Two
+ * budgets may always hold one, so that a single virtual cluster cannot delay another. Thread-safe.
  */
 final class MemoryPool {
 
+  private final boolean shared;
   private final SequencedMap<MemoryBudget, SequencedSet<MemoryReservation>> waiters =
       new LinkedHashMap<>();
 
+  /** The bytes held by each budget that holds any. */
+  private final Map<MemoryBudget, Long> holders = new HashMap<>();
+
   private volatile long capacity;
   private long used;
+
+  MemoryPool(boolean shared) {
+    this.shared = shared;
+  }
 
   long capacity() {
     return capacity;
@@ -30,8 +43,9 @@ final class MemoryPool {
     update(() -> capacity = bytes);
   }
 
-  synchronized boolean hasWaiters() {
-    return !waiters.isEmpty();
+  /** Returns whether a reservation is waiting for memory that the given budget holds. */
+  synchronized boolean hasWaitersFor(MemoryBudget holder) {
+    return waiters.containsKey(holder) || nextInTurn() != null;
   }
 
   void enqueue(MemoryReservation reservation) {
@@ -84,20 +98,29 @@ final class MemoryPool {
 
   private List<MemoryReservation> grantWaiters() {
     var granted = new ArrayList<MemoryReservation>(1);
-    while (!waiters.isEmpty()) {
-      var queue = waiters.firstEntry().getValue();
-      var next = queue.getFirst();
-      if (used > 0 && next.requestedBytes() > capacity - used) {
-        break;
-      }
+    for (var next = nextInTurn(); next != null && fits(next); next = nextInTurn()) {
       dequeue(next);
-      if (!queue.isEmpty()) {
-        waiters.putLast(next.budget(), queue);
+      var rest = waiters.get(next.budget());
+      if (rest != null) {
+        waiters.putLast(next.budget(), rest);
       }
       setCharged(next, next.requestedBytes());
       granted.add(next);
     }
     return granted;
+  }
+
+  private @Nullable MemoryReservation nextInTurn() {
+    for (var entry : waiters.entrySet()) {
+      if (!shared || !holders.containsKey(entry.getKey())) {
+        return entry.getValue().getFirst();
+      }
+    }
+    return null;
+  }
+
+  private boolean fits(MemoryReservation reservation) {
+    return holders.size() < (shared ? 2 : 1) || reservation.requestedBytes() <= capacity - used;
   }
 
   private boolean dequeue(MemoryReservation reservation) {
@@ -113,6 +136,10 @@ final class MemoryPool {
     long delta = bytes - reservation.chargedBytes;
     reservation.chargedBytes = bytes;
     used += delta;
+    if (delta != 0) {
+      holders.merge(
+          reservation.budget(), delta, (held, more) -> held + more == 0 ? null : held + more);
+    }
     reservation.budget().addReserved(delta);
   }
 }

@@ -78,6 +78,6 @@ public final class MemoryReservation {
     return granted.isDone()
         && isHeld()
         && nowNanos - grantedNanos > timeoutNanos
-        && pool.hasWaiters();
+        && pool.hasWaitersFor(budget);
   }
 }

@@ -130,6 +130,26 @@ class MemoryLimitTest {
   }
 
   @Test
+  void shouldServeOversizedMessagesOfOtherClusterWhileOneClusterHoldsOverflowMemory()
+      throws Exception {
+    var unfinished = ByteBuffer.wrap(produce(1, 1, 100)).putInt(99 * MIB).array();
+    try (var broker = produceBroker(16 * MIB);
+        var proxy = start(broker, NetworkConfig.DEFAULT, new ScriptedFilter(PRODUCE));
+        var clients = new Clients();
+        var other = TestSocket.connect(otherCluster)) {
+      for (int i = 0; i < 3; i++) {
+        var _ = clients.add(proxy.connect()).write(unfinished);
+        var _ = clients.add(slowReader(proxy)).write(produce(1, 1, 0));
+      }
+      await().until(() -> proxy.limitReachedCount(LimitType.MAX_MEMORY, "one") >= 4);
+
+      assertResponse(other.write(produce(2, 1, 8 * MIB)), 2);
+
+      assertThat(proxy.limitReachedCount(LimitType.MAX_MEMORY, "other")).isZero();
+    }
+  }
+
+  @Test
   void shouldForwardAcksZeroRequestOfClientThatClosedWhileWaitingForMemory() throws Exception {
     var received = new ConcurrentLinkedQueue<Integer>();
     try (var broker =
@@ -155,9 +175,9 @@ class MemoryLimitTest {
         var stalled = slowReader(proxy).write(produce(1, 1, 0));
         var waiting = proxy.connect()) {
       assertThat(stalled.awaitData()).isTrue();
-      // The response came from the overflow pool. This waits until the pool is empty.
+      // The response came from the overflow pool. This waits until it is released.
       var budget = budget(proxy);
-      var filler = budget.reserve(MemoryPurpose.RESPONSE, Long.MAX_VALUE / 2);
+      var filler = budget.reserve(MemoryPurpose.RESPONSE, BUDGET);
       waiting.write(produce(2, 1, 0));
 
       await().until(filler::isHeld);

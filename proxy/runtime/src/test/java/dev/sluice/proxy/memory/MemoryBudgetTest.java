@@ -51,17 +51,32 @@ class MemoryBudgetTest {
   }
 
   @Test
-  void shouldTakeTurnsInOverflowPool() {
+  void shouldNotLetOneBudgetDelayAnotherInOverflowPool() {
+    var held = first.reserve(REQUEST, 1_000);
+    var queued = first.reserve(REQUEST, 101);
+    var other = second.reserve(REQUEST, 1_000);
+
+    assertThat(List.of(held, other, first.reserve(REQUEST, 100)))
+        .allMatch(MemoryReservation::isHeld);
+    assertThat(queued.isHeld()).isFalse();
+    assertThat(held.isBlockingOthers(System.nanoTime(), -1)).isTrue();
+    assertThat(other.isBlockingOthers(System.nanoTime(), -1)).isFalse();
+  }
+
+  @Test
+  void shouldTakeTurnsWhenSeveralBudgetsFillOverflowPool() {
+    var third = manager.register(OptionalLong.empty());
     var held = first.reserve(REQUEST, 1_000);
     var queued = List.of(first.reserve(REQUEST, 1_000), first.reserve(REQUEST, 1_000));
     var other = second.reserve(REQUEST, 1_000);
-    assertThat(first.usedBytes()).isEqualTo(1_000);
-    assertThat(first.reserve(REQUEST, 100).isHeld()).isTrue();
+    var last = third.reserve(REQUEST, 1_000);
+    assertThat(last.isHeld()).isFalse();
+    assertThat(other.isBlockingOthers(System.nanoTime(), -1)).isTrue();
 
     held.release();
     queued.getFirst().release();
 
-    assertThat(other.isHeld()).isTrue();
+    assertThat(last.isHeld()).isTrue();
     assertThat(queued.getLast().isHeld()).isFalse();
   }
 
@@ -95,7 +110,10 @@ class MemoryBudgetTest {
         var held = open.stream().filter(MemoryReservation::isHeld).toList();
         var overflow = held.stream().filter(next -> next.bytes() > 100).toList();
         long borrowed = overflow.stream().mapToLong(MemoryReservation::bytes).sum();
-        assertThat(borrowed <= 200 || overflow.size() == 1).as("seed %d", seed).isTrue();
+        assertThat(overflow)
+            .as("seed %d", seed)
+            .map(MemoryReservation::budget)
+            .doesNotHaveDuplicates();
         assertThat(first.usedBytes() + second.usedBytes() - borrowed).isBetween(0L, 200L);
       }
       while (!open.isEmpty()) {

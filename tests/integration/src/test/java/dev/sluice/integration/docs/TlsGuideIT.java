@@ -89,7 +89,9 @@ class TlsGuideIT {
     var blocks = new ArrayList<>(GuidePage.blocks(PAGE));
     // DiscoveryCredentialsIT covers this example and its properties file on a SASL cluster.
     blocks.removeIf(
-        block -> block.text().contains("propertiesFile") || block.text().contains("username=\"sluice\""));
+        block ->
+            block.text().contains("propertiesFile")
+                || block.text().contains("username=\"sluice\""));
     runCommands(blocks.removeFirst());
     issueCertificate("server", "DNS:kafka-0,DNS:kafka-1,DNS:localhost,IP:127.0.0.1");
     try (var kafka = LocalCluster.start(clusterConfig())) {
