@@ -2,7 +2,6 @@ package dev.sluice.filters.prefix;
 
 import dev.sluice.filter.FilterContext;
 import java.util.ArrayList;
-import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterConfigsResponseData;
@@ -23,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Adds the prefix in configuration and ACL requests, and removes the resources that are denied. */
 final class ConfigAndAclRequestRewriter {
+
+  /** KIP-339 defines SET, DELETE, APPEND and SUBTRACT as 0 to 3. */
+  private static final byte MAX_CONFIG_OPERATION = 3;
 
   /** A share group configuration whose value is a topic name (KIP-1191). */
   static final String DEAD_LETTER_TOPIC_CONFIG = "errors.deadletterqueue.topic.name";
@@ -145,7 +147,9 @@ final class ConfigAndAclRequestRewriter {
   private static boolean hasKnownOperations(
       IncrementalAlterConfigsRequestData.AlterConfigsResource resource) {
     return resource.configs().stream()
-        .allMatch(config -> AlterConfigOp.OpType.forId(config.configOperation()) != null);
+        .allMatch(
+            config ->
+                config.configOperation() >= 0 && config.configOperation() <= MAX_CONFIG_OPERATION);
   }
 
   private static IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse rejection(
