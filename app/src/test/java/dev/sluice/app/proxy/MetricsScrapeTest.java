@@ -49,6 +49,7 @@ class MetricsScrapeTest {
       Pattern.compile("^(\\w+)(?:\\{(.*)\\})? [^ ]+$", Pattern.MULTILINE);
   private static final Pattern LABEL = Pattern.compile("(\\w+)=\"([^\"]*)\"");
 
+  private static final short METADATA = 3;
   private static final short HEARTBEAT = 12;
 
   /** The stub broker never responds to a request with this correlation ID. */
@@ -280,7 +281,11 @@ class MetricsScrapeTest {
       while (true) {
         var request = ByteBuffer.wrap(in.readNBytes(in.readInt()));
         int correlationId = request.getInt(Integer.BYTES);
-        if (request.getShort(0) == HEARTBEAT && correlationId != IGNORED_CORRELATION_ID) {
+        if (request.getShort(0) == METADATA) {
+          // An empty version 2 response, from which the proxy learns that SASL is not required.
+          var metadata = ByteBuffer.allocate(22).putInt(18).putInt(correlationId);
+          out.write(metadata.putInt(0).putShort((short) -1).array());
+        } else if (request.getShort(0) == HEARTBEAT && correlationId != IGNORED_CORRELATION_ID) {
           out.write(
               ByteBuffer.allocate(10).putInt(6).putInt(correlationId).putShort((short) 0).array());
         }
