@@ -14,13 +14,17 @@ record AclResourceMapper(TenantPrefix prefix) {
   /** A resource pattern, with the type codes of the wire protocol. */
   record Resource(byte type, String name, byte patternType) {}
 
-  Resource toBroker(Resource resource) {
-    boolean wildcard = resource.name().equals(WILDCARD);
-    boolean matchPattern = resource.patternType() == PatternType.MATCH.code();
-    byte patternType =
-        wildcard && !matchPattern ? PatternType.PREFIXED.code() : resource.patternType();
-    return new Resource(
-        resource.type(), wildcard ? prefix.value() : prefix.prepend(resource.name()), patternType);
+  /** As in Kafka, {@code *} is a wildcard only in a {@code LITERAL} pattern. */
+  Resource toBroker(byte type, String name, byte patternType) {
+    return name.equals(WILDCARD) && patternType == PatternType.LITERAL.code()
+        ? new Resource(type, prefix.value(), PatternType.PREFIXED.code())
+        : new Resource(type, prefix.prepend(name), patternType);
+  }
+
+  /** A filter has only one name, so {@code *} with pattern type ANY selects only the wildcard. */
+  Resource filterToBroker(byte type, String name, byte patternType) {
+    boolean wildcard = name.equals(WILDCARD) && patternType == PatternType.ANY.code();
+    return toBroker(type, name, wildcard ? PatternType.LITERAL.code() : patternType);
   }
 
   /** Returns the resource as the tenant sees it, or null if the tenant does not own it. */

@@ -167,12 +167,13 @@ final class ConfigAndAclRequestRewriter {
             .setErrorMessage(AuthorizationErrors.MESSAGE);
   }
 
+  /** Kafka rejects an empty name, which with the prefix would match all the tenant's resources. */
   private @Nullable ApiMessage createAcls(CreateAclsRequestData body, FilterContext context) {
     body.setCreations(new ArrayList<>(body.creations()));
     var denied =
         DeniedResults.remove(
             body.creations(),
-            acl -> TenantAllowList.isTenantAclType(acl.resourceType()),
+            acl -> TenantAllowList.isTenantAclType(acl.resourceType()) && !acl.resourceName().isEmpty(),
             _ ->
                 new CreateAclsResponseData.AclCreationResult()
                     .setErrorCode(AuthorizationErrors.CODE)
@@ -183,9 +184,7 @@ final class ConfigAndAclRequestRewriter {
     }
     for (var acl : body.creations()) {
       var mapped =
-          aclMapper.toBroker(
-              new AclResourceMapper.Resource(
-                  acl.resourceType(), acl.resourceName(), acl.resourcePatternType()));
+          aclMapper.toBroker(acl.resourceType(), acl.resourceName(), acl.resourcePatternType());
       acl.setResourceName(mapped.name()).setResourcePatternType(mapped.patternType());
     }
     return null;
@@ -194,9 +193,7 @@ final class ConfigAndAclRequestRewriter {
   private void describeAcls(DescribeAclsRequestData body, FilterContext context) {
     if (body.resourceNameFilter() != null) {
       var mapped =
-          aclMapper.toBroker(
-              new AclResourceMapper.Resource(
-                  body.resourceTypeFilter(), body.resourceNameFilter(), body.patternTypeFilter()));
+          aclMapper.filterToBroker(body.resourceTypeFilter(), body.resourceNameFilter(), body.patternTypeFilter());
       body.setResourceNameFilter(mapped.name()).setPatternTypeFilter(mapped.patternType());
     }
   }
@@ -210,6 +207,7 @@ final class ConfigAndAclRequestRewriter {
             filter ->
                 TenantAllowList.isTenantAclType(filter.resourceTypeFilter())
                     && filter.resourceNameFilter() != null
+ && !filter.resourceNameFilter().isEmpty()
                     && TenantAllowList.isExactPatternType(filter.patternTypeFilter()),
             _ ->
                 new DeleteAclsFilterResult()
@@ -222,11 +220,9 @@ final class ConfigAndAclRequestRewriter {
     }
     for (var filter : body.filters()) {
       var mapped =
-          aclMapper.toBroker(
-              new AclResourceMapper.Resource(
-                  filter.resourceTypeFilter(),
+          aclMapper.filterToBroker(filter.resourceTypeFilter(),
                   filter.resourceNameFilter(),
-                  filter.patternTypeFilter()));
+                  filter.patternTypeFilter());
       filter.setResourceNameFilter(mapped.name()).setPatternTypeFilter(mapped.patternType());
     }
     return null;

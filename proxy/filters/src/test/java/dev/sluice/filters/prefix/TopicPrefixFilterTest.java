@@ -27,6 +27,7 @@ import org.apache.kafka.common.message.DeleteAclsRequestData;
 import org.apache.kafka.common.message.DeleteAclsRequestData.DeleteAclsFilter;
 import org.apache.kafka.common.message.DeleteAclsResponseData;
 import org.apache.kafka.common.message.DeleteAclsResponseData.DeleteAclsFilterResult;
+import org.apache.kafka.common.message.DescribeAclsRequestData;
 import org.apache.kafka.common.message.DescribeAclsResponseData;
 import org.apache.kafka.common.message.DescribeAclsResponseData.DescribeAclsResource;
 import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
@@ -52,6 +53,7 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class TopicPrefixFilterTest {
@@ -230,6 +232,57 @@ class TopicPrefixFilterTest {
         .extracting(DescribeAclsResource::resourceName)
         .containsExactly("*", "x");
     assertThat(response.resources().getFirst().patternType()).isEqualTo(PatternType.LITERAL.code());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"PREFIXED", "ANY", "MATCH", "UNKNOWN"})
+  void shouldCreateWildcardAclOnlyForLiteralPattern(PatternType pattern) {
+    var acl = new AclCreation().setResourceType(TOPIC).setResourceName("*");
+    acl.setResourcePatternType(pattern.code());
+    assertForwarded(
+        newContext(ApiKeys.CREATE_ACLS, 3), new CreateAclsRequestData().setCreations(List.of(acl)));
+    assertThat(acl.resourceName()).isEqualTo("team-a.*");
+    assertThat(acl.resourcePatternType()).isEqualTo(pattern.code());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"PREFIXED, team-a.*", "LITERAL, team-a.", "ANY, team-a."})
+  void shouldNotSelectWildcardAclWithPrefixedFilter(PatternType pattern, String brokerName) {
+    var describe =
+        new DescribeAclsRequestData()
+            .setResourceTypeFilter(TOPIC)
+            .setResourceNameFilter("*")
+            .setPatternTypeFilter(pattern.code());
+    var delete = aclFilter("*", pattern);
+    assertForwarded(newContext(ApiKeys.DESCRIBE_ACLS, 3), describe);
+    assertForwarded(
+        newContext(ApiKeys.DELETE_ACLS, 3),
+        new DeleteAclsRequestData().setFilters(List.of(delete)));
+    assertThat(List.of(describe.resourceNameFilter(), delete.resourceNameFilter()))
+        .containsOnly(brokerName);
+    assertThat(List.of(describe.patternTypeFilter(), delete.patternTypeFilter()))
+        .containsOnly(PatternType.PREFIXED.code());
+  }
+
+  @Test
+  void shouldNotTreatEmptyAclNameAsWildcard() {
+    var acl = new AclCreation().setResourceType(TOPIC).setResourceName("");
+    acl.setResourcePatternType(PatternType.PREFIXED.code());
+    var create = new CreateAclsRequestData().setCreations(List.of(acl));
+    var delete =
+        new DeleteAclsRequestData().setFilters(List.of(aclFilter("", PatternType.PREFIXED)));
+    assertThat(
+            filter
+                .onRequest(newContext(ApiKeys.CREATE_ACLS, 3), create)
+                .toCompletableFuture()
+                .join())
+        .isInstanceOf(ShortCircuit.class);
+    assertThat(
+            filter
+                .onRequest(newContext(ApiKeys.DELETE_ACLS, 3), delete)
+                .toCompletableFuture()
+                .join())
+        .isInstanceOf(ShortCircuit.class);
   }
 
   @Test
