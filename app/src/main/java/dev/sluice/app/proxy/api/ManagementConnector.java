@@ -225,6 +225,9 @@ public final class ManagementConnector implements ManagementTlsReloader {
     }
     try {
       var tls = SslContextLoader.forServer(next.tls().get());
+      PeerVerifier.of(tls.context())
+          .findOlderCrls(Objects.requireNonNull(verifier))
+          .forEach(warning -> LOG.atWarn().log("management.tls: {}", warning));
       sslContextFactory.reload(_ -> configureTls(tls, next.tls().get()));
       currentTls = next.tls();
       closeUntrustedConnections();

@@ -4,6 +4,7 @@ import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.tls.CertificateInfo;
+import dev.sluice.proxy.tls.PeerVerifier;
 import dev.sluice.proxy.tls.ServerTlsContext;
 import dev.sluice.proxy.tls.SslContextLoader;
 import dev.sluice.proxy.tls.TlsMaterialException;
@@ -15,9 +16,13 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Loads a generation's keys and certificates on a separate thread, because file access blocks. */
 final class TlsContextsFactory {
+
+  private static final Logger LOG = LoggerFactory.getLogger(TlsContextsFactory.class);
 
   /** A stable identifier for alerts. */
   static final String ERROR_CODE = "tls_unusable";
@@ -50,6 +55,8 @@ final class TlsContextsFactory {
       @Nullable SslContext upstreamContext = null;
       if (config.upstreamTls().isPresent()) {
         upstreamContext = SslContextLoader.forClient(config.upstreamTls().get());
+        warnIfCrlIsOlder(
+            config, location, upstreamContext, serving.map(TlsContexts::upstreamContext));
       }
       var gatewayContexts = new HashMap<String, ServerTlsContext>();
       for (var gateway : config.gateways()) {
@@ -66,6 +73,9 @@ final class TlsContextsFactory {
                     ERROR_CODE, location + ": the certificate expired at " + expiry));
             return;
           }
+          var previous = serving.map(tls -> tls.gatewayContexts().get(gateway.name()));
+          warnIfCrlIsOlder(
+              config, location, context.context(), previous.map(ServerTlsContext::context));
           gatewayContexts.put(gateway.name(), context);
         }
       }
@@ -74,6 +84,21 @@ final class TlsContextsFactory {
       promise.setFailure(new InitializationException(ERROR_CODE, location + ": " + e.message()));
     } catch (RuntimeException e) {
       promise.setFailure(e);
+    }
+  }
+
+  /**
+   * An older CRL is not rejected, so that an operator can withdraw one that was issued in error.
+   */
+  private static void warnIfCrlIsOlder(
+      VirtualClusterConfig config,
+      String location,
+      SslContext next,
+      Optional<SslContext> previous) {
+    if (previous.isPresent()) {
+      for (var warning : PeerVerifier.of(next).findOlderCrls(PeerVerifier.of(previous.get()))) {
+        LOG.atWarn().addKeyValue("virtualCluster", config.name()).log("{}: {}", location, warning);
+      }
     }
   }
 

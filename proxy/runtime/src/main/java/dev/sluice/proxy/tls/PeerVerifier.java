@@ -90,6 +90,14 @@ public final class PeerVerifier {
         && manager.hasRejectedRevokedCertificate();
   }
 
+  /** Returns a warning for each CA whose CRL is older than in the verifier that this replaces. */
+  public List<String> findOlderCrls(PeerVerifier previous) {
+    return trustManager instanceof CrlTrustManager manager
+            && previous.trustManager instanceof CrlTrustManager previousManager
+        ? manager.lists().findOlderThan(previousManager.lists())
+        : List.of();
+  }
+
   /** Returns why the session's protocol or cipher suite is not allowed, if it is not. */
   public Optional<String> checkProtocol(SSLSession session) {
     if (!protocols.contains(session.getProtocol())) {

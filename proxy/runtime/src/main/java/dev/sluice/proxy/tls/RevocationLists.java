@@ -170,6 +170,28 @@ final class RevocationLists {
         .findFirst();
   }
 
+  /** Describes each issuer whose latest CRL is older than its latest in the previous lists. */
+  List<String> findOlderThan(RevocationLists previous) {
+    var problems = new ArrayList<String>();
+    for (var issuer : crls.stream().map(X509CRL::getIssuerX500Principal).distinct().toList()) {
+      var issued = latestIssueTime(issuer);
+      var previouslyIssued = previous.latestIssueTime(issuer);
+      if (issued.isBefore(previouslyIssued)) {
+        problems.add(
+            "The CRL of '%s' issued at %s replaces a newer one issued at %s. Certificates that were revoked in between will be trusted again. Install the latest CRL."
+                .formatted(issuer.getName(), issued, previouslyIssued));
+      }
+    }
+    return problems;
+  }
+
+  private Instant latestIssueTime(X500Principal issuer) {
+    return issuedBy(issuer).stream()
+        .map(crl -> crl.getThisUpdate().toInstant())
+        .max(Instant::compareTo)
+        .orElse(Instant.MIN);
+  }
+
   List<X509CRL> issuedBy(X500Principal issuer) {
     return crls.stream().filter(crl -> crl.getIssuerX500Principal().equals(issuer)).toList();
   }

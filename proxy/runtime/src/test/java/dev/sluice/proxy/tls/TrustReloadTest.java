@@ -4,6 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import java.security.cert.X509Certificate;
+import java.util.Base64;
+import java.time.temporal.ChronoUnit;
+import java.time.Instant;
+import ch.qos.logback.classic.Level;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
@@ -105,6 +110,35 @@ class TrustReloadTest {
   void tearDown() throws IOException {
     broker.close();
     assertThat(received).doesNotContain(FORBIDDEN);
+  }
+
+  @ParameterizedTest
+  @EnumSource(SwitchMode.class)
+  void shouldWarnOnlyWhenCrlIsReplacedByOlderOne(SwitchMode mode) throws Exception {
+    var newer = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+    var older = newer.minusSeconds(60);
+    try (var proxy = start(cluster(trusting(withCrlIssuedAt(older))))) {
+      reload(proxy, cluster(trusting(withCrlIssuedAt(newer, bob))));
+      assertThat(proxy.log().atLeast(Level.WARN)).noneMatch(line -> line.contains("CRL"));
+
+      ProxyOperations.switchTo(proxy, cluster(trusting(withCrlIssuedAt(older))), mode);
+      ProxyOperations.awaitReloadComplete(proxy);
+
+      var issuer = ((X509Certificate) bob.chain().getFirst()).getIssuerX500Principal().getName();
+      assertThat(proxy.log().atLeast(Level.WARN))
+          .filteredOn(line -> line.contains("CRL"))
+          .singleElement()
+          .asString()
+          .contains("gateway local", issuer, older.toString(), newer.toString());
+    }
+  }
+
+  private static String withCrlIssuedAt(Instant thisUpdate, IssuedCertificate... revoked) {
+    var crl = root.derCrl(thisUpdate, thisUpdate.plus(Duration.ofDays(1)), revoked);
+    return root.root().toPem()
+        + "-----BEGIN X509 CRL-----\n"
+        + Base64.getMimeEncoder().encodeToString(crl)
+        + "\n-----END X509 CRL-----\n";
   }
 
   @ParameterizedTest
