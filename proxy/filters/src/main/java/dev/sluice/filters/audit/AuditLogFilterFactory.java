@@ -112,8 +112,9 @@ public final class AuditLogFilterFactory implements FilterFactory {
                 .addKeyValue("resources", parts.get(i))
                 .log("Request");
         case AuditLogEntry.Response response ->
-            event
+            (response.validateOnly() ? event.addKeyValue("validateOnly", true) : event)
                 .addKeyValue("outcomes", response.errorCounts())
+                .addKeyValue("succeeded", response.succeeded())
                 .addKeyValue("results", parts.get(i))
                 .log("Response");
       }

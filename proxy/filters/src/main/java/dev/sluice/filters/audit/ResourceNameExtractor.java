@@ -14,6 +14,11 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.CreateAclsRequestData.AclCreation;
+import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicConfigs;
+import org.apache.kafka.common.message.DeleteAclsRequestData.DeleteAclsFilter;
+import org.apache.kafka.common.message.DeleteAclsResponseData.DeleteAclsFilterResult;
+import org.apache.kafka.common.message.DeleteAclsResponseData.DeleteAclsMatchingAcl;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -105,16 +110,38 @@ final class ResourceNameExtractor {
         readArray(field, elements, parts);
       } else if (value instanceof Short code && field.equals("errorCode")) {
         error = Errors.forCode(code).name();
-      } else if (value != null && NAME_FIELDS.contains(field) && !isUnset(value)) {
+      } else if (value != null
+          && NAME_FIELDS.contains(field)
+          && (isAcl(struct) || !isUnset(value))) {
         names.add(format(field, value));
       }
     }
-    var label = String.join(" ", names);
+    if (struct instanceof DeleteAclsFilterResult result
+        && result.errorCode() == Errors.NONE.code()
+        && result.matchingAcls().isEmpty()) {
+      parts.add("no matching ACLs");
+    }
+    var label = isAcl(struct) ? formatAcl(names) : String.join(" ", names);
     return label.isEmpty() || error.isEmpty() ? label + error : label + "=" + error;
+  }
+
+  /** Takes the fields of an ACL or ACL filter in the order of the protocol. */
+  private static String formatAcl(List<String> fields) {
+    return "%1$s:%3$s:%2$s {principal=%4$s, host=%5$s, operation=%6$s, permission=%7$s}"
+        .formatted(fields.toArray());
+  }
+
+  private static boolean isAcl(Object struct) {
+    return struct instanceof AclCreation
+        || struct instanceof DeleteAclsFilter
+        || struct instanceof DeleteAclsMatchingAcl;
   }
 
   private void readArray(String field, Collection<?> elements, List<String> items) {
     for (var element : elements) {
+      if (element instanceof CreatableTopicConfigs) {
+        continue; // The broker lists every configuration of a new topic, not only those requested.
+      }
       if (element instanceof Message) {
         var parts = new ArrayList<String>();
         var label = read(element, parts);
@@ -142,6 +169,9 @@ final class ResourceNameExtractor {
         case "permissionType" -> AclPermissionType.fromCode(code).name();
         default -> PatternType.fromCode(code).name();
       };
+    }
+    if (value instanceof Uuid id) {
+      return "{id=" + id + "}";
     }
     var name = value.toString();
     return PLAIN_NAME.matcher(name).matches()

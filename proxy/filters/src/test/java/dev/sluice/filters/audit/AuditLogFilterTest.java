@@ -16,21 +16,30 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.CreateAclsRequestData;
+import org.apache.kafka.common.message.CreateAclsResponseData;
+import org.apache.kafka.common.message.CreateAclsResponseData.AclCreationResult;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
+import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicConfigs;
 import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicResult;
 import org.apache.kafka.common.message.DeleteAclsRequestData;
+import org.apache.kafka.common.message.DeleteAclsResponseData;
+import org.apache.kafka.common.message.DeleteAclsResponseData.DeleteAclsFilterResult;
+import org.apache.kafka.common.message.DeleteAclsResponseData.DeleteAclsMatchingAcl;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.ElectLeadersRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Message;
 import org.apache.kafka.common.resource.PatternType;
@@ -70,7 +79,109 @@ class AuditLogFilterTest {
             new AuditLogEntry.Request(List.of("orders", "payments"), false),
             new AuditLogEntry.Response(
                 Map.of("NONE", 1, "TOPIC_ALREADY_EXISTS", 1),
-                List.of("orders=NONE", "payments=TOPIC_ALREADY_EXISTS")));
+                List.of("orders=NONE", "payments=TOPIC_ALREADY_EXISTS"),
+                false));
+  }
+
+  @Test
+  void shouldNotListConfigsOfCreatedTopic() {
+    var id = new Uuid(1, 2);
+    var topic = new CreatableTopicResult().setName("orders").setTopicId(id);
+    topic.configs().add(new CreatableTopicConfigs().setName("cleanup.policy"));
+    var response = new CreateTopicsResponseData();
+    response.topics().add(topic);
+    assertThat(exchange(new CreateTopicsRequestData(), response).results())
+        .containsExactly("orders {id=" + id + "}=NONE");
+  }
+
+  @Test
+  void shouldMarkResponseToDryRun() {
+    var response = new CreateTopicsResponseData();
+    response.topics().add(new CreatableTopicResult().setName("orders"));
+    var logged = exchange(new CreateTopicsRequestData().setValidateOnly(true), response);
+    assertThat(logged.validateOnly()).isTrue();
+    assertThat(logged.succeeded()).isTrue();
+  }
+
+  @Test
+  void shouldNotRetainLongAclUntilResponse() {
+    var acl = new CreateAclsRequestData.AclCreation().setPrincipal("x".repeat(1000));
+    var response = new CreateAclsResponseData().setResults(List.of(new AclCreationResult()));
+    assertThat(exchange(new CreateAclsRequestData().setCreations(List.of(acl)), response).results())
+        .containsExactly("<see request>=NONE");
+  }
+
+  @Test
+  void shouldNameAclInEachCreationResult() {
+    var acl =
+        new CreateAclsRequestData.AclCreation()
+            .setResourceType(ResourceType.TOPIC.code())
+            .setResourceName("orders")
+            .setResourcePatternType(PatternType.LITERAL.code())
+            .setPrincipal("User:bob")
+            .setHost("*")
+            .setOperation(AclOperation.READ.code())
+            .setPermissionType(AclPermissionType.ALLOW.code());
+    var request =
+        new CreateAclsRequestData()
+            .setCreations(List.of(acl, acl.duplicate().setResourceName("a}=NONE")));
+    var failure = new AclCreationResult().setErrorCode(Errors.INVALID_REQUEST.code());
+    var response =
+        new CreateAclsResponseData().setResults(List.of(new AclCreationResult(), failure));
+    var entry = " {principal=User:bob, host=*, operation=READ, permission=ALLOW}";
+    assertThat(exchange(request, response).results())
+        .containsExactly(
+            "TOPIC:LITERAL:orders" + entry + "=NONE",
+            "TOPIC:LITERAL:'a}=NONE'" + entry + "=INVALID_REQUEST");
+  }
+
+  @Test
+  void shouldNameFilterAndMatchingAclsInEachDeletionResult() {
+    var aclFilter =
+        new DeleteAclsRequestData.DeleteAclsFilter()
+            .setResourceTypeFilter(ResourceType.GROUP.code())
+            .setResourceNameFilter("g")
+            .setPatternTypeFilter(PatternType.ANY.code())
+            .setPrincipalFilter(null)
+            .setHostFilter(null)
+            .setOperation(AclOperation.ANY.code())
+            .setPermissionType(AclPermissionType.ANY.code());
+    var match =
+        new DeleteAclsMatchingAcl()
+            .setErrorCode(Errors.UNKNOWN_SERVER_ERROR.code())
+            .setResourceType(ResourceType.GROUP.code())
+            .setResourceName("g")
+            .setPatternType(PatternType.PREFIXED.code())
+            .setPrincipal("User:bob")
+            .setHost("*")
+            .setOperation(AclOperation.READ.code())
+            .setPermissionType(AclPermissionType.DENY.code());
+    var results =
+        List.of(
+            new DeleteAclsFilterResult().setMatchingAcls(List.of(match)),
+            new DeleteAclsFilterResult());
+
+    var logged =
+        exchange(
+            new DeleteAclsRequestData().setFilters(List.of(aclFilter, aclFilter)),
+            new DeleteAclsResponseData().setFilterResults(results));
+
+    var result = "GROUP:ANY:g {principal=<any>, host=<any>, operation=ANY, permission=ANY}=NONE";
+    assertThat(logged.results())
+        .containsExactly(
+            result
+                + " (GROUP:PREFIXED:g {principal=User:bob, host=*, operation=READ, permission=DENY}=UNKNOWN_SERVER_ERROR)",
+            result + " (no matching ACLs)");
+    assertThat(logged.errorCounts()).containsKey("UNKNOWN_SERVER_ERROR");
+    assertThat(logged.succeeded()).isFalse();
+  }
+
+  private AuditLogEntry.Response exchange(ApiMessage request, ApiMessage response) {
+    var header = new RequestHeader(request.apiKey(), request.highestSupportedVersion(), 1, "admin");
+    var context = new FilterContext(header, CLIENT);
+    filter.onRequest(context, request).toCompletableFuture().join();
+    filter.onResponse(context, response).toCompletableFuture().join();
+    return (AuditLogEntry.Response) entries.getLast();
   }
 
   @Test
@@ -125,7 +236,8 @@ class AuditLogFilterTest {
             .setOperation(AclOperation.READ.code())
             .setPermissionType(AclPermissionType.DENY.code());
     assertThat(ResourceNameExtractor.extract(new DeleteAclsRequestData().setFilters(List.of(acls))))
-        .containsExactly("TOPIC <any> LITERAL User:bob * READ DENY");
+        .containsExactly(
+            "TOPIC:LITERAL:<any> {principal=User:bob, host=*, operation=READ, permission=DENY}");
     assertThat(
             ResourceNameExtractor.extract(new ElectLeadersRequestData().setTopicPartitions(null)))
         .containsExactly("<any>");
