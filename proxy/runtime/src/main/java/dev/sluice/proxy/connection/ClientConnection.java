@@ -152,7 +152,13 @@ public final class ClientConnection {
               events.onClientAddress(address);
             }
           },
-          reason -> close(DisconnectCause.BAD_REQUEST, reason));
+          reason -> {
+            boolean untrusted =
+                ProxyProtocolHeaderReader.hasHeader(channel)
+                    && ProxyProtocolHeaderReader.check(channel, endpoint.gateway().config())
+                        .isPresent();
+            close(untrusted ? DisconnectCause.UNTRUSTED : DisconnectCause.BAD_REQUEST, reason);
+          });
     }
     context.tlsContexts().addSslHandler(channel, endpoint.gateway(), context.network());
     channel.pipeline().addLast(requestHandler);

@@ -143,7 +143,8 @@ final class ConnectionCloser {
     try {
       logFailure(failure);
     } finally { // Close even if logging throws.
-      recordCause(DisconnectCause.FAILED);
+      boolean reset = failure instanceof IOException && SocketChannels.isDisconnect(failure);
+      recordCause(reset ? DisconnectCause.CLIENT_CLOSED : DisconnectCause.FAILED);
       if (failure instanceof IOException) {
         SocketChannels.forceClose(clientChannel);
       } else {

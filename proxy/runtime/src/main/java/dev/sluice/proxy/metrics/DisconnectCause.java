@@ -4,7 +4,7 @@ import java.util.Locale;
 
 /** The reason a client connection closed, used as a label of {@code sluice_disconnects_total}. */
 public enum DisconnectCause {
-  /** The client closed the connection. */
+  /** The client closed or reset the connection. */
   CLIENT_CLOSED,
   /** The broker closed the connection. */
   UPSTREAM_CLOSED,
@@ -36,7 +36,7 @@ public enum DisconnectCause {
   DRAINED,
   /** A drain force-closed the connection at its deadline. */
   FORCED,
-  /** A socket error or an unexpected exception occurred. */
+  /** A TLS error after the handshake or an unexpected exception occurred. */
   FAILED;
 
   /** Returns the name used in metrics and logs. */

@@ -53,6 +53,19 @@ class ConnectionCloseTest {
   }
 
   @Test
+  void shouldCountResetAsClosedByClient() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy = ProxyFixture.serving(broker);
+        var client = proxy.connect()) {
+      client.write(KafkaFrames.heartbeat(1)).readFrame();
+      client.reset();
+      proxy.awaitNoConnections();
+      assertThat(proxy.disconnects(DisconnectCause.FAILED)).isZero();
+      proxy.awaitDisconnect(DisconnectCause.CLIENT_CLOSED);
+    }
+  }
+
+  @Test
   void shouldForwardRequestsWhenClientClosesBeforeBrokerConnects() throws Exception {
     var sent = acksZeroRequests();
     var received = new CompletableFuture<byte[]>();

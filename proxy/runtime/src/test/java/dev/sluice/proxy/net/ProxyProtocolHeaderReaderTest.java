@@ -154,6 +154,9 @@ class ProxyProtocolHeaderReaderTest {
       }
 
       assertThat(broker.connectionCount()).isEqualTo(3);
+      proxy.awaitNoConnections();
+      assertThat(proxy.disconnects(DisconnectCause.BAD_REQUEST)).isZero();
+      await().until(() -> proxy.disconnects(DisconnectCause.UNTRUSTED) == 3);
       assertThat(proxy.log().connectionWarnings().getFirst())
           .contains("from 127.0.0.4, which is not in proxyProtocol.trustedSenders")
           .doesNotContain("192.0.2.7");
