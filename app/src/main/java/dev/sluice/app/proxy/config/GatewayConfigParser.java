@@ -113,7 +113,10 @@ final class GatewayConfigParser {
     var owner =
         section.child(PROXY_PROTOCOL_KEY).has(SENDERS_KEY) ? section : gateway.documentRoot();
     var settings = owner.child(PROXY_PROTOCOL_KEY);
-    if (!settings.has(SENDERS_KEY) || settings.children(SENDERS_KEY).isEmpty()) {
+    if (settings.has(SENDERS_KEY) && settings.getStringList(SENDERS_KEY).isEmpty()) {
+      return config; // The schema reports values of the wrong type, here and in the list.
+    }
+    if (settings.children(SENDERS_KEY).isEmpty()) {
       section.error(
           PROXY_PROTOCOL_KEY,
           "requires the addresses of the load balancers, such as { mode: %s, trustedSenders: [ 192.0.2.0/24 ] }"
@@ -123,10 +126,10 @@ final class GatewayConfigParser {
     for (var entry : settings.children(SENDERS_KEY)) {
       entry
           .asText()
-          .flatMap(IpRange::parse)
-          .ifPresentOrElse(
+          .map(IpRange::parse)
+          .ifPresent(range -> range.ifPresentOrElse(
               senders::add,
-              () -> entry.error("must be an IP address or a CIDR range, such as 192.0.2.0/24"));
+              () -> entry.error("must be an IP address or a CIDR range, such as 192.0.2.0/24")));
     }
     if (senders.stream().anyMatch(range -> range.prefixLength() == 0)) {
       settings.warning(SENDERS_KEY, "trusts every sender, so any client can forge its address");

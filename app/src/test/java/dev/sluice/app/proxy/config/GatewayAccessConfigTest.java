@@ -83,6 +83,9 @@ class GatewayAccessConfigTest {
           required                                          | requires the addresses of the load balancers
           { mode: allowed }                                 | requires the addresses of the load balancers
           { mode: allowed, trustedSenders: [] }             | requires the addresses of the load balancers
+          { mode: allowed, trustedSenders: 10.0.0.1 }       | must be a list of IP addresses
+          { mode: allowed, trustedSenders: { a: b } }       | must be a list of IP addresses
+          { mode: allowed, trustedSenders: [ 10 ] }         | must be an IP address or a CIDR range
           { mode: allowed, trustedSenders: [ lb.example ] } | must be an IP address or a CIDR range
           { mode: allowed, trustedSenders: [ 10.0.0.0/33 ] } | must be an IP address or a CIDR range
           """)
