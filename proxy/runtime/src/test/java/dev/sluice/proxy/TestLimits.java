@@ -22,10 +22,7 @@ public final class TestLimits {
     return ProxyFixture.Options.DEFAULT.withNetwork(
         network(
             Map.of(
-                LimitType.IDLE_TIMEOUT,
-                idle,
-                LimitType.UNAUTHENTICATED_IDLE_TIMEOUT,
-                unauthenticated)));
+                LimitType.IDLE_TIMEOUT, idle, LimitType.AUTHENTICATION_TIMEOUT, unauthenticated)));
   }
 
   public static ProxyFixture.Options partialFrameTimeout(Duration timeout) {
@@ -63,8 +60,7 @@ public final class TestLimits {
         shutdown,
         timeouts.getOrDefault(LimitType.IDLE_TIMEOUT, NetworkConfig.DEFAULT_IDLE_TIMEOUT),
         timeouts.getOrDefault(
-            LimitType.UNAUTHENTICATED_IDLE_TIMEOUT,
-            NetworkConfig.DEFAULT_UNAUTHENTICATED_IDLE_TIMEOUT),
+            LimitType.AUTHENTICATION_TIMEOUT, NetworkConfig.DEFAULT_AUTHENTICATION_TIMEOUT),
         timeouts.getOrDefault(
             LimitType.PARTIAL_FRAME_TIMEOUT, NetworkConfig.DEFAULT_PARTIAL_FRAME_TIMEOUT),
         timeouts.getOrDefault(LimitType.CONNECT_TIMEOUT, NetworkConfig.DEFAULT_CONNECT_TIMEOUT),

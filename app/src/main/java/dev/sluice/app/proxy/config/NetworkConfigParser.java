@@ -17,8 +17,8 @@ final class NetworkConfigParser {
             .getDuration(section.keyOrAlias("idleTimeout", "authenticatedIdleTimeout"))
             .orElse(NetworkConfig.DEFAULT_IDLE_TIMEOUT),
         section
-            .getDuration("unauthenticatedIdleTimeout")
-            .orElse(NetworkConfig.DEFAULT_UNAUTHENTICATED_IDLE_TIMEOUT),
+            .getDuration("authenticationTimeout")
+            .orElse(NetworkConfig.DEFAULT_AUTHENTICATION_TIMEOUT),
         section
             .getDuration("partialFrameTimeout")
             .orElse(NetworkConfig.DEFAULT_PARTIAL_FRAME_TIMEOUT),

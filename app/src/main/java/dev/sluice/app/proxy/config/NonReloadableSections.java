@@ -39,8 +39,7 @@ public final class NonReloadableSections {
     sections.put("network.proxy.shutdownTimeout", c -> c.proxy().network().shutdownTimeout());
     sections.put("network.proxy.idleTimeout", c -> c.proxy().network().idleTimeout());
     sections.put(
-        "network.proxy.unauthenticatedIdleTimeout",
-        c -> c.proxy().network().unauthenticatedIdleTimeout());
+        "network.proxy.authenticationTimeout", c -> c.proxy().network().authenticationTimeout());
     sections.put(
         "network.proxy.partialFrameTimeout", c -> c.proxy().network().partialFrameTimeout());
     sections.put("network.proxy.connectTimeout", c -> c.proxy().network().connectTimeout());

@@ -36,8 +36,8 @@ class NonReloadableSectionsTest {
         "network.proxy.workerThreadCount | network: { proxy: { workerThreadCount: 7 } }",
         "network.proxy.shutdownTimeout | network: { proxy: { shutdownTimeout: 7s } }",
         "network.proxy.idleTimeout | network: { proxy: { idleTimeout: 7s } }",
-        "network.proxy.unauthenticatedIdleTimeout |"
-            + " network: { proxy: { unauthenticatedIdleTimeout: 7s } }",
+        "network.proxy.authenticationTimeout |"
+            + " network: { proxy: { authenticationTimeout: 7s } }",
         "network.proxy.partialFrameTimeout | network: { proxy: { partialFrameTimeout: 7s } }",
         "network.proxy.tlsHandshakeTimeout | network: { proxy: { tlsHandshakeTimeout: 7s } }",
         "network.proxy.logRateLimitInterval | network: { proxy: { logRateLimitInterval: 7s } }",

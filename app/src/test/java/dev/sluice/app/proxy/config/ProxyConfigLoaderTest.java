@@ -98,7 +98,7 @@ class ProxyConfigLoaderTest {
                 workerThreadCount: 4
                 shutdownTimeout: 20s
                 idleTimeout: 1h
-                unauthenticatedIdleTimeout: 5s
+                authenticationTimeout: 5s
                 partialFrameTimeout: 1m30s
                 connectTimeout: 3s
                 tlsHandshakeTimeout: 4s

@@ -48,7 +48,7 @@ public final class ConfigHash {
             proxy.shutdown(),
             network.shutdownTimeout(),
             network.idleTimeout(),
-            network.unauthenticatedIdleTimeout(),
+            network.authenticationTimeout(),
             network.partialFrameTimeout(),
             network.connectTimeout(),
             network.tlsHandshakeTimeout());

@@ -15,7 +15,7 @@ public enum LimitType {
   /** The time without activity. */
   IDLE_TIMEOUT("idleTimeout"),
   /** The time to authenticate and to complete the first request. */
-  UNAUTHENTICATED_IDLE_TIMEOUT("unauthenticatedIdleTimeout"),
+  AUTHENTICATION_TIMEOUT("authenticationTimeout"),
   /** The time that a partial frame makes no progress. */
   PARTIAL_FRAME_TIMEOUT("partialFrameTimeout"),
   /** The time to connect to one broker address. */

@@ -8,8 +8,8 @@ import java.time.Duration;
  * @param workerThreads the number of event loops, from 1 to 256
  * @param shutdownTimeout the maximum duration of a graceful shutdown
  * @param idleTimeout how long a connection may be inactive
- * @param unauthenticatedIdleTimeout how long a connection may stay open without completing a
- *     request or, if the target cluster requires SASL, without authenticating
+ * @param authenticationTimeout how long a connection may stay open without completing a request or,
+ *     if the target cluster requires SASL, without authenticating
  * @param partialFrameTimeout how long a partial frame may make no progress; also limits the wait
  *     for a response after the client's EOF
  * @param connectTimeout the timeout for connecting to one upstream address
@@ -21,7 +21,7 @@ public record NetworkConfig(
     int workerThreads,
     Duration shutdownTimeout,
     Duration idleTimeout,
-    Duration unauthenticatedIdleTimeout,
+    Duration authenticationTimeout,
     Duration partialFrameTimeout,
     Duration connectTimeout,
     Duration tlsHandshakeTimeout,
@@ -30,7 +30,7 @@ public record NetworkConfig(
   public static final int DEFAULT_WORKER_THREADS = 2;
   public static final Duration DEFAULT_SHUTDOWN_TIMEOUT = Duration.ofSeconds(15);
   public static final Duration DEFAULT_IDLE_TIMEOUT = Duration.ofMinutes(10);
-  public static final Duration DEFAULT_UNAUTHENTICATED_IDLE_TIMEOUT = Duration.ofSeconds(30);
+  public static final Duration DEFAULT_AUTHENTICATION_TIMEOUT = Duration.ofSeconds(30);
 
   /** Twice the default {@code request.timeout.ms}, so that a slow client times out first. */
   public static final Duration DEFAULT_PARTIAL_FRAME_TIMEOUT = Duration.ofMinutes(1);
@@ -45,7 +45,7 @@ public record NetworkConfig(
           DEFAULT_WORKER_THREADS,
           DEFAULT_SHUTDOWN_TIMEOUT,
           DEFAULT_IDLE_TIMEOUT,
-          DEFAULT_UNAUTHENTICATED_IDLE_TIMEOUT,
+          DEFAULT_AUTHENTICATION_TIMEOUT,
           DEFAULT_PARTIAL_FRAME_TIMEOUT,
           DEFAULT_CONNECT_TIMEOUT,
           DEFAULT_TLS_HANDSHAKE_TIMEOUT,

@@ -406,18 +406,18 @@ final class ConnectionCloser {
         close(DisconnectCause.IDLE, null);
       }
       case UNAUTHENTICATED -> {
-        state.metrics().recordLimitReached(LimitType.UNAUTHENTICATED_IDLE_TIMEOUT);
+        state.metrics().recordLimitReached(LimitType.AUTHENTICATION_TIMEOUT);
         close(
             DisconnectCause.UNAUTHENTICATED,
-            "the client did not authenticate within unauthenticatedIdleTimeout of "
-                + DurationFormat.format(networkConfig.unauthenticatedIdleTimeout()));
+            "the client did not authenticate within authenticationTimeout of "
+                + DurationFormat.format(networkConfig.authenticationTimeout()));
       }
       case NEVER_SERVED -> {
-        state.metrics().recordLimitReached(LimitType.UNAUTHENTICATED_IDLE_TIMEOUT);
+        state.metrics().recordLimitReached(LimitType.AUTHENTICATION_TIMEOUT);
         close(
             DisconnectCause.IDLE,
-            "no request completed within unauthenticatedIdleTimeout of "
-                + DurationFormat.format(networkConfig.unauthenticatedIdleTimeout()));
+            "no request completed within authenticationTimeout of "
+                + DurationFormat.format(networkConfig.authenticationTimeout()));
       }
     }
   }

@@ -69,7 +69,7 @@ final class ConnectionTimeouts {
 
   IdleStatus idleStatus(long nowNanos, NetworkConfig networkConfig, boolean awaitingResponse) {
     if (!state.isAuthenticated()
-        && nowNanos - openedNanos > networkConfig.unauthenticatedIdleTimeout().toNanos()
+        && nowNanos - openedNanos > networkConfig.authenticationTimeout().toNanos()
         && !state.context().upstream().allowsAnonymousClients()) {
       return IdleStatus.UNAUTHENTICATED;
     }

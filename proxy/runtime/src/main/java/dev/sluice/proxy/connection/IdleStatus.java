@@ -7,9 +7,9 @@ enum IdleStatus {
   ACTIVE,
   /** There was no activity within the idle timeout. */
   IDLE,
-  /** No request completed within the unauthenticated idle timeout. */
+  /** No request completed within the authentication timeout. */
   NEVER_SERVED,
-  /** The client did not authenticate within the unauthenticated idle timeout. */
+  /** The client did not authenticate within the authentication timeout. */
   UNAUTHENTICATED;
 
   /**
@@ -28,7 +28,7 @@ enum IdleStatus {
     if (awaitingResponse) {
       return ACTIVE;
     }
-    if (!served && ageNanos > networkConfig.unauthenticatedIdleTimeout().toNanos()) {
+    if (!served && ageNanos > networkConfig.authenticationTimeout().toNanos()) {
       return NEVER_SERVED;
     }
     return idleNanos > networkConfig.idleTimeout().toNanos() ? IDLE : ACTIVE;

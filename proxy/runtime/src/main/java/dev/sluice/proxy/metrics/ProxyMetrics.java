@@ -55,7 +55,7 @@ public final class ProxyMetrics {
   private static Map<LimitType, Function<NetworkConfig, Duration>> timeouts() {
     var timeouts = new LinkedHashMap<LimitType, Function<NetworkConfig, Duration>>();
     timeouts.put(LimitType.IDLE_TIMEOUT, NetworkConfig::idleTimeout);
-    timeouts.put(LimitType.UNAUTHENTICATED_IDLE_TIMEOUT, NetworkConfig::unauthenticatedIdleTimeout);
+    timeouts.put(LimitType.AUTHENTICATION_TIMEOUT, NetworkConfig::authenticationTimeout);
     timeouts.put(LimitType.PARTIAL_FRAME_TIMEOUT, NetworkConfig::partialFrameTimeout);
     timeouts.put(LimitType.CONNECT_TIMEOUT, NetworkConfig::connectTimeout);
     timeouts.put(LimitType.TLS_HANDSHAKE_TIMEOUT, NetworkConfig::tlsHandshakeTimeout);

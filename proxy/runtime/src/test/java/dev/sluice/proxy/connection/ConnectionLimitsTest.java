@@ -307,7 +307,7 @@ class ConnectionLimitsTest {
       assertRoundTrip(activeClient, 2);
       assertThat(proxy.log().connectionWarnings())
           .hasSize(before + 2)
-          .allMatch(line -> line.contains("unauthenticatedIdleTimeout"));
+          .allMatch(line -> line.contains("authenticationTimeout"));
     }
   }
 

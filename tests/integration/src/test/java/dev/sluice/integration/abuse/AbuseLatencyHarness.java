@@ -98,7 +98,7 @@ final class AbuseLatencyHarness implements AutoCloseable {
     management: { port: %d }
     network:
       proxy:
-        unauthenticatedIdleTimeout: 5s
+        authenticationTimeout: 5s
         partialFrameTimeout: 5s
         connectTimeout: 5s
         tlsHandshakeTimeout: 5s
