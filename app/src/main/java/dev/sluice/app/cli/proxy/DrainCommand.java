@@ -11,7 +11,7 @@ import picocli.CommandLine.Mixin;
     name = "drain",
     description = {
       "Gracefully close all connections of a virtual cluster and wait for it to stop.",
-      "Connections still open after drainTimeout are force-closed. The virtual cluster stays stopped until you run 'sluice start', change its configuration or restart the proxy."
+      "Connections still open after drainTimeout are force-closed, and the exit status is then 1. The virtual cluster stays stopped until you run 'sluice start', change its configuration or restart the proxy."
     },
     footer = {"", "Examples:", "  sluice drain orders", "  sluice drain orders -o json"})
 public final class DrainCommand implements Callable<Integer> {

@@ -7,6 +7,7 @@ import dev.sluice.app.cli.client.PathEncoder;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.OutputOption;
+import dev.sluice.app.console.Plurals;
 import dev.sluice.app.console.ProgressLine;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
@@ -56,18 +57,39 @@ final class VirtualClusterCommandMixin {
 
   /** Submits the operation, waits for it, prints the result and returns the exit status. */
   int execute(Operation operation, Terminal terminal) throws InterruptedException {
+    var path = "/api/v1/virtual-clusters/" + PathEncoder.encode(name);
+    JsonNode before;
     JsonNode status;
     try (var client = management.createClient(terminal)) {
-      status = submitAndAwait(client, operation, new ProgressLine(terminal));
+      before = client.get(path);
+      status = submitAndAwait(client, path, operation, new ProgressLine(terminal));
+      if (operation.drains()) {
+        status = awaitDrainReport(client, path, before, status);
+      }
     }
-    return printResult(operation, status, terminal);
+    printResult(operation, status, terminal);
+    if (operation.targetState().equals("stopped")) {
+      failIfForceClosed(parse(before).lastDrain(), parse(status).lastDrain());
+    }
+    return ExitStatus.SUCCESS;
+  }
+
+  private void failIfForceClosed(
+      DrainJson.@Nullable Report previous, DrainJson.@Nullable Report report) {
+    if (report == null || report.equals(previous)) {
+      return;
+    }
+    int forced = report.totals().outcomes().getOrDefault("forced", 0);
+    if (forced > 0) {
+      throw new CommandFailedException(
+          "Drain of %s timed out; force-closed %s. The virtual cluster is stopped. Increase drainTimeout if its clients need more time."
+              .formatted(name, Plurals.count(forced, "connection")));
+    }
   }
 
   private JsonNode submitAndAwait(
-      ManagementClient client, Operation operation, ProgressLine progress)
+      ManagementClient client, String path, Operation operation, ProgressLine progress)
       throws InterruptedException {
-    var path = "/api/v1/virtual-clusters/" + PathEncoder.encode(name);
-    var before = client.get(path);
     var status = client.post(path + "/" + operation.path());
     var deadline = Instant.now().plus(DEFAULT_TIMEOUT);
     while (operation.inProgress().test(parse(status)) && Instant.now().isBefore(deadline)) {
@@ -77,7 +99,7 @@ final class VirtualClusterCommandMixin {
       deadline = extendDeadline(deadline, parse(status).drain());
     }
     progress.clear();
-    return operation.drains() ? awaitDrainReport(client, path, before, status) : status;
+    return status;
   }
 
   private static Instant extendDeadline(Instant deadline, @Nullable DrainJson drain) {
@@ -101,7 +123,7 @@ final class VirtualClusterCommandMixin {
     return status;
   }
 
-  private int printResult(Operation operation, JsonNode response, Terminal terminal) {
+  private void printResult(Operation operation, JsonNode response, Terminal terminal) {
     var status = parse(response);
     var state = status.state();
     var message = name + " is " + state + ": " + status.reason().message();
@@ -118,7 +140,6 @@ final class VirtualClusterCommandMixin {
     if (!succeeded) {
       throw new CommandFailedException(message);
     }
-    return ExitStatus.SUCCESS;
   }
 
   private static VirtualClusterJson parse(JsonNode response) {

@@ -21,6 +21,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -93,8 +94,9 @@ class ClusterCommandsTest {
             cluster("stopped", "All connections closed."),
             withDrainReport("stopped")));
 
-    assertThat(run("drain")).isEqualTo(ExitStatus.SUCCESS);
+    assertThat(run("drain")).isEqualTo(ExitStatus.FAILURE);
     assertThat(err.toString())
+        .contains("Drain of orders timed out; force-closed 1 connection.")
         .as("progress is rate-limited without a terminal")
         .contains("orders: 3 of 3 connections remaining")
         .doesNotContain("orders: 1 of 3 connections remaining");
@@ -186,16 +188,30 @@ class ClusterCommandsTest {
         withFields(
             cluster("draining", "Draining."),
             "\"requestsInFlight\":1,\"drain\":{\"initialConnections\":1,\"remainingConnections\":1}");
-    responses.addAll(List.of(cluster("serving", "Up."), draining, withDrainReport("stopped")));
+    responses.addAll(List.of(cluster("serving", "Up."), draining, withCleanDrainReport()));
 
     assertThat(run("drain")).isEqualTo(ExitStatus.SUCCESS);
     assertThat(err.toString()).contains("1 of 1 connection remaining, 1 request in flight");
   }
 
   @Test
+  void shouldPrintJsonAndFailWhenDrainTimesOut() {
+    responses.addAll(List.of(cluster("serving", "Up."), withDrainReport("stopped")));
+
+    assertThat(run("drain", "-o", "json")).isEqualTo(ExitStatus.FAILURE);
+    assertThat(out.toString()).startsWith("{").contains("\"forced\" : 1");
+  }
+
+  @Test
+  void shouldNotFailBecauseEarlierDrainTimedOut() {
+    responses.addAll(Collections.nCopies(100, withDrainReport("stopped")));
+
+    assertThat(run("drain")).isEqualTo(ExitStatus.SUCCESS);
+  }
+
+  @Test
   void shouldPrintFinalStatusAsJson() {
-    responses.addAll(
-        List.of(cluster("serving", "Accepting connections."), withDrainReport("stopped")));
+    responses.addAll(List.of(cluster("serving", "Accepting connections."), withCleanDrainReport()));
 
     assertThat(run("drain", "-o", "json")).isEqualTo(ExitStatus.SUCCESS);
     assertThat(out.toString()).startsWith("{").contains("\"durationMs\" : 310");
@@ -254,6 +270,10 @@ class ClusterCommandsTest {
         """
         "lastDrain":{"connections":3,"durationMs":310,"outcomes":{"closed_unread":2,"forced":1},
         "earlyResponses":4,"rejected":{},"notForwarded":{"PRODUCE":1},"unanswered":{"FETCH":2}}""");
+  }
+
+  private static String withCleanDrainReport() {
+    return withDrainReport("stopped").replace("forced", "quiesced");
   }
 
   private static String withFields(String cluster, String fields) {
