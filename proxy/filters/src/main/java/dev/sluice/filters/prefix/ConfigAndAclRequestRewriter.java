@@ -107,9 +107,7 @@ final class ConfigAndAclRequestRewriter {
         resource -> {
           resource.setResourceName(prefix.prepend(resource.resourceName()));
           for (var config : resource.configs()) {
-            if (isDeadLetterTopic(resource.resourceType(), config.name(), config.value())) {
-              config.setValue(prefix.prepend(config.value()));
-            }
+            config.setValue(toBrokerValue(resource.resourceType(), config.name(), config.value()));
           }
         });
     return null;
@@ -133,12 +131,14 @@ final class ConfigAndAclRequestRewriter {
         resource -> {
           resource.setResourceName(prefix.prepend(resource.resourceName()));
           for (var config : resource.configs()) {
-            if (isDeadLetterTopic(resource.resourceType(), config.name(), config.value())) {
-              config.setValue(prefix.prepend(config.value()));
-            }
+            config.setValue(toBrokerValue(resource.resourceType(), config.name(), config.value()));
           }
         });
     return null;
+  }
+
+  private @Nullable String toBrokerValue(byte type, String key, @Nullable String value) {
+    return isDeadLetterTopic(type, key, value) ? prefix.prependOrNull(value) : value;
   }
 
   /**
@@ -173,7 +173,9 @@ final class ConfigAndAclRequestRewriter {
     var denied =
         DeniedResults.remove(
             body.creations(),
-            acl -> TenantAllowList.isTenantAclType(acl.resourceType()) && !acl.resourceName().isEmpty(),
+            acl ->
+                TenantAllowList.isTenantAclType(acl.resourceType())
+                    && !acl.resourceName().isEmpty(),
             _ ->
                 new CreateAclsResponseData.AclCreationResult()
                     .setErrorCode(AuthorizationErrors.CODE)
@@ -193,7 +195,8 @@ final class ConfigAndAclRequestRewriter {
   private void describeAcls(DescribeAclsRequestData body, FilterContext context) {
     if (body.resourceNameFilter() != null) {
       var mapped =
-          aclMapper.filterToBroker(body.resourceTypeFilter(), body.resourceNameFilter(), body.patternTypeFilter());
+          aclMapper.filterToBroker(
+              body.resourceTypeFilter(), body.resourceNameFilter(), body.patternTypeFilter());
       body.setResourceNameFilter(mapped.name()).setPatternTypeFilter(mapped.patternType());
     }
   }
@@ -207,7 +210,7 @@ final class ConfigAndAclRequestRewriter {
             filter ->
                 TenantAllowList.isTenantAclType(filter.resourceTypeFilter())
                     && filter.resourceNameFilter() != null
- && !filter.resourceNameFilter().isEmpty()
+                    && !filter.resourceNameFilter().isEmpty()
                     && TenantAllowList.isExactPatternType(filter.patternTypeFilter()),
             _ ->
                 new DeleteAclsFilterResult()
@@ -220,9 +223,8 @@ final class ConfigAndAclRequestRewriter {
     }
     for (var filter : body.filters()) {
       var mapped =
-          aclMapper.filterToBroker(filter.resourceTypeFilter(),
-                  filter.resourceNameFilter(),
-                  filter.patternTypeFilter());
+          aclMapper.filterToBroker(
+              filter.resourceTypeFilter(), filter.resourceNameFilter(), filter.patternTypeFilter());
       filter.setResourceNameFilter(mapped.name()).setPatternTypeFilter(mapped.patternType());
     }
     return null;
