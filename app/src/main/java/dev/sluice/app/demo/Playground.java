@@ -11,6 +11,7 @@ import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
+import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.ProxyConfig;
@@ -111,8 +112,8 @@ public record Playground(int basePort, int managementPort) {
             "local",
             Optional.of(LOOPBACK),
             bootstrap,
-            bootstrap.port() + 1,
-            List.of(new NodeIdRange("nodes", 1, NODE_COUNT)),
+            new NodeRouting.ByPort(
+                bootstrap.port() + 1, List.of(new NodeIdRange("nodes", 1, NODE_COUNT))),
             HOST);
     return new VirtualClusterConfig(
         CLUSTER_NAMES.get(clusterIndex),

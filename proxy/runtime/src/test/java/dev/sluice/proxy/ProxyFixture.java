@@ -14,6 +14,7 @@ import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
+import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NetworkConfig;
@@ -224,8 +225,7 @@ public final class ProxyFixture implements AutoCloseable {
         "local",
         Optional.of(bindAddress),
         new Endpoint("127.0.0.1", firstPort),
-        firstPort + 1,
-        List.of(new NodeIdRange("all", 1, NODES)),
+        new NodeRouting.ByPort(firstPort + 1, List.of(new NodeIdRange("all", 1, NODES))),
         "127.0.0.1");
   }
 

@@ -127,9 +127,13 @@ final class GatewayConfigParser {
       entry
           .asText()
           .map(IpRange::parse)
-          .ifPresent(range -> range.ifPresentOrElse(
-              senders::add,
-              () -> entry.error("must be an IP address or a CIDR range, such as 192.0.2.0/24")));
+          .ifPresent(
+              range ->
+                  range.ifPresentOrElse(
+                      senders::add,
+                      () ->
+                          entry.error(
+                              "must be an IP address or a CIDR range, such as 192.0.2.0/24")));
     }
     if (senders.stream().anyMatch(range -> range.prefixLength() == 0)) {
       settings.warning(SENDERS_KEY, "trusts every sender, so any client can forge its address");
@@ -152,9 +156,7 @@ final class GatewayConfigParser {
                 section.getString("bindAddress"),
                 bootstrap.get(),
                 nodes,
-                section.getString("advertisedBrokerAddressPattern").orElse(advertisedHost),
-                Optional.empty(),
-                ProxyProtocol.DISABLED));
+                section.getString("advertisedBrokerAddressPattern").orElse(advertisedHost)));
     var advertisedKey =
         Stream.of("advertisedBrokerAddressPattern", "advertisedBootstrapAddress")
             .filter(section::has)
@@ -217,9 +219,7 @@ final class GatewayConfigParser {
                 section.getString("bindAddress"),
                 bootstrap.get(),
                 new NodeRouting.BySniHost(advertisedPort(section, pattern.get(), bootstrap.get())),
-                host,
-                Optional.empty(),
-                ProxyProtocol.DISABLED));
+                host));
     rejectWildcardAddress(section, "bootstrapAddress", bootstrap.get().host());
     warnIfUnreachable(section, config);
     ports.claimShared(section, config, SniHostPattern.of(config), owner);

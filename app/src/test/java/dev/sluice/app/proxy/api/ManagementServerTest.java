@@ -23,6 +23,7 @@ import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
+import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.ProxyConfig;
@@ -483,8 +484,7 @@ class ManagementServerTest {
             "local",
             Optional.of("127.0.0.1"),
             new Endpoint("localhost", port),
-            port + 1,
-            List.of(new NodeIdRange("default", 0, 0)),
+            new NodeRouting.ByPort(port + 1, List.of(new NodeIdRange("default", 0, 0))),
             "localhost");
     return new VirtualClusterConfig(
         name,

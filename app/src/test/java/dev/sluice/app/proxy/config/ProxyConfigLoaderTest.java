@@ -15,6 +15,7 @@ import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
+import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
@@ -67,9 +68,7 @@ class ProxyConfigLoaderTest {
                         new Endpoint("localhost", 9192),
                         new GatewayConfig.NodeRouting.ByPort(
                             9193, List.of(), 64, 9193, Optional.empty()),
-                        "localhost",
-                        Optional.empty(),
-                        GatewayConfig.ProxyProtocol.DISABLED)),
+                        "localhost")),
                 LimitsConfig.DEFAULT));
   }
 
@@ -164,8 +163,8 @@ class ProxyConfigLoaderTest {
                         "local",
                         Optional.of("127.0.0.1"),
                         new Endpoint("kafka.example", 9192),
-                        9300,
-                        List.of(new NodeIdRange("a", 0, 1), new NodeIdRange("b", 5, 5)),
+                        new NodeRouting.ByPort(
+                            9300, List.of(new NodeIdRange("a", 0, 1), new NodeIdRange("b", 5, 5))),
                         "broker-$(nodeId).kafka.example")),
                 new LimitsConfig(65_536, 7, 3, 2, OptionalLong.of(4L << 30))));
   }

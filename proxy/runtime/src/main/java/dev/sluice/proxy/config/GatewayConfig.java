@@ -37,42 +37,22 @@ public record GatewayConfig(
     trustedSenders = List.copyOf(trustedSenders);
   }
 
-  /** Creates a gateway that trusts no sender of PROXY protocol headers. */
+  /** Creates a plaintext gateway without the PROXY protocol. */
   public GatewayConfig(
       String name,
       Optional<String> bindAddress,
       Endpoint bootstrapAddress,
       NodeRouting nodeRouting,
-      String advertisedBrokerAddressPattern,
-      Optional<TlsConfig> tls,
-      ProxyProtocol proxyProtocol) {
+      String advertisedBrokerAddressPattern) {
     this(
         name,
         bindAddress,
         bootstrapAddress,
         nodeRouting,
         advertisedBrokerAddressPattern,
-        tls,
-        proxyProtocol,
-        List.of());
-  }
-
-  /** Creates a plaintext gateway with one port per node. */
-  public GatewayConfig(
-      String name,
-      Optional<String> bindAddress,
-      Endpoint bootstrapAddress,
-      int nodeStartPort,
-      List<NodeIdRange> nodeIdRanges,
-      String advertisedBrokerAddressPattern) {
-    this(
-        name,
-        bindAddress,
-        bootstrapAddress,
-        new NodeRouting.ByPort(nodeStartPort, nodeIdRanges),
-        advertisedBrokerAddressPattern,
         Optional.empty(),
-        ProxyProtocol.DISABLED);
+        ProxyProtocol.DISABLED,
+        List.of());
   }
 
   /** The scheme that maps a connection to a node. */

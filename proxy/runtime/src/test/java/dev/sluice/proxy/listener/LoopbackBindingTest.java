@@ -22,7 +22,6 @@ import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
-import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
@@ -189,8 +188,8 @@ class LoopbackBindingTest {
             "local",
             Optional.ofNullable(bindAddress),
             new Endpoint(host, port),
-            port + 1,
-            List.of(new NodeIdRange("all", 1, ProxyFixture.NODES)),
+            new NodeRouting.ByPort(
+                port + 1, List.of(new NodeIdRange("all", 1, ProxyFixture.NODES))),
             host);
     return ProxyFixture.clusterConfig(ProxyFixture.NAME, broker.endpoint(), port)
         .withGateways(List.of(gateway));
@@ -199,13 +198,12 @@ class LoopbackBindingTest {
   private VirtualClusterConfig sniCluster(String host, TlsConfig tls) {
     var gateway =
         new GatewayConfig(
-            "shared",
-            Optional.empty(),
-            new Endpoint(host, port),
-            new NodeRouting.BySniHost(port),
-            "broker-$(nodeId)." + host,
-            Optional.of(tls),
-            ProxyProtocol.DISABLED);
+                "shared",
+                Optional.empty(),
+                new Endpoint(host, port),
+                new NodeRouting.BySniHost(port),
+                "broker-$(nodeId)." + host)
+            .withTls(Optional.of(tls));
     return ProxyFixture.clusterConfig(host.substring(0, host.indexOf('.')), broker.endpoint(), port)
         .withGateways(List.of(gateway));
   }

@@ -27,8 +27,7 @@ class PortBindExceptionTest {
                   "local",
                   Optional.of(HOST),
                   new Endpoint(HOST, BOOTSTRAP_PORT),
-                  9193,
-                  List.of(new NodeIdRange("all", 0, 2)),
+                  new NodeRouting.ByPort(9193, List.of(new NodeIdRange("all", 0, 2))),
                   HOST)
               .withNodeRouting(
                   new NodeRouting.ByPort(9193, List.of(), 64, 9193, Optional.empty())));

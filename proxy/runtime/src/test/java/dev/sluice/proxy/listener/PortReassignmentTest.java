@@ -15,6 +15,7 @@ import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
+import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
@@ -167,8 +168,8 @@ class PortReassignmentTest {
             "local",
             Optional.of(bindAddress),
             new Endpoint(LOOPBACK, port),
-            port + 1,
-            List.of(new NodeIdRange("all", 1, ProxyFixture.NODES)),
+            new NodeRouting.ByPort(
+                port + 1, List.of(new NodeIdRange("all", 1, ProxyFixture.NODES))),
             LOOPBACK);
     return new VirtualClusterConfig(
         name,

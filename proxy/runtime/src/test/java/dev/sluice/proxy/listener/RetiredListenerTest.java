@@ -17,6 +17,7 @@ import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
+import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.reload.ReloadReport;
@@ -198,8 +199,7 @@ class RetiredListenerTest {
             gateway,
             Optional.of("127.0.0.1"),
             endpoint(port),
-            port + 1,
-            List.of(new NodeIdRange("all", 1, nodes)),
+            new NodeRouting.ByPort(port + 1, List.of(new NodeIdRange("all", 1, nodes))),
             "127.0.0.1");
     return new VirtualClusterConfig(
         name,

@@ -367,13 +367,12 @@ class SniPortTest {
         ProxyFixture.clusterConfig(name, broker.endpoint(), 1),
         List.of(
             new GatewayConfig(
-                "shared",
-                Optional.of("127.0.0.1"),
-                new Endpoint(name + ".example", port),
-                new NodeRouting.BySniHost(port),
-                "broker-$(nodeId)." + name + ".example",
-                Optional.of(tls.serverConfig(certificate)),
-                ProxyProtocol.DISABLED)));
+                    "shared",
+                    Optional.of("127.0.0.1"),
+                    new Endpoint(name + ".example", port),
+                    new NodeRouting.BySniHost(port),
+                    "broker-$(nodeId)." + name + ".example")
+                .withTls(Optional.of(tls.serverConfig(certificate)))));
   }
 
   private static VirtualClusterConfig withProxyProtocol(

@@ -4,10 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import java.security.cert.X509Certificate;
-import java.util.Base64;
-import java.time.temporal.ChronoUnit;
-import java.time.Instant;
 import ch.qos.logback.classic.Level;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
@@ -28,7 +24,6 @@ import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.cluster.RestartMode;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
-import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
@@ -45,8 +40,12 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -450,24 +449,22 @@ class TrustReloadTest {
   private static GatewayConfig gateway(String name, int port, @Nullable TlsConfig config) {
     var plain = ProxyFixture.gatewayConfig("127.0.0.1", port);
     return new GatewayConfig(
-        name,
-        plain.bindAddress(),
-        plain.bootstrapAddress(),
-        plain.nodeRouting(),
-        plain.advertisedBrokerAddressPattern(),
-        Optional.ofNullable(config),
-        ProxyProtocol.DISABLED);
+            name,
+            plain.bindAddress(),
+            plain.bootstrapAddress(),
+            plain.nodeRouting(),
+            plain.advertisedBrokerAddressPattern())
+        .withTls(Optional.ofNullable(config));
   }
 
   private GatewayConfig sniGateway(TlsConfig config) {
     return new GatewayConfig(
-        "shared",
-        Optional.of("127.0.0.1"),
-        new Endpoint("one.example", port),
-        new NodeRouting.BySniHost(port),
-        "broker-$(nodeId).one.example",
-        Optional.of(config),
-        ProxyProtocol.DISABLED);
+            "shared",
+            Optional.of("127.0.0.1"),
+            new Endpoint("one.example", port),
+            new NodeRouting.BySniHost(port),
+            "broker-$(nodeId).one.example")
+        .withTls(Optional.of(config));
   }
 
   private VirtualClusterConfig cluster(TlsConfig config) {

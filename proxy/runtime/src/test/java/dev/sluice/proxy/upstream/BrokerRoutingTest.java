@@ -16,6 +16,7 @@ import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
+import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -134,8 +135,7 @@ class BrokerRoutingTest {
               "local",
               Optional.of("127.0.0.1"),
               proxy.bootstrap(),
-              proxy.node(1).port(),
-              List.of(new NodeIdRange("all", 1, 1)),
+              new NodeRouting.ByPort(proxy.node(1).port(), List.of(new NodeIdRange("all", 1, 1))),
               "127.0.0.1");
       ProxyOperations.switchTo(
           proxy, withGateways(proxy.status().config(), List.of(gateway)), SwitchMode.HANDOVER);

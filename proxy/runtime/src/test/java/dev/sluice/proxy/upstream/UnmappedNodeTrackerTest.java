@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.GatewayConfig;
+import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import java.util.List;
 import java.util.Optional;
@@ -46,8 +47,8 @@ class UnmappedNodeTrackerTest {
             name,
             Optional.empty(),
             new Endpoint("localhost", 9192),
-            9193,
-            List.of(new GatewayConfig.NodeIdRange("brokers", start, end)),
+            new NodeRouting.ByPort(
+                9193, List.of(new GatewayConfig.NodeIdRange("brokers", start, end))),
             "localhost"));
   }
 }

@@ -15,6 +15,7 @@ import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.cluster.LifecycleListener;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
+import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -131,8 +132,7 @@ class ReloadScalabilityIT {
             "local",
             Optional.of("127.0.0.1"),
             new Endpoint("127.0.0.1", port),
-            port + 1,
-            List.of(new NodeIdRange("one", 1, 1)),
+            new NodeRouting.ByPort(port + 1, List.of(new NodeIdRange("one", 1, 1))),
             "127.0.0.1");
     return new VirtualClusterConfig(
         name,
