@@ -69,6 +69,9 @@ public final class ClientConnection {
   /** The registry before a switch, until the switch has been reported to it. */
   private @Nullable ConnectionRegistry previousRegistry;
 
+  /** The policy against which the connection was last checked. */
+  private @Nullable TrustPolicy checkedPolicy;
+
   ClientConnection(
       ConnectionRegistry registry,
       ConnectionLimiter limiter,
@@ -298,6 +301,7 @@ public final class ClientConnection {
    */
   void closeIfUntrusted() {
     var policy = registry.trustPolicy();
+    checkedPolicy = policy;
     if (policy != null) {
       checkClient(policy)
           .ifPresentOrElse(
@@ -444,6 +448,15 @@ public final class ClientConnection {
       if (!state.wasServed()) {
         state.markServed();
         registry.onFirstResponse(ClientConnection.this);
+      }
+    }
+
+    @Override
+    @SuppressWarnings("ReferenceEquality") // Comparing the policies' contents would be expensive.
+    public void onClientRead() {
+      // An event loop can handle a read before the task that a reload has submitted to it.
+      if (registry.trustPolicy() != checkedPolicy) {
+        closeIfUntrusted();
       }
     }
 

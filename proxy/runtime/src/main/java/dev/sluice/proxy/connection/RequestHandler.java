@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
 final class RequestHandler extends ChannelInboundHandlerAdapter {
 
   interface Listener extends ConnectionErrorListener {
+    /** Called before bytes from the client are handled, and may close the connection. */
+    void onClientRead();
+
     void onClientReadComplete();
 
     void onHandshakeFailure(Throwable failure);
@@ -89,6 +92,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
     var chunk = (ByteBuf) message;
+    listener.onClientRead();
     if (state.isClosing()) {
       chunk.release();
       return;
