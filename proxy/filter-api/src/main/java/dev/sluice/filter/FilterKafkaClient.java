@@ -39,4 +39,17 @@ public interface FilterKafkaClient {
    *     with {@link IllegalArgumentException} if the request is invalid.
    */
   CompletionStage<ApiMessage> send(ApiMessage request, short version);
+
+  /**
+   * Like {@link #send}, but sends the request to the given broker, such as a coordinator.
+   *
+   * <p>Each request opens a connection of the proxy's own, so cache the result. The connection
+   * authenticates with the target cluster's discovery credentials, if there are any, and never as
+   * the client. The request counts toward {@link #MAX_IN_FLIGHT_REQUESTS}, is limited by the
+   * proxy's connection timeouts instead of the filter's {@code timeout}, and may complete out of
+   * order. The response may have up to 4 MiB.
+   */
+  default CompletionStage<ApiMessage> sendTo(int nodeId, ApiMessage request, short version) {
+    return UNAVAILABLE.send(request, version);
+  }
 }

@@ -30,6 +30,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.RequestHeaderData;
@@ -38,7 +39,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends a filter's own requests to the upstream cluster, in order, over one lazily opened
- * connection. A timeout closes the connection, because later responses would be late too.
+ * connection. A timeout closes the connection, because later responses would be late too. A request
+ * for a particular broker has a connection of its own.
  *
  * <p>Requests may be submitted from any thread; all I/O runs on one event loop, but the filter's
  * callbacks never do.
@@ -77,8 +79,18 @@ public final class DefaultFilterKafkaClient implements FilterKafkaClient {
   }
 
   @Override
-  @SuppressWarnings("UndefinedEquals") // Futures are compared by identity on purpose.
   public CompletionStage<ApiMessage> send(ApiMessage request, short version) {
+    return submit(request, version, this::enqueue);
+  }
+
+  @Override
+  public CompletionStage<ApiMessage> sendTo(int nodeId, ApiMessage request, short version) {
+    return submit(request, version, call -> sendToBroker(nodeId, call));
+  }
+
+  @SuppressWarnings("UndefinedEquals") // Futures are compared by identity on purpose.
+  private CompletionStage<ApiMessage> submit(
+      ApiMessage request, short version, Consumer<Call> sender) {
     var future = new CompletableFuture<ApiMessage>();
     if (inFlightCount.incrementAndGet() > MAX_IN_FLIGHT_REQUESTS) {
       inFlightCount.decrementAndGet();
@@ -97,7 +109,14 @@ public final class DefaultFilterKafkaClient implements FilterKafkaClient {
     try {
       var frame = encode(clientId(filter), request, version);
       var call = new Call(request.apiKey(), version, frame, future);
-      eventLoop.execute(() -> enqueue(call));
+      eventLoop.execute(
+          () -> {
+            if (closed) {
+              call.fail(closedException());
+            } else {
+              sender.accept(call);
+            }
+          });
     } catch (IllegalArgumentException e) {
       future.completeExceptionally(e);
     } catch (RejectedExecutionException _) {
@@ -149,11 +168,19 @@ public final class DefaultFilterKafkaClient implements FilterKafkaClient {
     }
   }
 
+  private void sendToBroker(int nodeId, Call call) {
+    var response = upstream.send(nodeId, call.frame(), call::parse, eventLoop);
+    response.addListener(
+        _ -> {
+          if (response.isSuccess()) {
+            call.future().complete(response.getNow());
+          } else {
+            call.fail(newException("broker " + nodeId + ": " + response.cause().getMessage()));
+          }
+        });
+  }
+
   private void enqueue(Call call) {
-    if (closed) {
-      call.fail(closedException());
-      return;
-    }
     var timer =
         eventLoop.schedule(
             () -> onTimeout(call), filter.timeout().toMillis(), TimeUnit.MILLISECONDS);

@@ -7,6 +7,7 @@ import dev.sluice.filter.ClientIdentity;
 import dev.sluice.filter.CloseConnection;
 import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.FilterExecutor;
+import dev.sluice.filter.FilterKafkaClient;
 import dev.sluice.filter.Forward;
 import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.RequestHeader;
@@ -33,6 +34,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
@@ -89,13 +91,12 @@ public final class FilterChainInvocation {
     var executor = new TaskExecutor();
     this.contexts = new ArrayList<>(chain.size());
     for (int i = 0; i < chain.size(); i++) {
-      int senderIndex = i;
       contexts.add(
           new FilterContext(
               header,
               connection.clientAddress(),
               connection.clientIdentity(),
-              (request, version) -> sendUpstream(senderIndex, request, version),
+              new UpstreamClient(i),
               executor));
     }
   }
@@ -164,31 +165,66 @@ public final class FilterChainInvocation {
   }
 
   /**
-   * The request passes the later filters, so that the sender sees the same names as in client
-   * traffic.
+   * Sends one filter's requests through the later filters, so that it sees the same names as in
+   * client traffic.
    */
-  private CompletionStage<ApiMessage> sendUpstream(
-      int senderIndex, ApiMessage request, short version) {
-    var copy = (ApiMessage) request.duplicate();
-    var clientId = DefaultFilterKafkaClient.clientId(chain.entry(senderIndex).config());
-    var nested =
-        new FilterChainInvocation(
-            chain,
-            new RequestHeader(request.apiKey(), version, -1, clientId),
-            connection,
-            senderIndex + 1);
-    var resumeTimeout = suspendTimeout();
-    return completedFuture(copy)
-        .thenComposeAsync(nested::filterRequest, chain.executor())
-        .thenCompose(
-            result ->
-                result.shortCircuit()
-                    ? completedFuture(result.body())
-                    : connection
-                        .send(DefaultFilterKafkaClient.encode(clientId, result.body(), version))
-                        .thenComposeAsync(nested::onUpstreamResponse, chain.executor()))
-        // Failures come from the event loop, on which the sender's callbacks must not run.
-        .whenCompleteAsync((_, _) -> resumeTimeout.run(), chain.executor());
+  private final class UpstreamClient implements FilterKafkaClient {
+    private final int senderIndex;
+
+    UpstreamClient(int senderIndex) {
+      this.senderIndex = senderIndex;
+    }
+
+    @Override
+    public CompletionStage<ApiMessage> send(ApiMessage request, short version) {
+      return filterAndSend(
+          request,
+          version,
+          (body, nested) ->
+              connection
+                  .send(DefaultFilterKafkaClient.encode(clientId(), body, version))
+                  .thenComposeAsync(nested::onUpstreamResponse, chain.executor()));
+    }
+
+    @Override
+    public CompletionStage<ApiMessage> sendTo(int nodeId, ApiMessage request, short version) {
+      return filterAndSend(
+          request,
+          version,
+          (body, nested) ->
+              chain
+                  .entry(senderIndex)
+                  .kafkaClient()
+                  .sendTo(nodeId, body, version)
+                  .thenComposeAsync(nested::filterResponse, chain.executor()));
+    }
+
+    private CompletionStage<ApiMessage> filterAndSend(
+        ApiMessage request,
+        short version,
+        BiFunction<ApiMessage, FilterChainInvocation, CompletionStage<ApiMessage>> sender) {
+      var copy = (ApiMessage) request.duplicate();
+      var nested =
+          new FilterChainInvocation(
+              chain,
+              new RequestHeader(request.apiKey(), version, -1, clientId()),
+              connection,
+              senderIndex + 1);
+      var resumeTimeout = suspendTimeout();
+      return completedFuture(copy)
+          .thenComposeAsync(nested::filterRequest, chain.executor())
+          .thenCompose(
+              result ->
+                  result.shortCircuit()
+                      ? completedFuture(result.body())
+                      : sender.apply(result.body(), nested))
+          // Failures come from the event loop, on which the sender's callbacks must not run.
+          .whenCompleteAsync((_, _) -> resumeTimeout.run(), chain.executor());
+    }
+
+    private String clientId() {
+      return DefaultFilterKafkaClient.clientId(chain.entry(senderIndex).config());
+    }
   }
 
   /** Stops counting toward the filter's timeout until the returned action runs. */

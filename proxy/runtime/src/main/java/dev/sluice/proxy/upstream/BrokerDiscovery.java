@@ -6,6 +6,9 @@ import dev.sluice.protocol.MetadataProbeCodec.ClusterMetadata;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.SocketChannels;
 import dev.sluice.proxy.net.TlsContexts;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
@@ -17,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,7 +46,11 @@ final class BrokerDiscovery {
   private final BrokerProber prober;
   private final boolean usesTls;
   private final boolean usesSasl;
-  private final @Nullable SaslMetadataClient saslClient;
+  private final @Nullable SaslBrokerClient saslClient;
+
+  /** Separate from {@link #saslClient}, so that filters cannot delay discovery. */
+  private final @Nullable SaslBrokerClient filterSaslClient;
+
   private final Promise<Void> firstDiscovery;
 
   /** The failure of the last attempt with credentials. */
@@ -74,10 +82,9 @@ final class BrokerDiscovery {
     this.prober = prober;
     this.usesTls = usesTls;
     this.usesSasl = credentials.isPresent() && credentials.get().usesSasl();
-    this.saslClient =
-        credentials.isPresent()
-            ? new SaslMetadataClient(credentials.get(), network.config().connectTimeout())
-            : null;
+    var timeout = network.config().connectTimeout();
+    this.saslClient = credentials.map(c -> new SaslBrokerClient(c, timeout)).orElse(null);
+    this.filterSaslClient = credentials.map(c -> new SaslBrokerClient(c, timeout)).orElse(null);
     this.firstDiscovery = network.controlExecutor().newPromise();
   }
 
@@ -184,13 +191,16 @@ final class BrokerDiscovery {
 
   /** Returns whether the last attempt failed because of the credentials. Thread-safe. */
   boolean credentialsRejected() {
-    return failure instanceof SaslMetadataClient.CredentialsRejectedException;
+    return failure instanceof SaslBrokerClient.CredentialsRejectedException;
   }
 
   void close() {
     closed = true;
     if (saslClient != null) {
       saslClient.close();
+    }
+    if (filterSaslClient != null) {
+      filterSaslClient.close();
     }
   }
 
@@ -244,8 +254,7 @@ final class BrokerDiscovery {
       return;
     }
     var channel = connectFuture.getNow();
-    channel.config().setAutoRead(true);
-    fetchMetadata(channel)
+    send(channel, saslClient, MetadataProbeCodec::metadataRequest, MetadataProbeCodec::parse)
         .addListener(
             (Future<ClusterMetadata> response) -> {
               try {
@@ -257,23 +266,35 @@ final class BrokerDiscovery {
             });
   }
 
-  private Future<ClusterMetadata> fetchMetadata(Channel channel) {
-    var client = saslClient;
+  /** Sends a filter's request to the broker of a new channel, which the caller must close. */
+  <T> Future<T> sendForFilter(Channel channel, ByteBuf request, BrokerClient.Parser<T> parser) {
+    return send(channel, filterSaslClient, _ -> request, parser);
+  }
+
+  private static <T> Future<T> send(
+      Channel channel,
+      @Nullable SaslBrokerClient client,
+      Function<ByteBufAllocator, ByteBuf> request,
+      BrokerClient.Parser<T> parser) {
+    channel.config().setAutoRead(true);
     if (client == null) {
-      return BrokerClient.probe(
-          channel, MetadataProbeCodec::metadataRequest, MetadataProbeCodec::parse);
+      return BrokerClient.probe(channel, request, parser);
     }
     var server = BrokerRouteVerifier.of(channel).endpoint();
     var address = (InetSocketAddress) channel.remoteAddress();
-    Promise<ClusterMetadata> result = channel.eventLoop().newPromise();
+    Promise<T> result = channel.eventLoop().newPromise();
     // Kafka's client would take another protocol's response for the length of a huge frame.
     BrokerClient.probe(channel, MetadataProbeCodec::apiVersionsRequest, _ -> true)
         .addListener(
             probe -> {
               channel.close();
               if (probe.isSuccess() && address != null) {
+                var frame = request.apply(channel.alloc());
+                var bytes = ByteBufUtil.getBytes(frame);
+                frame.release();
                 PromiseNotifier.cascade(
-                    client.fetch(server, address.getAddress(), channel.eventLoop()), result);
+                    client.send(server, address.getAddress(), bytes, parser, channel.eventLoop()),
+                    result);
               } else if (!probe.isSuccess() && SocketChannels.isNegotiationFailure(probe.cause())) {
                 result.setFailure(probe.cause());
               } else {

@@ -65,6 +65,10 @@ public final class BrokerRouteVerifier {
     return endpoint;
   }
 
+  boolean isVerified() {
+    return state == State.VERIFIED;
+  }
+
   void requireVerification() {
     state = State.UNVERIFIED;
   }

@@ -10,11 +10,14 @@ import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.net.HostResolver;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.TlsContexts;
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.handler.ssl.SslContext;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
+import io.netty.util.concurrent.PromiseNotifier;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -242,6 +245,33 @@ public final class UpstreamCluster {
     } else {
       afterDiscovery(eventLoop, () -> connectToBroker(node.getAsInt(), false, eventLoop, result));
     }
+    return result;
+  }
+
+  /**
+   * Sends one request to a broker on a new connection, with the discovery credentials if there are
+   * any. Call on the event loop.
+   *
+   * @param request a length-prefixed frame that needs no release
+   */
+  public <T> Future<T> send(
+      int nodeId, ByteBuf request, BrokerClient.Parser<T> parser, EventLoop eventLoop) {
+    Promise<T> result = eventLoop.newPromise();
+    connect(OptionalInt.of(nodeId), eventLoop)
+        .addListener(
+            (Future<Channel> attempt) -> {
+              if (!attempt.isSuccess()) {
+                result.setFailure(attempt.cause());
+                return;
+              }
+              var channel = attempt.getNow();
+              result.addListener(_ -> channel.close());
+              if (BrokerRouteVerifier.of(channel).isVerified()) {
+                PromiseNotifier.cascade(discovery.sendForFilter(channel, request, parser), result);
+              } else {
+                result.setFailure(new IOException("its address is unknown"));
+              }
+            });
     return result;
   }
 

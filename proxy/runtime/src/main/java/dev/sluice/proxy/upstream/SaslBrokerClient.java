@@ -2,12 +2,7 @@ package dev.sluice.proxy.upstream;
 
 import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.protocol.MalformedFrameException;
-import dev.sluice.protocol.MetadataProbeCodec;
-import dev.sluice.protocol.MetadataProbeCodec.ClusterMetadata;
-import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
-import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
@@ -29,15 +24,15 @@ import org.apache.kafka.common.utils.internals.LogContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fetches metadata with the discovery credentials, on a connection that carries nothing else.
+ * Sends requests with the discovery credentials, one at a time and each on a new connection.
  *
  * <p>Kafka's network layer authenticates, so every mechanism of the Java client works. Unlike an
- * Admin client, this class asks only the server that {@link BrokerProber} has chosen, so a hung
- * broker does not delay it. The login is kept between requests.
+ * Admin client, this class asks only the server that the caller has chosen, so a hung broker does
+ * not delay it. The login is kept between requests.
  *
  * <p>Thread-safe. No method blocks; each request runs on a virtual thread.
  */
-final class SaslMetadataClient implements AutoCloseable {
+final class SaslBrokerClient implements AutoCloseable {
 
   /** Indicates that the login failed or that a broker rejected the credentials. */
   static final class CredentialsRejectedException extends IOException {
@@ -61,28 +56,38 @@ final class SaslMetadataClient implements AutoCloseable {
   /**
    * Creates a client that logs in on its first request.
    *
-   * @param timeout the limit for connecting, authenticating and receiving the response
+   * @param timeout the limit for waiting for earlier requests, connecting, authenticating and
+   *     receiving the response
    */
-  SaslMetadataClient(DiscoveryCredentials credentials, Duration timeout) {
+  SaslBrokerClient(DiscoveryCredentials credentials, Duration timeout) {
     this.credentials = credentials;
     this.timeout = timeout;
   }
 
   /**
-   * Sends one Metadata request to an address of a server.
+   * Sends one request to an address of a server.
    *
+   * @param request a length-prefixed frame
    * @return a future on the event loop; it fails with an exception that contains no secret
    */
-  Future<ClusterMetadata> fetch(Endpoint server, InetAddress address, EventLoop eventLoop) {
-    Promise<ClusterMetadata> result = eventLoop.newPromise();
+  <T> Future<T> send(
+      Endpoint server,
+      InetAddress address,
+      byte[] request,
+      BrokerClient.Parser<T> parser,
+      EventLoop eventLoop) {
+    long startNanos = System.nanoTime();
+    Promise<T> result = eventLoop.newPromise();
     Thread.ofVirtual()
         .name("broker-discovery")
         .start(
             () -> {
               Runnable completion;
               try {
-                var metadata = fetchBlocking(server, address);
-                completion = () -> result.setSuccess(metadata);
+                var response =
+                    parser.parse(
+                        Unpooled.wrappedBuffer(sendBlocking(server, address, request, startNanos)));
+                completion = () -> result.setSuccess(response);
               } catch (CredentialsRejectedException e) {
                 completion = () -> result.setFailure(e);
               } catch (Throwable t) {
@@ -98,10 +103,14 @@ final class SaslMetadataClient implements AutoCloseable {
     return result;
   }
 
-  private synchronized ClusterMetadata fetchBlocking(Endpoint server, InetAddress address)
-      throws IOException, MalformedFrameException {
+  private synchronized ByteBuffer sendBlocking(
+      Endpoint server, InetAddress address, byte[] request, long startNanos) throws IOException {
     if (closed) {
       throw new IOException("discovery has stopped");
+    }
+    long waitedNanos = System.nanoTime() - startNanos;
+    if (waitedNanos >= timeout.toNanos()) {
+      throw timedOut();
     }
     var current = selector == null ? logIn() : selector;
     selector = current;
@@ -113,7 +122,7 @@ final class SaslMetadataClient implements AutoCloseable {
           new InetSocketAddress(named, server.port()),
           Selectable.USE_DEFAULT_BUFFER_SIZE,
           Selectable.USE_DEFAULT_BUFFER_SIZE);
-      return exchange(current, server);
+      return exchange(current, server, request, timeout.toNanos() - waitedNanos);
     } catch (CredentialsRejectedException e) {
       logOut(); // The next attempt gets a new token and reads a rotated keytab or keystore.
       throw e;
@@ -141,19 +150,18 @@ final class SaslMetadataClient implements AutoCloseable {
     }
   }
 
-  private ClusterMetadata exchange(Selector current, Endpoint server)
-      throws IOException, MalformedFrameException {
+  private ByteBuffer exchange(Selector current, Endpoint server, byte[] request, long timeoutNanos)
+      throws IOException {
     long startNanos = System.nanoTime();
     boolean sent = false;
-    while (!closed && System.nanoTime() - startNanos < timeout.toNanos()) {
+    while (!closed && System.nanoTime() - startNanos < timeoutNanos) {
       if (!sent && current.isChannelReady(CONNECTION_ID)) {
-        current.send(new NetworkSend(CONNECTION_ID, new ByteBufferSend(metadataRequest())));
+        current.send(new NetworkSend(CONNECTION_ID, new ByteBufferSend(ByteBuffer.wrap(request))));
         sent = true;
       }
       current.poll(POLL_TIMEOUT_MS);
       if (!current.completedReceives().isEmpty()) {
-        var response = current.completedReceives().iterator().next().payload();
-        return MetadataProbeCodec.parse(Unpooled.wrappedBuffer(response));
+        return current.completedReceives().iterator().next().payload();
       }
       var disconnect = current.disconnected().get(CONNECTION_ID);
       if (disconnect != null) {
@@ -163,16 +171,11 @@ final class SaslMetadataClient implements AutoCloseable {
             : rejected("authentication with " + server + " failed", cause);
       }
     }
-    throw new IOException("no response within " + DurationFormat.format(timeout));
+    throw timedOut();
   }
 
-  private static ByteBuffer metadataRequest() {
-    var request = MetadataProbeCodec.metadataRequest(UnpooledByteBufAllocator.DEFAULT);
-    try {
-      return ByteBuffer.wrap(ByteBufUtil.getBytes(request));
-    } finally {
-      request.release();
-    }
+  private IOException timedOut() {
+    return new IOException("no response within " + DurationFormat.format(timeout));
   }
 
   private CredentialsRejectedException rejected(String what, Throwable cause) {
