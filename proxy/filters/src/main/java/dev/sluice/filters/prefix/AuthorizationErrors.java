@@ -37,7 +37,7 @@ final class AuthorizationErrors {
   }
 
   /** Kafka can wrap a request of any API only by parsing it. */
-  private static ApiMessage errorResponse(ApiMessage request, short version, Errors error) {
+  static ApiMessage errorResponse(ApiMessage request, short version, Errors error) {
     var bytes = MessageUtil.toByteBufferAccessor(request, version);
     return AbstractRequest.parseRequest(ApiKeys.forId(request.apiKey()), version, bytes)
         .request

@@ -7,7 +7,9 @@ import dev.sluice.filter.Forward;
 import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.ResponseFilterResult;
 import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
 
 /** Restricts a virtual cluster to one tenant's resources. Thread-safe. */
 final class TopicPrefixFilter implements Filter {
@@ -16,9 +18,11 @@ final class TopicPrefixFilter implements Filter {
   private final RewriterTable responseRewriters = new RewriterTable();
 
   private final TopicIdGuard topicIdGuard;
+  private final ProducerIdGuard producerIdGuard;
 
   TopicPrefixFilter(TenantPrefix prefix) {
     topicIdGuard = new TopicIdGuard(prefix);
+    producerIdGuard = new ProducerIdGuard(prefix);
     new TopicRequestRewriter(prefix).addTo(requestRewriters);
     new TransactionRequestRewriter(prefix).addTo(requestRewriters);
     new GroupRequestRewriter(prefix).addTo(requestRewriters);
@@ -33,7 +37,10 @@ final class TopicPrefixFilter implements Filter {
 
   @Override
   public ApiSelector selector() {
-    var selector = TopicIdField.MESSAGES_WITHOUT_NAMES.or(TenantAllowList.selector());
+    var selector =
+        TopicIdField.MESSAGES_WITHOUT_NAMES
+            .or(TenantAllowList.selector())
+            .or(ProducerIdGuard.SELECTOR);
     for (var range : requestRewriters.ranges()) {
       selector = selector.withRequests(range.key(), range.minVersion(), range.maxVersion());
     }
@@ -49,14 +56,36 @@ final class TopicPrefixFilter implements Filter {
         TenantAllowList.allows(request, context.apiVersion())
             ? requestRewriters.apply(request, context)
             : AuthorizationErrors.responseTo(request, context.apiVersion());
-    return response == null
-        ? topicIdGuard.onRequest(context, request)
-        : RequestFilterResult.shortCircuit(response);
+    if (response != null) {
+      return RequestFilterResult.shortCircuit(response);
+    }
+    if (request instanceof TxnOffsetCommitRequestData commit) {
+      return onTxnOffsetCommit(context, commit);
+    }
+    producerIdGuard.onRequest(context, request);
+    return topicIdGuard.onRequest(context, request);
+  }
+
+  private CompletionStage<RequestFilterResult> onTxnOffsetCommit(
+      FilterContext context, TxnOffsetCommitRequestData request) {
+    return producerIdGuard
+        .verify(context, request)
+        .thenCompose(
+            error -> {
+              if (error == Errors.NONE) {
+                return topicIdGuard.onRequest(context, request);
+              }
+              var response =
+                  AuthorizationErrors.errorResponse(request, context.apiVersion(), error);
+              responseRewriters.apply(response, context);
+              return RequestFilterResult.shortCircuit(response);
+            });
   }
 
   @Override
   public CompletionStage<ResponseFilterResult> onResponse(
       FilterContext context, ApiMessage response) {
+    producerIdGuard.onResponse(context, response);
     return topicIdGuard
         .onResponse(context, response)
         .thenApply(

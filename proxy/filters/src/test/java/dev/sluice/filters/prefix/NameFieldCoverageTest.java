@@ -9,6 +9,7 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -184,6 +185,7 @@ class NameFieldCoverageTest {
   private static FilterContext newContext(ApiKeys key, short version) {
     return new FilterContext(
         new RequestHeader(key.id, version, 1, "client"),
-        InetSocketAddress.createUnresolved("client", 1));
+        InetSocketAddress.createUnresolved("client", 1),
+        (_, _) -> CompletableFuture.completedFuture(ProducerIdGuardTest.apiVersions(5, true)));
   }
 }

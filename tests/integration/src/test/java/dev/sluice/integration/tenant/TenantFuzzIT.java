@@ -121,9 +121,7 @@ class TenantFuzzIT {
         fuzzer.run(ALL_APIS, rounds, mutations);
         fuzzer.checkCoverage();
       }
-      if (kafka4) {
-        victim.commitTransaction();
-      }
+      victim.commitTransaction();
     }
 
     TenantFuzzer fuzzer(String virtualCluster, long seed) {

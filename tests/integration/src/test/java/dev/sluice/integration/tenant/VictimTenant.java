@@ -132,7 +132,7 @@ final class VictimTenant implements AutoCloseable {
           FIND_COORDINATOR, 6, FieldValues.of("CoordinatorKeys", key, "KeyType", type));
     }
     createClassicGroups();
-    transaction = createTransactions(kafka4);
+    transaction = createTransactions();
     if (kafka4) {
       createKafka4Groups();
     }
@@ -190,7 +190,7 @@ final class VictimTenant implements AutoCloseable {
     addGroupTarget("b.empty", empty);
   }
 
-  private FieldValues createTransactions(boolean kafka4) {
+  private FieldValues createTransactions() {
     requests.initProducer(orders.with("transactionalId", "b." + MARKER));
     var producer =
         requests.beginTransaction(
@@ -200,11 +200,8 @@ final class VictimTenant implements AutoCloseable {
     broker.sendUntilSuccess(PRODUCE, 9, ValidRequests.withTransactionalRecord(producer, MARKER));
     broker.sendUntilSuccess(TXN_OFFSET_COMMIT, 3, producer);
     producerId = watch("b.payments", DESCRIBE_TRANSACTIONS, 0, producer).get("producerId").asLong();
-    // The producer's epoch in this shared partition decides whether its transaction can end. Kafka
-    // 3.9 lets any client raise it, which docs/design/security.md lists as a limitation.
-    if (kafka4) {
-      watch("offsets", DESCRIBE_PRODUCERS, 0, DEFAULTS.with("topicName", "__consumer_offsets"));
-    }
+    // The producer's epoch in this shared partition decides whether its transaction can end.
+    watch("offsets", DESCRIBE_PRODUCERS, 0, DEFAULTS.with("topicName", "__consumer_offsets"));
     for (int epoch = 0; epoch < 2; epoch++) {
       var target =
           ValidRequests.withTransactionalRecord(ValidRequests.producer(producerId, epoch), "x");
