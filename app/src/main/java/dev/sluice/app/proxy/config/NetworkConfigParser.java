@@ -17,7 +17,7 @@ final class NetworkConfigParser {
             .getDuration(section.keyOrAlias("idleTimeout", "authenticatedIdleTimeout"))
             .orElse(NetworkConfig.DEFAULT_IDLE_TIMEOUT),
         section
-            .getDuration("authenticationTimeout")
+            .getDuration(section.keyOrAlias("authenticationTimeout", "unauthenticatedIdleTimeout"))
             .orElse(NetworkConfig.DEFAULT_AUTHENTICATION_TIMEOUT),
         section
             .getDuration("partialFrameTimeout")

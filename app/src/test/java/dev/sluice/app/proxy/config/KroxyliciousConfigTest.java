@@ -94,7 +94,7 @@ class KroxyliciousConfigTest {
           target  | tls: { trust: null }                                 | must be a mapping
           target  | tls: { protocols: { deny: [ a ], denied: [ b ] } }   | set only one
           root    | proxyProtocol: { mode: sometimes }                   | must be required, allowed
-          root    | network: { proxy: { unauthenticatedIdleTimeout: 5s } } | replaced by authenticationTimeout
+          root    | network: { proxy: { unauthenticatedIdleTimeout: 5s, authenticationTimeout: 5s } } | set only one
           root    | proxyProtocol: {}                                    | missing required key 'mode'
           cluster | logFrame: true                                       | did you mean 'logFrames'?
           cluster | topicNameCache: { maxSise: 5 }                       | did you mean 'maxSize'?
