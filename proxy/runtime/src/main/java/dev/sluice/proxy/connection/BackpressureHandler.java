@@ -30,13 +30,6 @@ final class BackpressureHandler extends ChannelDuplexHandler {
   /** The TLS decoder's buffer holds a read and a partial record, and grows in powers of two. */
   private static final int MAX_TLS_READ_BYTES = 192 * 1024;
 
-  /**
-   * The bytes that the kernel may queue beyond those in transit while the budget is used up (epoll
-   * only). By default it queues 4 MiB for a peer that has stopped reading, out of a limit that all
-   * sockets of the host share.
-   */
-  private static final long MAX_UNSENT_BYTES = 64 * 1024;
-
   private static final int WRITABILITY_INDEX = 1;
 
   private final ConnectionState state;
@@ -45,7 +38,7 @@ final class BackpressureHandler extends ChannelDuplexHandler {
   private final StreamedBytes undecrypted;
 
   private boolean awaitingFlush;
-  private boolean unsentBytesLimited;
+  private long unsentBytesLimit;
 
   /** The TLS decoder's buffer during a read. Not retained. */
   private @Nullable ByteBuf tlsInput;
@@ -98,13 +91,11 @@ final class BackpressureHandler extends ChannelDuplexHandler {
 
   @Override
   public void flush(ChannelHandlerContext ctx) throws Exception {
-    boolean exhausted = state.context().memory().isStreamingExhausted();
-    if (exhausted != unsentBytesLimited && ctx.channel().isActive()) {
-      unsentBytesLimited = exhausted;
-      // Zero restores the kernel's default, which needs fewer system calls.
-      ctx.channel()
-          .config()
-          .setOption(EpollChannelOption.TCP_NOTSENT_LOWAT, exhausted ? MAX_UNSENT_BYTES : 0);
+    long limit = state.context().memory().unsentBytesLimit();
+    if (limit != unsentBytesLimit && ctx.channel().isActive()) {
+      unsentBytesLimit = limit;
+      // Only the epoll transport has this option; others ignore it.
+      ctx.channel().config().setOption(EpollChannelOption.TCP_NOTSENT_LOWAT, limit);
     }
     ctx.flush();
     var outbound = ctx.channel().unsafe().outboundBuffer();
@@ -143,7 +134,13 @@ final class BackpressureHandler extends ChannelDuplexHandler {
   }
 
   @Override
+  public void handlerAdded(ChannelHandlerContext ctx) {
+    state.context().memory().addSockets(1);
+  }
+
+  @Override
   public void handlerRemoved(ChannelHandlerContext ctx) {
+    state.context().memory().addSockets(-1);
     undecrypted.set(0);
   }
 

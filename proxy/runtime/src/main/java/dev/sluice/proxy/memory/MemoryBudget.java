@@ -3,6 +3,7 @@ package dev.sluice.proxy.memory;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -17,10 +18,16 @@ public final class MemoryBudget {
   /** More than a socket buffer, so that one client that closes cannot cause an overrun. */
   private static final long MIN_OVERRUN_BYTES = 8 << 20;
 
+  private static final long MIN_UNSENT_BYTES = 64 << 10;
+
+  /** Linux's default maximum size of a send buffer. */
+  private static final long KERNEL_UNSENT_BYTES = 4 << 20;
+
   private final Map<MemoryPurpose, MemoryPool> pools = newPools(false);
   private final Map<MemoryPurpose, MemoryPool> overflowPools;
   private final AtomicLong streamedBytes = new AtomicLong();
   private final AtomicLong reservedBytes = new AtomicLong();
+  private final AtomicInteger sockets = new AtomicInteger();
 
   private volatile long limit;
 
@@ -74,6 +81,25 @@ public final class MemoryBudget {
   /** Records a change in the streamed bytes that a connection holds. */
   public void addStreamed(long delta) {
     streamedBytes.addAndGet(delta);
+  }
+
+  /** Records a change in the number of open client and broker sockets. */
+  public void addSockets(int delta) {
+    sockets.addAndGet(delta);
+  }
+
+  /**
+   * Returns how many unsent bytes the kernel may queue for each socket, or zero for no limit.
+   *
+   * <p>All sockets of a host share the kernel's {@code tcp_mem}, and peers that stop reading could
+   * otherwise fill it. The sockets divide a quarter of the budget, rounded down to a power of two
+   * so that the result rarely changes. A lower limit costs more system calls.
+   */
+  public long unsentBytesLimit() {
+    long perSocket = limit / 4 / Math.max(1, sockets.get());
+    return perSocket >= KERNEL_UNSENT_BYTES
+        ? 0
+        : Math.max(MIN_UNSENT_BYTES, Long.highestOneBit(perSocket));
   }
 
   /** Returns whether connections must limit themselves to small reads. */

@@ -28,6 +28,8 @@ import io.netty.channel.epoll.Epoll;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -105,6 +107,42 @@ class MemoryLimitTest {
       }
       assertThat(proxy.limitReachedCount(LimitType.MAX_MEMORY, "other")).isZero();
     }
+  }
+
+  @Test
+  void shouldLimitWhatKernelQueuesForClientsThatStopReading() throws Exception {
+    assumeTrue(Epoll.isAvailable(), "SKIPPED: requires epoll");
+    int readers = 4;
+    var response = KafkaFrames.opaqueResponse(1, 8 * MIB);
+    try (var broker = new StubBroker(client -> respondToAll(client, response));
+        var proxy = start(broker, NetworkConfig.DEFAULT);
+        var clients = new Clients()) {
+      for (int i = 0; i < readers; i++) {
+        var _ = clients.add(slowReader(proxy)).write(KafkaFrames.heartbeat(1));
+      }
+      await()
+          .until(
+              () ->
+                  connections(proxy).filter(next -> !next.clientChannel().isWritable()).count()
+                      == readers);
+
+      // By default, the kernel queues up to 4 MiB for each of them.
+      assertThat(sendQueueBytes(proxy.bootstrap().port())).isBetween(1L, 2L * SHARE);
+    }
+  }
+
+  /** Adds up the kernel's send queues of the sockets with the given local port. */
+  private static long sendQueueBytes(int localPort) throws IOException {
+    long total = 0;
+    for (var table : List.of(Path.of("/proc/net/tcp"), Path.of("/proc/net/tcp6"))) {
+      for (var line : Files.exists(table) ? Files.readAllLines(table) : List.<String>of()) {
+        var columns = line.strip().split(" +", -1);
+        if (columns[1].endsWith(":%04X".formatted(localPort))) {
+          total += Long.parseLong(columns[4].substring(0, columns[4].indexOf(':')), 16);
+        }
+      }
+    }
+    return total;
   }
 
   @Test

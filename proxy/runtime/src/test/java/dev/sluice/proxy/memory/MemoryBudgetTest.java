@@ -34,6 +34,20 @@ class MemoryBudgetTest {
   }
 
   @Test
+  void shouldLowerUnsentBytesLimitAsSocketsOpen() {
+    var budget = manager.register(OptionalLong.of(128 << 20));
+
+    budget.addSockets(8);
+    assertThat(budget.unsentBytesLimit()).isZero();
+    budget.addSockets(92);
+    assertThat(budget.unsentBytesLimit()).isEqualTo(256 << 10);
+    budget.addSockets(3_900);
+    assertThat(budget.unsentBytesLimit()).isEqualTo(64 << 10);
+    budget.addSockets(-4_000);
+    assertThat(budget.unsentBytesLimit()).isZero();
+  }
+
+  @Test
   void shouldGrantInOrderWithoutDelayingOtherPurposesOrBudgets() {
     var held = first.reserve(REQUEST, 60);
     var large = first.reserve(REQUEST, 100);

@@ -39,11 +39,15 @@ import org.junit.jupiter.params.provider.ValueSource;
  *
  * <p>Each virtual cluster has its own broker. The attacker and its broker stand for other machines,
  * so they run at idle priority. The proxy has not seen an attack before the measurement starts.
+ *
+ * <p>With {@code -Disolation.bypassProxy=true}, the audit connects directly to its broker. This
+ * control shows the pauses that the audited clients and their broker have on a busy machine.
  */
 @Tag("acceptance")
 class IsolationBenchmarkIT {
 
   private static final int PHASE_SECONDS = Integer.getInteger("isolation.seconds", 30);
+  private static final boolean BYPASS_PROXY = Boolean.getBoolean("isolation.bypassProxy");
   private static final LoadProfile LOAD = new LoadProfile(50, 200);
   private static final long TARGET_PAUSE_MS = 100;
 
@@ -76,7 +80,7 @@ class IsolationBenchmarkIT {
         assertThat(readMessage(attacker)).isEqualTo("ready");
         CpuScheduling.setIdlePriority(attacker.pid());
         CpuScheduling.setIdlePriority(attackedKafka.node(1).pid());
-        measure(attacker, tenants);
+        measure(attacker, BYPASS_PROXY ? kafka.bootstrapServers() : "127.0.0.1:" + port, tenants);
       } finally {
         attacker.destroyForcibly();
         Files.writeString(Path.of("target", "isolation-" + tenants + ".log"), proxy.output());
@@ -85,8 +89,9 @@ class IsolationBenchmarkIT {
     }
   }
 
-  private void measure(Process attacker, boolean tenants) throws Exception {
-    var config = AuditConfig.of("127.0.0.1:" + port).withLoad(LOAD);
+  private void measure(Process attacker, String bootstrapServers, boolean tenants)
+      throws Exception {
+    var config = AuditConfig.of(bootstrapServers).withLoad(LOAD);
     // Otherwise the pauses of cold JVMs would inflate the baseline.
     try (var warmUp = Audit.start(config, new LogbackSource())) {
       assertThat(warmUp.warmUp(System.out::println)).as("clients without progress").isEmpty();
