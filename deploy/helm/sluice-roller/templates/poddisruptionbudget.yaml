@@ -1,0 +1,14 @@
+{{- if .Values.podDisruptionBudget.enabled }}
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ include "sluice-roller.fullname" . }}
+  namespace: {{ .Release.Namespace }}
+  labels: {{- include "sluice-roller.labels" . | nindent 4 }}
+spec:
+  maxUnavailable: {{ .Values.podDisruptionBudget.maxUnavailable }}
+  # Pods that are unready because Kafka is unreachable must not block node drains.
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: {{- include "sluice-roller.selectorLabels" . | nindent 6 }}
+{{- end }}

@@ -1,0 +1,48 @@
+{{- if .Values.webhook.enabled }}
+{{- $name := include "sluice-roller.fullname" . }}
+{{- $pattern := tpl .Values.webhook.podNamePattern . | required "Set webhook.podNamePattern to a regular expression for the names of the Kafka pods, such as kafka-[0-9]+." }}
+{{- /* Fails if the expression is invalid. The API server would notice only at the first eviction. */}}
+{{- $_ := mustRegexMatch $pattern "" -}}
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "sluice-roller.fullname" . }}
+  namespace: {{ .Release.Namespace }}
+  labels: {{- include "sluice-roller.labels" . | nindent 4 }}
+spec:
+  selector: {{- include "sluice-roller.selectorLabels" . | nindent 4 }}
+  ports:
+    - { name: webhook, port: 443, targetPort: webhook }
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingWebhookConfiguration
+metadata:
+  name: {{ $name }}.{{ .Release.Namespace }}
+  labels: {{- include "sluice-roller.labels" . | nindent 4 }}
+  {{- if .Values.webhook.certManager.enabled }}
+  annotations:
+    cert-manager.io/inject-ca-from: {{ .Release.Namespace }}/{{ $name }}-webhook
+  {{- end }}
+webhooks:
+  - name: evictions.sluice.dev
+    admissionReviewVersions: [v1]
+    clientConfig:
+      service: { name: {{ $name }}, namespace: {{ quote .Release.Namespace }}, port: 443, path: /validate-eviction }
+      {{- with .Values.webhook.tls.caBundle }}
+      caBundle: {{ b64enc . }}
+      {{- end }}
+    rules:
+      - { apiGroups: [""], apiVersions: [v1], resources: [pods/eviction], operations: [CREATE], scope: Namespaced }
+    failurePolicy: Fail
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 15
+    namespaceSelector:
+      matchLabels:
+        kubernetes.io/metadata.name: {{ include "sluice-roller.kafkaNamespace" . | quote }}
+    # An Eviction does not carry the labels of its pod, so pods are matched by name.
+    matchConditions:
+      - name: kafka-pod
+        expression: {{ printf "request.name.matches(%q)" (printf "^(%s)$" $pattern) | quote }}
+      - name: not-own-pod
+        expression: {{ printf "!request.name.matches(%q)" (printf "^%s-[a-z0-9]{1,10}-[a-z0-9]{5}$" $name) | quote }}
+{{- end }}
