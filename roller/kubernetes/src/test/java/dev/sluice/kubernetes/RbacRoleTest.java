@@ -16,8 +16,6 @@ import dev.sluice.roller.RollNode;
 import io.fabric8.kubernetes.api.model.apps.StatefulSetBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.utils.Serialization;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -32,15 +30,17 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Checks that the Role in the manifests grants exactly the permissions that the roller uses. */
+/** Checks that the chart's Role grants exactly the permissions that the roller uses. */
 @Tag("integration")
 class RbacRoleTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
-  private static final Path ROLE = Path.of("../../deploy/kubernetes/base/role.yaml");
   private static final RollNode FIRST_NODE =
       new RollNode(0, Set.of(NodeRole.BROKER), Optional.empty());
   private static final String ROLLER = "roller";
+  private static final String DELETE = "--set=config.platform.kubernetes.action=delete";
+  private static final String STRIMZI =
+      "--set=config.platform.kubernetes.pods=null,config.platform.kubernetes.strimzi=my-cluster";
   private static final String LONG_AGO = "2020-01-01T00:00:00Z";
 
   /** Captures the method, API group, resource, name, subresource and query. */
@@ -80,6 +80,8 @@ class RbacRoleTest {
 
   @Test
   void shouldGrantExactlyThePermissionsUsed() throws Exception {
+    var granted = grantedPermissions();
+    granted.addAll(grantedPermissions(DELETE, STRIMZI));
     var notified = new java.util.concurrent.CountDownLatch(1);
     // Keep the watch open: the mock server hangs for 30 seconds if a watch is closed while
     // starting.
@@ -103,8 +105,28 @@ class RbacRoleTest {
       new RestartAnnotationCleaner(api, new PodSnapshotReader(api, strimziSettings()))
           .removeCompleted();
 
-      assertThat(usedPermissions()).containsExactlyElementsOf(grantedPermissions());
+      assertThat(usedPermissions()).containsExactlyElementsOf(granted);
     }
+  }
+
+  @Test
+  void shouldGrantOnlyConfiguredRestartMethodAndPodOwner() {
+    assertThat(grantedPermissions())
+        .doesNotContain("core pods delete", "core.strimzi.io strimzipodsets update");
+    assertThat(grantedPermissions(DELETE, STRIMZI))
+        .doesNotContain("core pods/eviction create", "apps statefulsets update");
+  }
+
+  @Test
+  void shouldGrantWebhookNoWriteAccessExceptToConfigMaps() {
+    var granted =
+        grantedPermissions(
+            "--set=roll.enabled=false,webhook.enabled=true",
+            "--set=webhook.podNamePattern=kafka-.,webhook.certManager.enabled=true");
+
+    assertThat(granted)
+        .filteredOn(permission -> !permission.matches(".* (get|list)"))
+        .containsExactly("core configmaps create", "core configmaps update");
   }
 
   /** Returns permissions as {@code group resource verb}. */
@@ -139,10 +161,17 @@ class RbacRoleTest {
     };
   }
 
-  private static Set<String> grantedPermissions() throws Exception {
+  private static Set<String> grantedPermissions(String... helmOptions) {
     var role =
-        Serialization.unmarshal(
-            Files.readString(ROLE), io.fabric8.kubernetes.api.model.rbac.Role.class);
+        HelmChart.ROLLER.render(HelmChart.STATEFUL_SET_VALUES, helmOptions).stream()
+            .filter(resource -> resource.getKind().equals("Role"))
+            .map(
+                resource ->
+                    Serialization.unmarshal(
+                        Serialization.asJson(resource),
+                        io.fabric8.kubernetes.api.model.rbac.Role.class))
+            .findFirst()
+            .orElseThrow();
     Set<String> permissions = new TreeSet<>();
     for (var rule : role.getRules()) {
       for (String group : rule.getApiGroups()) {

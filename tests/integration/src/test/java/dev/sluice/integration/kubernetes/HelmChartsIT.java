@@ -1,0 +1,250 @@
+package dev.sluice.integration.kubernetes;
+
+import static dev.sluice.kubernetes.HelmChart.PROXY;
+import static dev.sluice.kubernetes.HelmChart.ROLLER;
+import static dev.sluice.kubernetes.HelmChart.STATEFUL_SET_VALUES;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.kubernetes.HelmChart;
+import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
+import java.nio.file.Files;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Checks what the charts render. {@code HelmInstallIT} installs them. */
+class HelmChartsIT {
+
+  private static final String BOOTSTRAP = "bootstrapServers: kafka:9092";
+  private static final String WEBHOOK = "--set=webhook.enabled=true,webhook.podNamePattern=kafka-.";
+
+  @BeforeAll
+  static void assumeHelmInstalled() {
+    HelmChart.assumeHelmInstalled();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void shouldDefaultToImageOfThisVersion(HelmChart chart) throws Exception {
+    var version = String.valueOf(SluiceProcess.home().getFileName()).replace("sluice-", "");
+    // The release workflow sets the version of a release.
+    if (version.endsWith("-SNAPSHOT")) {
+      assertThat(Files.readAllLines(chart.dir().resolve("Chart.yaml")))
+          .contains("version: " + version, "appVersion: " + version);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "replicaCount=2, 35",
+    "config.shutdown.delay=1m30s, 115",
+    "config.shutdown.delay=0s, 25",
+    "config.network.proxy.shutdownTimeout=1s500ms, 22",
+    "terminationGracePeriodSeconds=60, 60"
+  })
+  void shouldDeriveGracePeriodFromShutdownSettings(String setting, int seconds) {
+    var pod = podTemplate(PROXY.render(BOOTSTRAP, "--set=" + setting));
+
+    assertThat(pod.at("/spec/terminationGracePeriodSeconds").asInt()).isEqualTo(seconds);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "bootstrapServers=other:9092, false",
+    "bootstrapPort=9300, false",
+    "config.reload.mode=atomic, false",
+    "config.management.readiness=any, true",
+    "config.network.proxy.workerThreadCount=4, true",
+    "config.proxy.onVirtualClusterFailure.serve=remaining, true",
+    "config.shutdown.closePortsFirst=true, true"
+  })
+  void shouldReplaceProxyPodsOnlyIfChangeCannotBeReloaded(String setting, boolean replaced) {
+    var before = podTemplate(PROXY.render(BOOTSTRAP));
+    var after = podTemplate(PROXY.render(BOOTSTRAP, "--set=" + setting));
+
+    assertThat(!after.equals(before)).isEqualTo(replaced);
+  }
+
+  @Test
+  void shouldPublishEveryGatewayPortAtItsAdvertisedNumber() {
+    var values =
+        """
+        service: { type: NodePort }
+        config:
+          virtualClusters:
+            - name: orders
+              gateways:
+                - name: fixed
+                  portIdentifiesNode:
+                    bootstrapAddress: orders:9192
+                    nodeStartPort: 9200
+                    nodeIdRanges: [ { name: a, start: 0, end: 1 }, { name: b, start: 100, end: 100 } ]
+                - name: mapped
+                  portIdentifiesNode: { bootstrapAddress: "orders:9292", advertisedBootstrapAddress: "node:31000", nodePortCount: 1 }
+                - name: sni
+                  sniHostIdentifiesNode: { bootstrapAddress: "orders:9443", advertisedBrokerAddressPattern: "o-$(nodeId):443" }
+            - name: payments
+              gateways:
+                - name: sni
+                  sniHostIdentifiesNode: { bootstrapAddress: "payments:9443", advertisedBrokerAddressPattern: "p-$(nodeId)" }
+        """;
+
+    assertThat(find(PROXY.render(values), "Service").at("/spec/ports"))
+        .extracting(
+            port ->
+                "%s>%s %s"
+                    .formatted(
+                        port.get("port"), port.get("targetPort"), port.path("nodePort").asText())
+                    .strip())
+        .containsExactly(
+            "9192>9192",
+            "9200>9200",
+            "9201>9201",
+            "9202>9202",
+            "31000>9292 31000",
+            "31001>9293 31001",
+            "9443>9443",
+            "443>9443");
+  }
+
+  @Test
+  void shouldProbeAndScrapeSecuredManagementApi() {
+    var resources =
+        PROXY.render(
+            BOOTSTRAP,
+            "--set=tokenSecret=api,podMonitor.enabled=true,config.management.port=8000",
+            "--set=config.management.tls.key.storeFile=tls.p12");
+
+    var container = podTemplate(resources).at("/spec/containers/0");
+    assertThat(container.findValuesAsText("scheme")).containsExactly("HTTPS", "HTTPS", "HTTPS");
+    assertThat(container.at("/ports/0/containerPort").asInt()).isEqualTo(8000);
+    var endpoint = find(resources, "PodMonitor").at("/spec/podMetricsEndpoints/0");
+    assertThat(endpoint.at("/scheme").asText()).isEqualTo("https");
+    assertThat(endpoint.at("/authorization/credentials/name").asText()).isEqualTo("api");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          replicas=3                                   | replicas
+          service.typ=NodePort                         | typ
+          bootstrapServers=                            | Name the Kafka cluster
+          bootstrapServers=kafka                       | bootstrapServers
+          config.virtualClusters[0].name=a             | only one of bootstrapServers and
+          resources.limits.memory=null                 | memory
+          terminationGracePeriodSeconds=34             | must be at least 35
+          terminationGracePeriodSeconds=0              | must be at least 35
+          config.shutdown.delay=10                     | config.shutdown.delay must be a duration
+          config.management.bindAddress=127.0.0.1      | cannot probe a loopback address
+          config.management.port=0                     | fixed port
+          config.management.port=9193                  | uses port 9193, which is the management port
+          config.management.tls.trust.storeFile=ca.pem | probes have no client certificate
+          """)
+  void shouldRejectInvalidProxyValue(String setting, String message) {
+    assertThatThrownBy(() -> PROXY.render(BOOTSTRAP, "--set=" + setting))
+        .hasMessageContaining(message);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          bootstrapAddress: "localhost:9192", nodePortCount: 3 | listens on a loopback address
+          bootstrapAddress: "orders:9192"                      | needs nodeIdRanges or nodePortCount
+          bootstrapAddress: "orders", nodePortCount: 3         | ends in a port number
+          bootstrapAddress: "orders:9299", nodePortCount: 3    | port 9300, which another gateway
+          """)
+  void shouldRejectGatewayThatServiceCannotPublish(String gateway, String message) {
+    var values =
+        """
+        config:
+          virtualClusters:
+            - name: orders
+              gateways:
+                - { name: first, portIdentifiesNode: { bootstrapAddress: "orders:9300", nodePortCount: 1 } }
+                - { name: second, portIdentifiesNode: { %s } }
+        """
+            .formatted(gateway);
+
+    assertThatThrownBy(() -> PROXY.render(values))
+        .hasMessageContainingAll("Gateway second of virtual cluster orders", message);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          webhook.enable=true                                    | enable
+          roll.enabled=false                                     | Set roll.enabled, webhook.enabled or both
+          config.platform.kubernetes.strimzi=a                   | exactly one of
+          config.kafka.bootstrapServers=                         | Set config.kafka.bootstrapServers
+          networkPolicy.enabled=true                             | only for Strimzi
+          webhook.enabled=true,webhook.certManager.enabled=true  | Set webhook.podNamePattern
+          config.platform.kubernetes.configuration.secret=k-{id} | rbac.extraRules
+          """)
+  void shouldRejectInvalidRollerValue(String setting, String message) {
+    assertThatThrownBy(() -> ROLLER.render(STATEFUL_SET_VALUES, "--set=" + setting))
+        .hasMessageContaining(message);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          replicaCount=2                                              | needs a certificate
+          webhook.tls.secretName=a                                    | caBundle must be the PEM certificate
+          webhook.tls.secretName=a,webhook.certManager.enabled=true   | only one of webhook.tls
+          webhook.podNamePattern=(,webhook.certManager.enabled=true   | missing closing )
+          """)
+  void shouldRejectInvalidWebhookValue(String setting, String message) {
+    assertThatThrownBy(() -> ROLLER.render(STATEFUL_SET_VALUES, WEBHOOK, "--set=" + setting))
+        .hasMessageContaining(message);
+  }
+
+  @Test
+  void shouldMountAndTrustCertificateFromCertManager() {
+    var resources =
+        ROLLER.render(
+            STATEFUL_SET_VALUES,
+            WEBHOOK,
+            "--set=webhook.certManager.enabled=true,webhook.certManager.issuerRef.name=internal");
+
+    var certificate = find(resources, "Certificate");
+    assertThat(certificate.at("/spec/issuerRef/name").asText()).isEqualTo("internal");
+    assertThat(certificate.at("/spec/dnsNames/0").asText()).isEqualTo("sluice-roller.kafka.svc");
+    assertThat(podTemplate(resources).findValuesAsText("secretName"))
+        .containsExactly(certificate.at("/spec/secretName").asText());
+    assertThat(
+            find(resources, "ValidatingWebhookConfiguration")
+                .findValuesAsText("cert-manager.io/inject-ca-from"))
+        .containsExactly("kafka/" + certificate.at("/metadata/name").asText());
+  }
+
+  @Test
+  void shouldReplaceRollerPodsWhenConfigChanges() {
+    assertThat(podTemplate(ROLLER.render(STATEFUL_SET_VALUES, "--set=config.policy.maxParallel=2")))
+        .isNotEqualTo(podTemplate(ROLLER.render(STATEFUL_SET_VALUES)));
+  }
+
+  private static JsonNode podTemplate(List<GenericKubernetesResource> resources) {
+    return find(resources, "Deployment").at("/spec/template");
+  }
+
+  private static JsonNode find(List<GenericKubernetesResource> resources, String kind) {
+    var matches = resources.stream().filter(resource -> resource.getKind().equals(kind)).toList();
+    assertThat(matches).as(kind).hasSize(1);
+    return new ObjectMapper().valueToTree(matches.getFirst());
+  }
+}
