@@ -100,6 +100,20 @@ public record PlatformStatus(
         localSince);
   }
 
+  /** Returns a copy in which the platform rejects a restart for the given reason. */
+  public PlatformStatus withForbiddenReason(String forbidden) {
+    return new PlatformStatus(
+        processState,
+        since,
+        ready,
+        reason,
+        runningRevision,
+        desiredRevision,
+        restartRequests,
+        Optional.of(forbidden),
+        localSince);
+  }
+
   public boolean isRunning() {
     return processState == ProcessState.RUNNING;
   }

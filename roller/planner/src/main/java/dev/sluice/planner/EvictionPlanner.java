@@ -1,0 +1,98 @@
+package dev.sluice.planner;
+
+import dev.sluice.planner.history.EvictionApprovals;
+import dev.sluice.planner.history.EvictionApprovals.Approval;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Decides whether a Kafka pod may be evicted.
+ *
+ * <p>The caller must read the approvals, then the pods, then the cluster. It may allow an eviction
+ * only after it has added an approval by a write that fails if the approvals have changed since.
+ */
+public final class EvictionPlanner {
+
+  /**
+   * How long an approval lasts if its pod does not start terminating, for example because a
+   * disruption budget refused the eviction. Exceeds the API server's request timeout of 60 seconds.
+   */
+  public static final Duration APPROVAL_TIMEOUT = Duration.ofSeconds(90);
+
+  /** The state of a pod that exists. */
+  public enum PodState {
+    ACTIVE,
+    TERMINATING
+  }
+
+  private EvictionPlanner() {}
+
+  /**
+   * Removes the approvals that were not used in time, and those whose replacement pod is ready.
+   * From then on, the safety checks count the node for the partitions whose ISR it has rejoined.
+   *
+   * @param pods the existing pods, by UID
+   * @param expiredTokens the approvals that were older than {@link #APPROVAL_TIMEOUT} before the
+   *     pods were read
+   */
+  public static EvictionApprovals release(
+      EvictionApprovals approvals,
+      Map<String, PodState> pods,
+      Set<String> expiredTokens,
+      ClusterSnapshot snapshot,
+      RollPolicy policy) {
+    Set<Integer> unreadyIds =
+        Planner.assess(snapshot, RollHistory.EMPTY, policy).stream()
+            .filter(node -> !node.isReady())
+            .map(NodeAssessment::nodeId)
+            .collect(Collectors.toSet());
+    return approvals.without(
+        approval ->
+            pods.containsKey(approval.podUid())
+                ? pods.get(approval.podUid()) == PodState.ACTIVE
+                    && expiredTokens.contains(approval.token())
+                : !unreadyIds.contains(approval.nodeId()));
+  }
+
+  /**
+   * Applies {@link Planner#checkStop} to a node, counting every node with an approval as down.
+   *
+   * @return why the node must not be evicted now, or empty if it may be
+   */
+  public static Optional<String> check(
+      int nodeId, EvictionApprovals approvals, ClusterSnapshot snapshot, RollPolicy policy) {
+    if (!snapshot.nodes().containsKey(nodeId)) {
+      return Optional.of("node " + nodeId + " has not been observed yet");
+    }
+    List<Approval> others =
+        approvals.without(approval -> approval.nodeId() == nodeId).approvals().stream()
+            .filter(approval -> snapshot.nodes().containsKey(approval.nodeId()))
+            .toList();
+    Set<Integer> nodeIds = new HashSet<>(Set.of(nodeId));
+    others.forEach(approval -> nodeIds.add(approval.nodeId()));
+    String reasons =
+        Planner.checkStop(nodeIds, snapshot, policy).blocked().stream()
+            .filter(node -> node.nodeId() == nodeId)
+            .map(BlockedNode::message)
+            .collect(Collectors.joining("; "));
+    if (reasons.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        others.isEmpty()
+            ? reasons
+            : reasons
+                + ". Still in progress: "
+                + others.stream().map(Approval::message).collect(Collectors.joining(", ")));
+  }
+}

@@ -1,0 +1,40 @@
+package dev.sluice.simulation.roll;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.sluice.simulation.SeedRunner;
+import dev.sluice.simulation.roll.EvictionSimulation.Mutation;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Tests the eviction webhook's decisions in seeded simulations. */
+class EvictionSimulationTest {
+
+  private static final long SEED_COUNT = 2_000;
+  private static final long ACCEPTANCE_SEED_COUNT = 200_000;
+
+  @Test
+  void shouldNeverApproveUnsafeCombination() {
+    runner(Mutation.NONE).runAll(LongStream.range(0, SEED_COUNT));
+  }
+
+  @Tag("acceptance")
+  @Test
+  void shouldNeverApproveUnsafeCombinationForManySeeds() {
+    runner(Mutation.NONE).runAll(LongStream.range(SEED_COUNT, ACCEPTANCE_SEED_COUNT).parallel());
+  }
+
+  @ParameterizedTest
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+  void shouldDetectMutation(Mutation mutation) {
+    assertThatThrownBy(() -> runner(mutation).runAll(LongStream.range(0, ACCEPTANCE_SEED_COUNT)))
+        .hasMessageFindingMatch("MIN_ISR_IS_PRESERVED|QUORUM_MAJORITY_IS_PRESERVED");
+  }
+
+  private static SeedRunner<EvictionSimulation> runner(Mutation mutation) {
+    return new SeedRunner<>(seed -> new EvictionSimulation(seed, mutation));
+  }
+}
