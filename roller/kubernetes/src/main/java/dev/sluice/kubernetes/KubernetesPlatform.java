@@ -12,6 +12,7 @@ import dev.sluice.kubernetes.observe.PodLogReader;
 import dev.sluice.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.kubernetes.observe.PodStateMapper;
 import dev.sluice.kubernetes.restart.PodEvictor;
+import dev.sluice.kubernetes.restart.RestartApprover;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.roller.Platform;
@@ -25,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /** Observes and restarts Kafka nodes that run as pods. */
 final class KubernetesPlatform implements Platform {
@@ -49,6 +51,9 @@ final class KubernetesPlatform implements Platform {
   private final Clock clock;
   private final Map<Integer, Instant> absentSince = new ConcurrentHashMap<>();
 
+  /** Null until the cluster is known and its lease is held. */
+  private volatile @Nullable RestartApprover approver;
+
   KubernetesPlatform(
       NamespacedApi api,
       PodSnapshotReader reader,
@@ -62,6 +67,11 @@ final class KubernetesPlatform implements Platform {
     this.logReader = new PodLogReader(api, settings.container());
     this.leaseGuard = leaseGuard;
     this.clock = clock;
+  }
+
+  /** Makes restarts wait for the evictions that the webhook has approved. */
+  void setApprover(RestartApprover newApprover) {
+    approver = newApprover;
   }
 
   @Override
@@ -78,7 +88,14 @@ final class KubernetesPlatform implements Platform {
 
   @Override
   public PlatformStatus status(RollNode node) throws IOException, InterruptedException {
-    return toStatus(node, reader.read());
+    PodSetSnapshot snapshot = reader.read();
+    PlatformStatus status = toStatus(node, snapshot);
+    RestartApprover current = approver;
+    Optional<String> eviction =
+        current == null ? Optional.empty() : current.observe(node.id(), snapshot);
+    return eviction.isPresent() && status.isRunning()
+        ? status.withForbiddenReason(eviction.get())
+        : status;
   }
 
   private PlatformStatus toStatus(RollNode node, PodSetSnapshot snapshot) throws IOException {
@@ -117,7 +134,7 @@ final class KubernetesPlatform implements Platform {
       return;
     }
     if (pod.deletionRequestedAt().isEmpty()) {
-      terminate(pod, status);
+      terminate(node, pod, status);
     }
     awaitReplacement(node, pod);
   }
@@ -131,17 +148,19 @@ final class KubernetesPlatform implements Platform {
     return pod.createdAt().isAfter(expectedSince) || containerRestarted;
   }
 
-  private void terminate(PodInfo pod, PlatformStatus status)
+  private void terminate(RollNode node, PodInfo pod, PlatformStatus status)
       throws IOException, InterruptedException {
     if (status.forbiddenReason().isPresent()) {
       throw new IOException(status.forbiddenReason().get());
     }
+    RestartApprover current = approver;
+    String approvalToken = current == null ? "" : current.approve(node.id(), pod);
     if (!leaseGuard.isHeld()) {
       throw new IOException("Did not restart pod " + pod.name() + " because the lease was lost");
     }
     try {
       if (settings.action() == RestartMethod.EVICT) {
-        evictor.evict(pod);
+        evictor.evict(pod, approvalToken);
       } else {
         api.deletePod(pod);
       }

@@ -3,6 +3,7 @@ package dev.sluice.kubernetes;
 import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.client.RetryAfterInterceptor;
 import dev.sluice.kubernetes.coordination.ConfigMapJournal;
+import dev.sluice.kubernetes.coordination.EvictionApprovalStore;
 import dev.sluice.kubernetes.coordination.LeaseAcquirer;
 import dev.sluice.kubernetes.coordination.LeaseGuard;
 import dev.sluice.kubernetes.coordination.RollLease;
@@ -14,6 +15,7 @@ import dev.sluice.kubernetes.model.PodSetSnapshot;
 import dev.sluice.kubernetes.observe.KubernetesDesiredConfigSource;
 import dev.sluice.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.kubernetes.observe.PodWatcher;
+import dev.sluice.kubernetes.restart.RestartApprover;
 import dev.sluice.kubernetes.restart.RollEventPublisher;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollListener;
@@ -50,7 +52,7 @@ public final class KubernetesRollContext implements AutoCloseable {
   private final PodRollSettings settings;
   private final PodSnapshotReader reader;
   private final AtomicReference<LeaseGuard> leaseGuard = new AtomicReference<>(() -> false);
-  private final Platform platform;
+  private final KubernetesPlatform platform;
   private final RollEventPublisher eventPublisher;
 
   private KubernetesRollContext(KubernetesClient client, PodRollSettings settings) {
@@ -155,8 +157,15 @@ public final class KubernetesRollContext implements AutoCloseable {
     return new LeaseAcquirer(api, clusterId, identity, LeaseAcquirer.LEASE_DURATION);
   }
 
-  /** Sets the lease that must be held to evict or delete a pod. */
-  public void setLease(RollLease lease) {
+  /** Creates a reviewer for the eviction webhook, which the caller must close. */
+  public EvictionReviewer newEvictionReviewer() {
+    return new EvictionReviewer(
+        api, settings, Clock.systemUTC(), System::nanoTime, EvictionReviewer.REVIEW_TIMEOUT);
+  }
+
+  /** Sets the lease that must be held to evict or delete a pod of the given Kafka cluster. */
+  public void setLease(String clusterId, RollLease lease) {
+    platform.setApprover(new RestartApprover(new EvictionApprovalStore(api, clusterId)));
     leaseGuard.set(lease);
   }
 

@@ -31,7 +31,7 @@ public final class KubernetesRollStore implements RollStore {
   public Closeable lock(Consumer<String> onLost) throws IOException, InterruptedException {
     checkRestartsAllowed();
     var lease = acquireLease(onLost);
-    cluster.setLease(lease);
+    cluster.setLease(clusterId, lease);
     return lease;
   }
 

@@ -75,7 +75,7 @@ public final class RollController {
     try (var _ = kubernetes.watch(wakeups::release)) {
       while (!stopped) {
         try (var lease = acquireLease()) {
-          kubernetes.setLease(lease);
+          kubernetes.setLease(runner.clusterId(), lease);
           runAsLeader(lease);
         } catch (IOException e) {
           handleFailure(e);

@@ -117,7 +117,7 @@ class KubernetesPlatformTest {
     var pod = reader(RestartMethod.EVICT).read().podOf(0).orElseThrow();
     var retryPolicy = new PodEvictor.RetryPolicy(Duration.ofSeconds(1), Duration.ofMillis(100));
 
-    assertThatThrownBy(() -> new PodEvictor(api(), () -> held, retryPolicy).evict(pod))
+    assertThatThrownBy(() -> new PodEvictor(api(), () -> held, retryPolicy).evict(pod, "token"))
         .hasMessageContaining("Eviction of pod kafka-0 was still rejected after 1s")
         .hasMessageContaining("disruption budget");
     assertThat(
@@ -134,7 +134,7 @@ class KubernetesPlatformTest {
     var leaseHeld = new AtomicBoolean(true);
     var evictor = new PodEvictor(api(), () -> leaseHeld.getAndSet(false), retryPolicy);
 
-    var failure = assertThatThrownBy(() -> evictor.evict(pod));
+    var failure = assertThatThrownBy(() -> evictor.evict(pod, "token"));
 
     assertThat(apiServer.requests())
         .filteredOn(request -> request.endsWith("/eviction"))

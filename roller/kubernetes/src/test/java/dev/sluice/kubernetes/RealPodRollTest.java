@@ -98,7 +98,9 @@ class RealPodRollTest {
     var pod = cluster.reader(RestartMethod.EVICT).read().podOf(0).orElseThrow();
     var retryPolicy = new PodEvictor.RetryPolicy(Duration.ofSeconds(1), Duration.ofMillis(100));
     assertThatThrownBy(
-            () -> new PodEvictor(cluster.api(), LeaseGuard.ALWAYS_HELD, retryPolicy).evict(pod))
+            () ->
+                new PodEvictor(cluster.api(), LeaseGuard.ALWAYS_HELD, retryPolicy)
+                    .evict(pod, "token"))
         .hasMessageContaining("Eviction of pod kafka-0 was still rejected after 1s");
     assertThat(cluster.kubelet().creationCount("kafka-0")).isEqualTo(1);
   }

@@ -24,6 +24,7 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
@@ -194,13 +195,15 @@ public final class NamespacedApi {
    *
    * <p>Uses a raw request because Fabric8's {@code evict()} discards the reason for a rejection.
    */
-  public void evictPod(PodInfo pod, String apiVersion) throws KubernetesApiException {
+  public void evictPod(PodInfo pod, String apiVersion, Map<String, String> annotations)
+      throws KubernetesApiException {
     var eviction =
         new EvictionBuilder()
             .withApiVersion(apiVersion)
             .withNewMetadata()
             .withName(pod.name())
             .withNamespace(namespace)
+            .withAnnotations(annotations)
             .endMetadata()
             .withDeleteOptions(uidPrecondition(pod))
             .build();

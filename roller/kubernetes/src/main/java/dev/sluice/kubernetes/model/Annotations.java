@@ -9,6 +9,12 @@ public final class Annotations {
   /** Requests a restart. The value is a timestamp or a free-form reason. */
   public static final String RESTART = "sluice.dev/restart";
 
+  /** {@code true} on a pod makes the eviction webhook allow its eviction without any check. */
+  public static final String ALLOW_EVICTION = "sluice.dev/allow-eviction";
+
+  /** Identifies an Eviction as that of a roll. The value is the token of its approval. */
+  public static final String APPROVAL = "sluice.dev/approval";
+
   /** Locates the desired config, as {@code configmap/NAME/KEY} or {@code secret/NAME/KEY}. */
   public static final String CONFIGURATION = "sluice.dev/configuration";
 

@@ -62,7 +62,8 @@ public record PodSetSnapshot(
         .or(() -> matching.stream().max(Comparator.comparing(PodInfo::createdAt)));
   }
 
-  private Optional<Integer> nodeIdOf(PodInfo pod) {
+  /** Returns the Kafka node ID of a pod, or empty if it is missing or not a number. */
+  public Optional<Integer> nodeIdOf(PodInfo pod) {
     return selections.stream()
         .filter(selection -> selection.matches(pod.labels()))
         .findFirst()

@@ -84,6 +84,16 @@ public final class PodSnapshotReader {
     }
   }
 
+  /** Fetches one pod, and returns empty if it does not exist or is not selected. */
+  public Optional<PodInfo> readPod(String name) throws KubernetesApiException {
+    return api.get(Pod.class, name)
+        .map(pod -> ResourceMapper.toPodInfo(pod, settings.container()))
+        .filter(
+            pod ->
+                settings.selections().stream()
+                    .anyMatch(selection -> selection.matches(pod.labels())));
+  }
+
   /** Returns when a restart annotation without a timestamp was first observed. */
   public Instant firstSeen(String uid, String annotation, String value) {
     return requestTracker.firstSeen(uid, annotation, value, Clock.systemUTC());

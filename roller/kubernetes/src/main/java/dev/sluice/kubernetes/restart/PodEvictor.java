@@ -3,10 +3,12 @@ package dev.sluice.kubernetes.restart;
 import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.coordination.LeaseGuard;
+import dev.sluice.kubernetes.model.Annotations;
 import dev.sluice.kubernetes.model.PodInfo;
 import io.fabric8.kubernetes.api.model.APIResource;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Evicts pods using {@code policy/v1}, or {@code policy/v1beta1} before Kubernetes 1.22. */
@@ -42,14 +44,15 @@ public final class PodEvictor {
   /**
    * Evicts a pod, retrying while a disruption budget rejects the eviction.
    *
+   * @param approvalToken lets the eviction webhook recognize the request
    * @throws IOException if the retries time out, the request fails or the lease is lost
    */
-  public void evict(PodInfo pod) throws IOException, InterruptedException {
+  public void evict(PodInfo pod, String approvalToken) throws IOException, InterruptedException {
     String version = apiVersion();
     long deadlineNanos = System.nanoTime() + retryPolicy.timeout().toNanos();
     while (leaseGuard.isHeld()) {
       try {
-        api.evictPod(pod, version);
+        api.evictPod(pod, version, Map.of(Annotations.APPROVAL, approvalToken));
         return;
       } catch (KubernetesApiException e) {
         if (e.statusCode() != KubernetesApiException.TOO_MANY_REQUESTS) {

@@ -10,6 +10,7 @@ import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.StopCheckResult;
 import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.CompositeRollListener;
 import dev.sluice.roller.RollCancellation;
 import dev.sluice.roller.RollJournal;
@@ -155,6 +156,14 @@ public final class RollRunner {
         onWait.accept(result);
         Thread.sleep(Collections.min(List.of(remaining, loopConfig.pollInterval())));
       }
+    }
+  }
+
+  /** Rediscovers the nodes and observes the cluster with all its partitions. Takes no lock. */
+  public ClusterSnapshot observe() throws IOException, InterruptedException {
+    refreshNodes();
+    try (var observer = new ClusterObserver(context, clock)) {
+      return observer.observeAll(basePolicy);
     }
   }
 
