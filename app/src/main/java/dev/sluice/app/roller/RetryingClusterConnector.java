@@ -43,10 +43,7 @@ public final class RetryingClusterConnector {
    * @throws IOException if the platform is not Kubernetes
    */
   public RollSession connect() throws IOException, InterruptedException {
-    if (!(config.platform() instanceof PlatformConfig.Kubernetes)) {
-      throw new IOException(
-          "'roll serve' requires platform.kubernetes. Use 'roll run' on other platforms.");
-    }
+    requireKubernetes(config);
     health.reportFailure("waiting for the cluster: fetching the cluster ID");
     while (true) {
       try {
@@ -55,6 +52,13 @@ public final class RetryingClusterConnector {
         reportWaiting(requireNonNull(String.valueOf(e.getMessage())));
       }
       Thread.sleep(RETRY_BACKOFF);
+    }
+  }
+
+  static void requireKubernetes(RollConfig config) throws IOException {
+    if (!(config.platform() instanceof PlatformConfig.Kubernetes)) {
+      throw new IOException(
+          "'roll serve' requires platform.kubernetes. Use 'roll run' on other platforms.");
     }
   }
 

@@ -5,25 +5,35 @@ import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Signals;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.console.TokenFileOption;
+import dev.sluice.app.roller.EvictionWebhook;
 import dev.sluice.app.roller.RetryingClusterConnector;
+import dev.sluice.app.roller.api.EvictionWebhookServer;
 import dev.sluice.app.roller.api.RollMetrics;
 import dev.sluice.app.roller.api.RollStatusServer;
+import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.kubernetes.RollController;
 import dev.sluice.kubernetes.RollControllerHealth;
 import dev.sluice.roller.CompositeRollListener;
+import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollStatusTracker;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
 /** Implements {@code sluice roll serve}. */
 @Command(
@@ -31,19 +41,25 @@ import picocli.CommandLine.Option;
     description = {
       "Run as a Kubernetes controller that rolls Kafka pods whenever they need it. SIGINT or SIGTERM stops it after the current batch.",
       "With several replicas, the holder of the cluster's Lease is active and the others stand by. After a halt, no node is restarted until the cause is resolved or the desired state changes.",
+      "With a webhook certificate, every replica also serves the eviction webhook, which makes kubectl drain wait until a Kafka pod can stop safely.",
       "If Kafka or the API server is unreachable at startup, the controller keeps retrying. Meanwhile, /livez succeeds and /readyz fails with the reason."
     },
     footer = {
       "",
       "Examples:",
       "  sluice roll serve -c roll.yaml",
-      "  sluice roll serve -c roll.yaml --bind-address 0.0.0.0 --port 9191"
+      "  sluice roll serve -c roll.yaml --bind-address 0.0.0.0 --port 9191",
+      "  sluice roll serve -c roll.yaml --no-roll --webhook-cert-file tls.crt --webhook-key-file tls.key"
     })
 public final class RollServeCommand implements Callable<Integer> {
 
   private static final int DEFAULT_POLL_INTERVAL_SECONDS = 30;
 
+  /** Gives Kubernetes time to stop sending reviews to a terminating pod. */
+  private static final Duration WEBHOOK_SHUTDOWN_DELAY = Duration.ofSeconds(5);
+
   private final Terminal terminal;
+  @Spec private CommandSpec spec = CommandSpec.create();
   @Mixin private final RollConfigAndApprovalOptions configOptions;
   @Mixin private final TokenFileOption tokenFile = new TokenFileOption();
 
@@ -70,6 +86,32 @@ public final class RollServeCommand implements Callable<Integer> {
       description = "Interval between cluster checks while idle. Default: 30.")
   private int pollIntervalSeconds = DEFAULT_POLL_INTERVAL_SECONDS;
 
+  @Option(
+      names = "--webhook-cert-file",
+      paramLabel = "FILE",
+      description =
+          "Serve the eviction webhook with this PEM certificate, which is reloaded when it changes.")
+  private @Nullable Path webhookCertFile;
+
+  @Option(
+      names = "--webhook-key-file",
+      paramLabel = "FILE",
+      description = "The PEM private key of the webhook certificate.")
+  private @Nullable Path webhookKeyFile;
+
+  @Option(
+      names = "--webhook-port",
+      paramLabel = "PORT",
+      defaultValue = "8443",
+      description =
+          "HTTPS port of the eviction webhook, on --bind-address. Default: ${DEFAULT-VALUE}.")
+  private int webhookPort;
+
+  @Option(
+      names = "--no-roll",
+      description = "Serve only the eviction webhook, and never restart or reconfigure a node.")
+  private boolean noRoll;
+
   public RollServeCommand(Terminal terminal, Function<String, Optional<String>> environment) {
     this.terminal = terminal;
     this.configOptions = new RollConfigAndApprovalOptions(environment);
@@ -77,38 +119,94 @@ public final class RollServeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
+    var webhookConfig = webhookConfig();
     var config = configOptions.loadConfig(terminal, _ -> {});
     var health = new RollControllerHealth(Clock.systemUTC());
     var tracker = new RollStatusTracker();
     var registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-    var server =
-        RollStatusServer.start(
-            bindAddress, port, tokenFile.validatedFile(), tracker, registry::scrape, health);
-    var listeners =
-        new CompositeRollListener(
-            List.of(
-                health,
-                tracker,
-                new RollMetrics(registry),
-                new RollProgressPrinter(terminal),
-                server));
+    var metrics = new RollMetrics(registry);
+    try (var server =
+            RollStatusServer.start(
+                bindAddress, port, tokenFile.validatedFile(), tracker, registry::scrape, health);
+        var webhook =
+            webhookConfig.isPresent()
+                ? startWebhook(config, webhookConfig.get(), health, metrics)
+                : null) {
+      terminal
+          .err()
+          .println("Readiness probe: http://%s:%d/readyz".formatted(bindAddress, server.port()));
+      if (noRoll) {
+        var stopped = new CountDownLatch(1);
+        Signals.onTermination(_ -> stopped.countDown());
+        stopped.await();
+      } else {
+        roll(
+            config,
+            health,
+            new CompositeRollListener(
+                List.of(health, tracker, metrics, new RollProgressPrinter(terminal), server)));
+      }
+      if (webhook != null) {
+        Thread.sleep(WEBHOOK_SHUTDOWN_DELAY);
+      }
+      return ExitStatus.SUCCESS;
+    } catch (IOException e) {
+      throw new CommandFailedException(String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  private Optional<EvictionWebhookServer.Config> webhookConfig() {
+    if (webhookCertFile != null && webhookKeyFile != null) {
+      return Optional.of(
+          new EvictionWebhookServer.Config(
+              bindAddress, webhookPort, webhookCertFile, webhookKeyFile));
+    }
+    if (noRoll
+        || webhookCertFile != null
+        || webhookKeyFile != null
+        || spec.commandLine().getParseResult().hasMatchedOption("--webhook-port")) {
+      throw new ParameterException(
+          spec.commandLine(),
+          (noRoll ? "--no-roll runs only the eviction webhook, which" : "The eviction webhook")
+              + " requires --webhook-cert-file and --webhook-key-file.");
+    }
+    return Optional.empty();
+  }
+
+  private EvictionWebhook startWebhook(
+      RollConfig config,
+      EvictionWebhookServer.Config serverConfig,
+      RollControllerHealth health,
+      RollMetrics metrics)
+      throws IOException {
+    // With rolling on, the roll controller reports the health and the connection attempts.
+    var webhook =
+        EvictionWebhook.start(
+            config,
+            serverConfig,
+            noRoll ? health : new RollControllerHealth(Clock.systemUTC()),
+            noRoll ? terminal.err()::println : _ -> {},
+            decision -> metrics.onEvictionReviewed(decision.allowed()));
     terminal
         .err()
-        .println("Readiness probe: http://%s:%d/readyz".formatted(bindAddress, server.port()));
+        .println(
+            "Eviction webhook: https://%s:%d%s"
+                .formatted(bindAddress, webhook.port(), EvictionWebhookServer.PATH));
+    return webhook;
+  }
+
+  private void roll(RollConfig config, RollControllerHealth health, RollListener listener)
+      throws IOException, InterruptedException {
     var connector = new RetryingClusterConnector(config, health, terminal.err()::println);
-    try (server;
-        var session = connector.connect()) {
+    try (var session = connector.connect()) {
       var runner = session.runner();
       terminal.err().println("Kafka cluster " + runner.clusterId() + ", " + runner.platformName());
       var pollInterval = Duration.ofSeconds(Math.max(1, pollIntervalSeconds));
       var controller =
           new RollController(
-              runner, session.kubernetes().orElseThrow(), listeners, health, pollInterval);
+              runner, session.kubernetes().orElseThrow(), listener, health, pollInterval);
       Signals.onTermination(name -> controller.stop("received " + name));
       controller.run();
-      return ExitStatus.SUCCESS;
-    } catch (IOException e) {
-      throw new CommandFailedException(String.valueOf(e.getMessage()), e);
     }
   }
 }

@@ -69,9 +69,16 @@ public final class RollMetrics implements RollListener {
           "Number of nodes in the latest batch.",
           "Compare with `policy.maxParallel` to see whether replica placement limits the batch size.");
 
+  private static final MetricDefinition EVICTIONS =
+      MetricDefinition.counter(
+          "sluice.roll.evictions",
+          "Number of eviction requests that the webhook has answered, including retries.",
+          "Denials are normal during a node drain. If none is allowed for a long time, Sluice's log has the reason.",
+          Label.of("decision", "the webhook's response", Stream.of("allowed", "denied")));
+
   /** The metrics that this class registers. */
   public static final List<MetricDefinition> METRICS =
-      List.of(STATE, OUTCOME, NODE_STATE, ACTIONS, BLOCKED_PARTITIONS, BATCH_SIZE);
+      List.of(STATE, OUTCOME, NODE_STATE, ACTIONS, BLOCKED_PARTITIONS, BATCH_SIZE, EVICTIONS);
 
   private final MeterRegistry registry;
   private final Map<Integer, String> nodeStates = new ConcurrentHashMap<>();
@@ -94,6 +101,11 @@ public final class RollMetrics implements RollListener {
           .newGauge(rollOutcome, current -> label.equals(current.get()) ? 1 : 0, label)
           .register(registry);
     }
+  }
+
+  /** Counts a response of the eviction webhook. Thread-safe. */
+  public void onEvictionReviewed(boolean allowed) {
+    EVICTIONS.newCounter(allowed ? "allowed" : "denied").register(registry).increment();
   }
 
   @Override

@@ -1,0 +1,219 @@
+package dev.sluice.app.roller.api;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.sluice.app.http.HttpServerDefaults;
+import dev.sluice.app.http.Json;
+import dev.sluice.app.http.Probes;
+import dev.sluice.app.http.ProblemException;
+import dev.sluice.kubernetes.EvictionReviewer.Decision;
+import dev.sluice.kubernetes.EvictionReviewer.Request;
+import dev.sluice.kubernetes.model.Annotations;
+import dev.sluice.proxy.tls.AllowDenyList;
+import dev.sluice.proxy.tls.FileReference;
+import dev.sluice.proxy.tls.PrivateKeyConfig;
+import dev.sluice.proxy.tls.SslContextLoader;
+import dev.sluice.proxy.tls.TlsConfig;
+import dev.sluice.proxy.tls.TlsMaterialException;
+import dev.sluice.proxy.tls.TrustConfig;
+import io.javalin.Javalin;
+import io.javalin.http.Context;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Optional;
+import javax.net.ssl.SSLContext;
+import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.HttpConnectionFactory;
+import org.eclipse.jetty.server.SecureRequestCustomizer;
+import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.util.ssl.SslContextFactory;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Serves the validating admission webhook for pod evictions over HTTPS, using {@code
+ * admission.k8s.io/v1}.
+ *
+ * <p>A denial has status 429, which makes {@code kubectl drain} print the reason and retry. Any
+ * other status would abort the drain. Thread-safe.
+ */
+public final class EvictionWebhookServer implements AutoCloseable {
+
+  public static final String PATH = "/validate-eviction";
+
+  private static final String API_VERSION = "admission.k8s.io/v1";
+  private static final String KIND = "AdmissionReview";
+  private static final String JSON = "application/json";
+  private static final int TOO_MANY_REQUESTS = 429;
+
+  private static final Logger LOG = LoggerFactory.getLogger(EvictionWebhookServer.class);
+
+  /** Decides on evictions. Called concurrently. */
+  @FunctionalInterface
+  public interface Reviewer {
+    Decision review(Request request) throws InterruptedException;
+  }
+
+  /**
+   * The server's settings.
+   *
+   * @param port the port, or 0 for an ephemeral port
+   * @param certificateFile the certificate chain in PEM format
+   * @param keyFile the unencrypted private key in PEM format
+   */
+  public record Config(String bindAddress, int port, Path certificateFile, Path keyFile) {}
+
+  record AdmissionReview(String apiVersion, String kind, AdmissionResponse response) {}
+
+  record AdmissionResponse(String uid, boolean allowed, @Nullable Status status) {}
+
+  record Status(int code, String reason, String message) {}
+
+  private final Config config;
+  private final Reviewer reviewer;
+  private final SslContextFactory.Server sslContextFactory = new SslContextFactory.Server();
+  private final Javalin javalin;
+
+  private PrivateKeyConfig currentKey;
+
+  private EvictionWebhookServer(Config config, Reviewer reviewer) throws IOException {
+    this.config = config;
+    this.reviewer = reviewer;
+    this.currentKey = readKey(config);
+    sslContextFactory.setSslContext(load(currentKey));
+    this.javalin =
+        Javalin.create(
+            server -> {
+              HttpServerDefaults.apply(server);
+              server.jetty.addConnector(
+                  (jetty, httpConfig) -> {
+                    var httpsConfig = new HttpConfiguration(httpConfig);
+                    // Disable the SNI host check, because probes connect by IP address.
+                    httpsConfig.addCustomizer(new SecureRequestCustomizer(false));
+                    var connector =
+                        new ServerConnector(
+                            jetty, sslContextFactory, new HttpConnectionFactory(httpsConfig));
+                    connector.setHost(config.bindAddress());
+                    connector.setPort(config.port());
+                    return connector;
+                  });
+              Probes.register(
+                  server.routes,
+                  Probes.LIVENESS,
+                  ctx -> ctx.contentType(JSON).result("{\"alive\":true}"));
+              server.routes.post(PATH, this::respond);
+            });
+  }
+
+  /**
+   * Starts a server.
+   *
+   * @throws IOException if the certificate or key is unusable
+   * @throws io.javalin.util.JavalinBindException if the port is in use
+   */
+  public static EvictionWebhookServer start(Config config, Reviewer reviewer) throws IOException {
+    var server = new EvictionWebhookServer(config, reviewer);
+    server.javalin.start();
+    return server;
+  }
+
+  /** Returns the bound port. */
+  public int port() {
+    return javalin.port();
+  }
+
+  private void respond(Context ctx) throws InterruptedException {
+    JsonNode request = parseRequest(ctx.body());
+    String podName = request.path("name").asText();
+    var annotations = new HashMap<String, String>();
+    request
+        .at("/object/metadata/annotations")
+        .properties()
+        .forEach(entry -> annotations.put(entry.getKey(), entry.getValue().asText()));
+    String namespace = request.path("namespace").asText();
+    Decision decision =
+        reviewer.review(
+            new Request(namespace, podName, annotations, request.path("dryRun").asBoolean()));
+    var status =
+        decision.allowed()
+            ? null
+            : new Status(
+                TOO_MANY_REQUESTS,
+                "TooManyRequests",
+                "Cannot evict pod %s yet: %s. To skip the checks: kubectl annotate pod %s -n %s %s=true"
+                    .formatted(
+                        podName,
+                        decision.reason(),
+                        podName,
+                        namespace,
+                        Annotations.ALLOW_EVICTION));
+    var response = new AdmissionResponse(request.path("uid").asText(), decision.allowed(), status);
+    ctx.contentType(JSON).result(Json.serialize(new AdmissionReview(API_VERSION, KIND, response)));
+  }
+
+  private static JsonNode parseRequest(String body) {
+    try {
+      JsonNode review = Json.deserialize(body, JsonNode.class);
+      JsonNode request = review.path("request");
+      if (review.path("apiVersion").asText().equals(API_VERSION)
+          && request.path("subResource").asText().equals("eviction")
+          && request.path("uid").isTextual()
+          && isResourceName(request.path("namespace").asText())
+          && isResourceName(request.path("name").asText())) {
+        return request;
+      }
+    } catch (IOException _) {
+      // Reported below.
+    }
+    throw new ProblemException(
+        400, "Bad Request", "Expected an " + API_VERSION + " " + KIND + " for pods/eviction.");
+  }
+
+  /** The name becomes part of a request to the API server. */
+  private static boolean isResourceName(String name) {
+    return name.matches("[a-z0-9][-a-z0-9.]{0,252}");
+  }
+
+  /** Loads the certificate and key if they have changed, and keeps the old ones on failure. */
+  public synchronized void reloadCertificate() {
+    var key = readKey(config);
+    if (key.equals(currentKey)) {
+      return;
+    }
+    currentKey = key;
+    try {
+      var context = load(key);
+      sslContextFactory.reload(factory -> factory.setSslContext(context));
+      LOG.atInfo().log("Reloaded the webhook certificate");
+    } catch (Exception e) {
+      LOG.atWarn().log("Keeping the previous webhook certificate. {}", e.getMessage());
+    }
+  }
+
+  private static PrivateKeyConfig readKey(Config config) {
+    return new PrivateKeyConfig.PemFiles(
+        FileReference.read(config.certificateFile()),
+        FileReference.read(config.keyFile()),
+        Optional.empty());
+  }
+
+  private static SSLContext load(PrivateKeyConfig key) throws IOException {
+    try {
+      return SslContextLoader.forServer(
+              new TlsConfig(
+                  Optional.of(key),
+                  new TrustConfig.Platform(),
+                  AllowDenyList.DEFAULT,
+                  AllowDenyList.DEFAULT))
+          .jdkContext();
+    } catch (TlsMaterialException e) {
+      throw new IOException("Cannot load the webhook certificate or key: " + e.message(), e);
+    }
+  }
+
+  @Override
+  public void close() {
+    javalin.stop();
+  }
+}

@@ -1,0 +1,143 @@
+package dev.sluice.app.roller.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.sluice.app.http.Json;
+import dev.sluice.kubernetes.EvictionReviewer.Decision;
+import dev.sluice.kubernetes.EvictionReviewer.Request;
+import dev.sluice.localcluster.TestCertificateAuthority;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.security.cert.CertificateFactory;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class EvictionWebhookServerTest {
+
+  private static final String REVIEW =
+      """
+      {"apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview",
+       "request": {"uid": "u", "namespace": "kafka", "name": "%s", "subResource": "eviction", "dryRun": true,
+                   "object": {"metadata": {"annotations": {"a": "b"}}}}}
+      """;
+
+  private final TestCertificateAuthority authority = TestCertificateAuthority.create("first");
+  private final List<Request> requests = new CopyOnWriteArrayList<>();
+
+  @TempDir Path dir;
+
+  @Test
+  void shouldDenyWithStatusThatDrainRetries() throws Exception {
+    writeCertificate(authority);
+    try (var server = start()) {
+      var allowed = response(post(server, authority, REVIEW.formatted("kafka-0")));
+      var denied = response(post(server, authority, REVIEW.formatted("kafka-1")));
+
+      assertThat(allowed).hasToString("{\"uid\":\"u\",\"allowed\":true}");
+      assertThat(denied.path("allowed").asBoolean(true)).isFalse();
+      assertThat(denied.at("/status/code").asInt()).isEqualTo(429);
+      assertThat(denied.at("/status/message").asText())
+          .startsWith("Cannot evict pod kafka-1 yet: the reason.")
+          .endsWith("kubectl annotate pod kafka-1 -n kafka sluice.dev/allow-eviction=true");
+      assertThat(requests)
+          .first()
+          .isEqualTo(new Request("kafka", "kafka-0", Map.of("a", "b"), true));
+    }
+  }
+
+  @Test
+  void shouldRejectOtherRequests() throws Exception {
+    writeCertificate(authority);
+    try (var server = start()) {
+      for (var body :
+          List.of(
+              "",
+              "{",
+              "null",
+              "[]",
+              REVIEW.formatted("../secrets/x"),
+              REVIEW.formatted("a").replace("eviction", "exec"))) {
+        assertThat(post(server, authority, body).statusCode()).as(body).isEqualTo(400);
+      }
+      assertThat(requests).isEmpty();
+    }
+  }
+
+  @Test
+  void shouldReloadCertificateUnlessItIsUnusable() throws Exception {
+    var next = TestCertificateAuthority.create("second");
+    writeCertificate(authority);
+    try (var server = start()) {
+      Files.writeString(dir.resolve("tls.key"), "garbage");
+      server.reloadCertificate();
+      assertThat(post(server, authority, REVIEW.formatted("a")).statusCode()).isEqualTo(200);
+
+      writeCertificate(next);
+      server.reloadCertificate();
+      assertThat(post(server, next, REVIEW.formatted("a")).statusCode()).isEqualTo(200);
+    }
+  }
+
+  @Test
+  void shouldNotStartWithoutCertificate() {
+    assertThatThrownBy(this::start)
+        .isInstanceOf(IOException.class)
+        .hasMessageContaining("Cannot load the webhook certificate");
+  }
+
+  private EvictionWebhookServer start() throws IOException {
+    return EvictionWebhookServer.start(
+        new EvictionWebhookServer.Config(
+            "127.0.0.1", 0, dir.resolve("tls.crt"), dir.resolve("tls.key")),
+        request -> {
+          requests.add(request);
+          return new Decision(request.podName().equals("kafka-0"), "the reason");
+        });
+  }
+
+  private void writeCertificate(TestCertificateAuthority issuer) {
+    var certificate = issuer.issue("webhook", "ip:127.0.0.1");
+    var _ = certificate.writeCertificateChain(dir.resolve("tls.crt"));
+    var _ = certificate.writePrivateKey(dir.resolve("tls.key"));
+  }
+
+  private static JsonNode response(HttpResponse<String> response) throws IOException {
+    assertThat(response.statusCode()).isEqualTo(200);
+    return Json.deserialize(response.body(), JsonNode.class).path("response");
+  }
+
+  private HttpResponse<String> post(
+      EvictionWebhookServer server, TestCertificateAuthority trusted, String body)
+      throws Exception {
+    var trustStore = KeyStore.getInstance("PKCS12");
+    trustStore.load(null, null);
+    try (var in =
+        Files.newInputStream(trusted.root().writeCertificateChain(dir.resolve("ca.crt")))) {
+      trustStore.setCertificateEntry(
+          "ca", CertificateFactory.getInstance("X.509").generateCertificate(in));
+    }
+    var trust = TrustManagerFactory.getInstance("PKIX");
+    trust.init(trustStore);
+    var context = SSLContext.getInstance("TLS");
+    context.init(null, trust.getTrustManagers(), null);
+    try (var http = HttpClient.newBuilder().sslContext(context).build()) {
+      var uri = URI.create("https://127.0.0.1:" + server.port() + EvictionWebhookServer.PATH);
+      return http.send(
+          HttpRequest.newBuilder(uri).POST(HttpRequest.BodyPublishers.ofString(body)).build(),
+          HttpResponse.BodyHandlers.ofString());
+    }
+  }
+}
