@@ -1,11 +1,32 @@
-# Keep this file simple: a test executes its steps without a container engine. Build from the repository root:
-#   mvn package && docker build -f deploy/Dockerfile -t sluice app/target
+# Build this with tools/build/image. The build context is the unpacked distribution.
 # Published ports do not reach loopback: give a gateway whose bootstrapAddress is localhost "bindAddress: 0.0.0.0".
 # Allow time for draining: docker stop --time 30 (at least network.proxy.shutdownTimeout plus 10 s).
-FROM eclipse-temurin:25-jdk
-ADD sluice-*.tar.gz /opt/
-RUN ln -s /opt/sluice-* /opt/sluice && /opt/sluice/bin/warm-up && useradd --system sluice
-USER sluice
+
+# Provides JDK 25 or later with jlink.
+ARG JDK_IMAGE=eclipse-temurin:25-jdk
+# Provides a POSIX shell and utilities, glibc, zlib and libstdc++.
+ARG BASE_IMAGE=debian:stable-slim
+
+FROM ${JDK_IMAGE} AS build
+COPY . /opt/sluice
+WORKDIR /opt/sluice
+# Only `sluice up` and `sluice demo` need lib/kafka. The AOT caches are specific to the JDK that created them.
+RUN rm -rf lib/kafka lib/*.aot bin/warm-up systemd && chmod -R a+rX,go-w .
+# jdeps does not find the modules that are loaded by reflection, or those for diagnosing a running process.
+RUN modules=$(jdeps --multi-release 25 --ignore-missing-deps --print-module-deps --class-path 'lib/*' lib/*.jar) && \
+    jlink --add-modules "$(echo "$modules" | tail -n 1)" \
+      --add-modules java.management.rmi,java.security.jgss,java.security.sasl,jdk.naming.dns,jdk.naming.rmi,jdk.security.auth,jdk.security.jgss \
+      --add-modules jdk.jcmd,jdk.jfr,jdk.management,jdk.management.agent \
+      --strip-java-debug-attributes --no-header-files --no-man-pages --compress zip-6 --output runtime
+
+FROM ${BASE_IMAGE}
+COPY --from=build /opt/sluice /opt/sluice
+# Kerberos and the JVM look the user up by ID.
+RUN echo 'sluice:x:65532:65532::/tmp:/usr/sbin/nologin' >> /etc/passwd && echo 'sluice:x:65532:' >> /etc/group
+ENV PATH=/opt/sluice/bin:/opt/sluice/runtime/bin:/usr/local/bin:/usr/bin:/bin LANG=C.UTF-8
+LABEL org.opencontainers.image.title=Sluice org.opencontainers.image.licenses=Apache-2.0
+# Numeric, so that Kubernetes can verify runAsNonRoot. The process writes only to /tmp, which must allow execution.
+USER 65532:65532
 # The script execs the JVM, which becomes PID 1 and receives SIGTERM.
 ENTRYPOINT [ "/opt/sluice/bin/sluice" ]
 CMD [ "proxy", "-c", "/etc/sluice/proxy.yaml" ]

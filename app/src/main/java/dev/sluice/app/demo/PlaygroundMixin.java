@@ -45,13 +45,14 @@ final class PlaygroundMixin {
    * Starts a local Kafka cluster, runs the task and always stops the cluster afterwards.
    *
    * @return the task's exit status
-   * @throws CommandFailedException if a required port is in use
+   * @throws CommandFailedException if a required port is in use, or the Kafka JARs are missing
    */
   int run(Terminal terminal, Task task) throws InterruptedException {
     var playground = validatedPlayground();
+    var classpath = classpath();
     try {
       PortInUseException.checkAvailable(playground.requiredPorts());
-      try (var kafka = startKafka(terminal)) {
+      try (var kafka = startKafka(classpath, terminal)) {
         return task.run(kafka, playground.proxyConfig(kafka.bootstrapServers()));
       }
     } catch (PortInUseException e) {
@@ -60,11 +61,12 @@ final class PlaygroundMixin {
     }
   }
 
-  private static LocalCluster startKafka(Terminal terminal) throws InterruptedException {
+  private static LocalCluster startKafka(KafkaClasspath classpath, Terminal terminal)
+      throws InterruptedException {
     var label = "Starting a %d-node Kafka cluster".formatted(Playground.NODE_COUNT);
     try (var _ = new ProgressDots(terminal.err(), label)) {
       return LocalCluster.start(
-          LocalClusterConfig.combined(Playground.NODE_COUNT).withClasspath(classpath()));
+          LocalClusterConfig.combined(Playground.NODE_COUNT).withClasspath(classpath));
     }
   }
 
@@ -80,8 +82,17 @@ final class PlaygroundMixin {
   }
 
   /** Returns the distribution's Kafka jars, or this JVM's class path outside a distribution. */
-  private static KafkaClasspath classpath() {
-    var dir = Path.of(System.getProperty("sluice.home", "."), "lib", "kafka");
-    return Files.isDirectory(dir) ? KafkaClasspath.of(dir) : KafkaClasspath.ofCurrentJvm();
+  private KafkaClasspath classpath() {
+    var home = System.getProperty("sluice.home");
+    if (home == null) {
+      return KafkaClasspath.ofCurrentJvm();
+    }
+    var dir = Path.of(home, "lib", "kafka");
+    if (!Files.isDirectory(dir)) {
+      throw new CommandFailedException(
+          "'sluice %s' starts Kafka brokers from %s, which the container image does not include. Use the distribution archive, or proxy an existing cluster with 'sluice proxy --bootstrap-server HOST:PORT'."
+              .formatted(commandSpec.name(), dir));
+    }
+    return KafkaClasspath.of(dir);
   }
 }

@@ -1,0 +1,240 @@
+package dev.sluice.integration.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.integration.fixture.Subprocess;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.LocalCluster;
+import dev.sluice.localcluster.LocalClusterConfig;
+import dev.sluice.localcluster.TestCertificateAuthority;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.InvalidRecordException;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Builds the container image with buildah, and runs it as its own user on a read-only root file
+ * system. Requires root.
+ *
+ * <p>No registry is needed: the base images are assembled from debootstrap and this JVM's JDK. Set
+ * {@code image.rootfs} to reuse the output of debootstrap.
+ */
+@Tag("acceptance")
+class ContainerImageIT {
+
+  private static final Duration BUILD_TIMEOUT = Duration.ofMinutes(10);
+  private static final List<String> CODECS = List.of("gzip", "snappy", "lz4", "zstd");
+
+  /** By default, buildah tries to raise these limits, which a container may not do. */
+  private static final String ULIMITS = "--ulimit nofile=4096:4096 --ulimit nproc=4096:4096";
+
+  private static final String BUILD =
+      """
+      mkdir -p "$HOME/.config/containers"
+      echo '{"default": [{"type": "insecureAcceptAnything"}]}' > "$HOME/.config/containers/policy.json"
+      rootfs=${ROOTFS:-$HOME/rootfs}
+      [ -d "$rootfs" ] || debootstrap --variant=minbase bookworm "$rootfs"
+      buildah from --name base scratch
+      buildah add base "$rootfs" /
+      buildah commit base base
+      buildah add base "$JAVA_HOME" /opt/java
+      # Debian's JDK packages link this file to one outside the JDK.
+      cp --remove-destination "$JAVA_HOME/lib/security/cacerts" "$(buildah mount base)/opt/java/lib/security/"
+      buildah config --env PATH=/opt/java/bin:/usr/bin:/bin base
+      buildah commit --rm base jdk
+      CONTAINER_ENGINE=buildah ../../tools/build/image $ULIMITS --pull=never --tag sluice:test \\
+        --build-arg BASE_IMAGE=localhost/base --build-arg JDK_IMAGE=localhost/jdk
+      buildah from $ULIMITS --name sluice sluice:test
+      """;
+
+  /** {@code buildah run} has no read-only option, so the container remounts its root itself. */
+  private static final String RUN =
+      """
+      exec buildah run --network host --user 0 --cap-add CAP_SYS_ADMIN --volume "$HOME/config:/etc/sluice:ro" \\
+        --env SLUICE_LOG_LEVEL="$LOG_LEVEL" sluice -- sh -ec '
+          mount -o remount,bind,ro /
+          mount -t tmpfs tmpfs /tmp
+          exec setpriv --reuid 65532 --regid 65532 --clear-groups --no-new-privs --bounding-set -all "$@"' sh "$@"
+      """;
+
+  @TempDir private static Path dir;
+
+  @BeforeAll
+  static void buildImage() throws Exception {
+    boolean supported =
+        Subprocess.findOnPath("buildah").isPresent()
+            && Subprocess.findOnPath("debootstrap").isPresent()
+            && Subprocess.run(List.of("unshare", "--mount", "true"), "").exitStatus() == 0;
+    if (!supported) {
+      System.out.println("SKIPPED: ContainerImageIT, needs buildah, debootstrap and root");
+    }
+    assumeTrue(supported);
+    Files.setPosixFilePermissions(dir, PosixFilePermissions.fromString("rwxr-xr-x"));
+    Files.createDirectory(dir.resolve("config"));
+    Files.writeString(
+        dir.resolve("storage.conf"),
+        """
+        [storage]
+        driver = "vfs"
+        graphroot = "%1$s/storage"
+        runroot = "%1$s/run"
+        """
+            .formatted(dir));
+    outputOf(shell(BUILD, "INFO"));
+    System.out.println(outputOf(shell("buildah images", "INFO")));
+  }
+
+  @Test
+  void shouldRunAsNumericUserOnReadOnlyRootWithTrimmedRuntime() throws Exception {
+    assertThat(imageConfig().path("User").asText()).isEqualTo("65532:65532");
+    assertThat(outputOf(shell("buildah run --network host sluice id", "INFO"))).contains("uid=65532(sluice)");
+    var script = "id -u; touch /var/tmp/file; command -v java javac; ls /opt/sluice/lib";
+
+    assertThat(outputOf(shell(RUN, "INFO", "sh", "-c", script)))
+        .contains("65532\n", "Read-only file system", "/opt/sluice/runtime/bin/java\n")
+        .doesNotContain("javac", "\nkafka\n", ".aot");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"up", "demo"})
+  void shouldExplainThatBrokersAreMissing(String command) throws Exception {
+    try (var sluice = startSluice("INFO", command)) {
+      assertThat(sluice.awaitExit()).as(sluice.output()).isEqualTo(1);
+      assertThat(sluice.output())
+          .contains("'sluice " + command + "' starts Kafka", "container image does not include")
+          .doesNotContain("Exception");
+    }
+  }
+
+  @Test
+  void shouldProxyAndRollRealBroker() throws Exception {
+    try (var kafka = LocalCluster.start(LocalClusterConfig.combined(1))) {
+      assertProxiesCompressedRecordsOverTls(kafka);
+
+      var plan =
+          startSluice("INFO", "roll", "plan", "--bootstrap-server", kafka.bootstrapServers());
+      assertThat(outputOf(plan)).contains(kafka.clusterId(), "broker", "controller");
+    }
+  }
+
+  private static void assertProxiesCompressedRecordsOverTls(LocalCluster kafka) throws Exception {
+    int port = FreePorts.allocateRange(2);
+    var tls = writeProxyConfig(kafka, port);
+    var clients = new JavaClients("localhost:" + port);
+    var topic = new JavaClients(kafka.bootstrapServers()).createTopic(1, 1);
+    try (var proxy = startSluice("DEBUG", strings(imageConfig().path("Cmd")))) {
+      try {
+        proxy.awaitOutput("is serving");
+        assertThat(proxy.output()).containsIgnoringCase("transport=\"epoll\"");
+        for (var codec : CODECS) {
+          var properties = new HashMap<>(tls);
+          properties.put("compression.type", codec);
+          try (var producer = clients.producer(properties)) {
+            JavaClients.produce(producer, topic, 10);
+            assertThatThrownBy(() -> producer.send(new ProducerRecord<>(topic, "no key")).get())
+                .as("the filter has decompressed " + codec)
+                .hasCauseInstanceOf(InvalidRecordException.class)
+                .hasMessageContaining("key");
+          }
+        }
+        try (var consumer = clients.consumer("image", tls)) {
+          consumer.subscribe(List.of(topic));
+          assertThat(JavaClients.consume(consumer, 40)).hasSize(40);
+        }
+      } finally {
+        proxy.descendants().stream()
+            .filter(process -> process.info().command().orElse("").endsWith("/java"))
+            .forEach(ProcessHandle::destroy);
+      }
+      assertThat(proxy.awaitExit()).as(proxy.output()).isZero();
+    }
+  }
+
+  /** Returns the properties of a client that trusts the proxy. */
+  private static Map<String, Object> writeProxyConfig(LocalCluster kafka, int port)
+      throws Exception {
+    var authority = TestCertificateAuthority.create("ca");
+    var certificate = authority.issue("proxy", "dns:localhost");
+    certificate.writeCertificateChain(dir.resolve("config/tls.crt"));
+    certificate.writePrivateKey(dir.resolve("config/tls.key"));
+    Files.writeString(
+        dir.resolve("config/proxy.yaml"),
+        """
+        management: { port: 0 }
+        filterDefinitions: [ { name: validate, type: ProduceValidation, config: { keyRequired: true } } ]
+        defaultFilters: [ validate ]
+        virtualClusters:
+          - name: orders
+            targetCluster: { bootstrapServers: "%s" }
+            gateways:
+              - name: local
+                portIdentifiesNode: { bootstrapAddress: "localhost:%d", nodePortCount: 1 }
+                tls: { key: { certificateFile: tls.crt, privateKeyFile: tls.key } }
+        """
+            .formatted(kafka.bootstrapServers(), port));
+    outputOf(shell("chmod -R a+rX \"$HOME/config\"", "INFO"));
+    return Map.of(
+        "security.protocol", "SSL",
+        "ssl.truststore.type", "PEM",
+        "ssl.truststore.location",
+            authority.root().writeCertificateChain(dir.resolve("ca.crt")).toString());
+  }
+
+  private static SluiceProcess startSluice(String logLevel, String... arguments) throws Exception {
+    var command = new ArrayList<>(List.of(strings(imageConfig().path("Entrypoint"))));
+    command.addAll(List.of(arguments));
+    return shell(RUN, logLevel, command.toArray(String[]::new));
+  }
+
+  private static JsonNode imageConfig() throws Exception {
+    var json = outputOf(shell("buildah inspect --type image sluice:test 2>/dev/null", "INFO"));
+    return new ObjectMapper().readTree(json).at("/OCIv1/config");
+  }
+
+  private static String[] strings(JsonNode array) {
+    return array.valueStream().map(JsonNode::asText).toArray(String[]::new);
+  }
+
+  /** Starts a script in its own mount namespace, with buildah's storage in the test directory. */
+  private static SluiceProcess shell(String script, String logLevel, String... arguments)
+      throws Exception {
+    var command = new ArrayList<>(List.of("--mount", "sh", "-ec", script, "sh"));
+    command.addAll(List.of(arguments));
+    return SluiceProcess.start(
+        Map.of(
+            "CONTAINERS_STORAGE_CONF", dir.resolve("storage.conf").toString(),
+            "BUILDAH_ISOLATION", "chroot",
+            "SLUICE_DISTRIBUTION", SluiceProcess.home().toString(),
+            "ROOTFS", System.getProperty("image.rootfs", ""),
+            "HOME", dir.toString(),
+            "ULIMITS", ULIMITS,
+            "LOG_LEVEL", logLevel),
+        Path.of("unshare"),
+        command.toArray(String[]::new));
+  }
+
+  private static String outputOf(SluiceProcess process) throws Exception {
+    try (process) {
+      assertThat(process.awaitExit(BUILD_TIMEOUT)).as(process.output()).isZero();
+      return process.output();
+    }
+  }
+}
