@@ -29,7 +29,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
   {{- fail "Set only one of bootstrapServers and config.virtualClusters." -}}
 {{- else if .Values.bootstrapServers -}}
   {{- $address := printf "%s.%s.svc:%d" (include "sluice-proxy.fullname" .) .Release.Namespace (int .Values.bootstrapPort) -}}
-  {{- $gateway := dict "name" "service" "portIdentifiesNode" (dict "bootstrapAddress" $address "nodeIdRanges" .Values.nodeIdRanges) -}}
+  {{- $gateway := dict "name" "service" "portIdentifiesNode" (dict "bootstrapAddress" $address "bindAddress" "0.0.0.0" "nodeIdRanges" .Values.nodeIdRanges) -}}
   {{- $target := dict "bootstrapServers" .Values.bootstrapServers -}}
   {{- $_ := set $config "virtualClusters" (list (dict "name" "kafka" "targetCluster" $target "gateways" (list $gateway))) -}}
 {{- else if not $config.virtualClusters -}}
