@@ -105,7 +105,8 @@ class ContainerImageIT {
   @Test
   void shouldRunAsNumericUserOnReadOnlyRootWithTrimmedRuntime() throws Exception {
     assertThat(imageConfig().path("User").asText()).isEqualTo("65532:65532");
-    assertThat(outputOf(shell("buildah run --network host sluice id", "INFO"))).contains("uid=65532(sluice)");
+    assertThat(outputOf(shell("buildah run --network host sluice id", "INFO")))
+        .contains("uid=65532(sluice)");
     var script = "id -u; touch /var/tmp/file; command -v java javac; ls /opt/sluice/lib";
 
     assertThat(outputOf(shell(RUN, "INFO", "sh", "-c", script)))
