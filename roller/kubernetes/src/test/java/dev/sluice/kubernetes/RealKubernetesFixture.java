@@ -1,5 +1,11 @@
 package dev.sluice.kubernetes;
 
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import dev.sluice.kubernetes.cluster.TestKubernetes;
+import io.fabric8.kubernetes.api.model.PodBuilder;
+import io.fabric8.kubernetes.api.model.apps.StatefulSet;
+import java.util.UUID;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -34,88 +40,75 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A real API server with two simulated broker pods and a user limited to the manifests'
- * permissions. Requires the binaries from {@code control-plane/build}.
- */
+/** A test cluster with two broker pods that run no process, and the roller's service account. */
 final class RealKubernetesFixture implements AutoCloseable {
-
-  /** Tests need exclusive access because they share one namespace. */
-  static final String RESOURCE_LOCK = "the real kube-apiserver";
 
   static final Path MANIFESTS = Path.of("../../deploy/kubernetes");
   static final Duration TIMEOUT = Duration.ofSeconds(90);
   static final RollNode FIRST_NODE = node(0);
 
-  private final Path dir;
-  private final RealApiServer apiServer;
-  private final KubernetesClient admin;
-  private final KubernetesClient roller;
-  private @Nullable SimKubelet kubelet;
+  private static final String BROKERS =
+      """
+      apiVersion: apps/v1
+      kind: StatefulSet
+      metadata: { name: kafka }
+      spec:
+        replicas: 2
+        podManagementPolicy: Parallel
+        updateStrategy: { type: OnDelete }
+        selector: { matchLabels: { app: kafka } }
+        template:
+          metadata: { labels: { app: kafka } }
+          spec: { containers: [ { name: kafka, image: pause } ] }
+      """;
 
-  private RealKubernetesFixture(Path dir, RealApiServer apiServer) throws IOException {
-    this.dir = dir;
-    this.apiServer = apiServer;
-    this.admin = apiServer.client("admin");
-    this.roller = apiServer.client("roller");
+  private final TestKubernetes kubernetes;
+  private final KubernetesClient admin;
+  private final String token;
+  private final KubernetesClient roller;
+
+  RealKubernetesFixture() throws Exception {
+    this.kubernetes = TestKubernetes.start(1);
+    this.admin = kubernetes.client();
     for (String file : List.of("base/service-account", "base/role", "base/role-binding")) {
       apply(file, "");
     }
-    bindRoller();
-  }
-
-  static RealKubernetesFixture start() throws Exception {
-    Path dir = Files.createTempDirectory("control-plane");
-    return new RealKubernetesFixture(dir, RealApiServer.start(dir));
+    this.token = kubernetes.createToken("sluice-roll");
+    this.roller = rollerClient(kubernetes.apiServerPort());
   }
 
   @Override
-  public void close() throws IOException {
-    admin.close();
+  public void close() {
     roller.close();
-    apiServer.close();
-    try (var files = Files.walk(dir)) {
-      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(file);
-      }
-    }
+    kubernetes.close();
   }
 
-  RealApiServer apiServer() {
-    return apiServer;
+  TestKubernetes kubernetes() {
+    return kubernetes;
   }
 
   KubernetesClient admin() {
     return admin;
   }
 
-  SimKubelet kubelet() {
-    return requireNonNull(kubelet);
-  }
-
   void startTwoBrokers() {
-    kubelet = new SimKubelet(admin, SimKubelet.Processes.NONE);
-    kubelet.createStatefulSet("kafka", 2, "broker");
+    admin.resource(BROKERS).create();
     awaitStatus(FIRST_NODE, PlatformStatus::ready);
     awaitStatus(node(1), PlatformStatus::ready);
   }
 
-  void deleteWorkloads() {
-    kubelet().close();
-    var statefulSets = admin.apps().statefulSets().inNamespace(SimKubelet.NAMESPACE);
-    statefulSets.delete();
-    admin.policy().v1().podDisruptionBudget().inNamespace(SimKubelet.NAMESPACE).delete();
-    var pods = admin.pods().inNamespace(SimKubelet.NAMESPACE);
-    pods.withGracePeriod(0).delete();
-    await("all resources are deleted")
-        .atMost(TIMEOUT)
-        .until(() -> pods.list().getItems().isEmpty() && statefulSets.list().getItems().isEmpty());
+  int creationCount(String pod) {
+    return kubernetes.creationCount(pod);
   }
 
   // Operations as the roller
 
+  KubernetesClient rollerClient(int port) {
+    return kubernetes.createClient(token, port);
+  }
+
   NamespacedApi api() {
-    return new NamespacedApi(roller, SimKubelet.NAMESPACE);
+    return new NamespacedApi(roller, TestKubernetes.NAMESPACE);
   }
 
   PodSnapshotReader reader(RestartMethod action) {
@@ -165,7 +158,7 @@ final class RealKubernetesFixture implements AutoCloseable {
         object.getApiVersion().contains("/")
             ? "/apis/" + object.getApiVersion()
             : "/api/" + object.getApiVersion();
-    String path = apiPath + "/namespaces/" + SimKubelet.NAMESPACE + "/" + plural;
+    String path = apiPath + "/namespaces/" + TestKubernetes.NAMESPACE + "/" + plural;
     String name = "/" + object.getMetadata().getName();
     boolean exists = admin.raw(path + name) != null;
     String query = "?fieldValidation=Strict" + extraQuery;
@@ -176,82 +169,31 @@ final class RealKubernetesFixture implements AutoCloseable {
         .contains(object.getMetadata().getName());
   }
 
-  private void bindRoller() {
-    admin
-        .rbac()
-        .roleBindings()
-        .inNamespace(SimKubelet.NAMESPACE)
-        .resource(
-            new RoleBindingBuilder()
-                .withNewMetadata()
-                .withName("tests")
-                .endMetadata()
-                .withNewRoleRef()
-                .withApiGroup("rbac.authorization.k8s.io")
-                .withKind("Role")
-                .withName("sluice-roll")
-                .endRoleRef()
-                .addNewSubject()
-                .withApiGroup("rbac.authorization.k8s.io")
-                .withKind("User")
-                .withName("roller")
-                .endSubject()
-                .build())
-        .create();
-  }
-
-  void createBudget(int allowed) {
-    PodDisruptionBudget budget =
-        new PodDisruptionBudgetBuilder()
-            .withNewMetadata()
-            .withName("kafka")
-            .endMetadata()
-            .withNewSpec()
-            .withNewMinAvailable(2)
-            .withNewSelector()
-            .addToMatchLabels("app", "kafka")
-            .endSelector()
-            .endSpec()
-            .build();
-    admin
-        .policy()
-        .v1()
-        .podDisruptionBudget()
-        .inNamespace(SimKubelet.NAMESPACE)
-        .resource(budget)
-        .create();
-    admin
-        .policy()
-        .v1()
-        .podDisruptionBudget()
-        .inNamespace(SimKubelet.NAMESPACE)
-        .withName("kafka")
-        .editStatus(
-            current ->
-                new PodDisruptionBudgetBuilder(current)
-                    .withNewStatus()
-                    .withDisruptionsAllowed(allowed)
-                    .withCurrentHealthy(2)
-                    .withDesiredHealthy(2)
-                    .withExpectedPods(2)
-                    .withObservedGeneration(current.getMetadata().getGeneration())
-                    .endStatus()
-                    .build());
-  }
-
-  void annotate(Map<String, String> annotations) {
+  /** Changes the pod template and waits until the controller has created the new revision. */
+  void updateRevision() {
     admin
         .apps()
         .statefulSets()
-        .inNamespace(SimKubelet.NAMESPACE)
         .withName("kafka")
-        .edit(
-            set ->
-                new StatefulSetBuilder(set)
-                    .editMetadata()
-                    .withAnnotations(annotations)
-                    .endMetadata()
-                    .build());
+        .patch(
+            PatchContext.of(PatchType.JSON_MERGE),
+            "spec: { template: { metadata: { annotations: { revision: two } } } }");
+    awaitStatus(FIRST_NODE, status -> !status.runningRevision().equals(status.desiredRevision()));
+  }
+
+  /** Makes a change to a pod that a watch reports. */
+  void touch(String pod) {
+    kubernetes.kubectl("annotate", "--overwrite", "pod", pod, "touched=" + UUID.randomUUID());
+  }
+
+  /** Creates a budget that requires both brokers, and waits for the disruption controller. */
+  void createExhaustedBudget() {
+    kubernetes.kubectl("create", "pdb", "kafka", "--selector=app=kafka", "--min-available=2");
+    kubernetes.kubectl("wait", "pdb/kafka", "--for=jsonpath={.status.currentHealthy}=2");
+  }
+
+  void annotate(String key, String value) {
+    kubernetes.kubectl("annotate", "--overwrite", "statefulset", "kafka", key + "=" + value);
   }
 
   Map<String, String> annotations() {
@@ -259,7 +201,7 @@ final class RealKubernetesFixture implements AutoCloseable {
         admin
             .apps()
             .statefulSets()
-            .inNamespace(SimKubelet.NAMESPACE)
+            .inNamespace(TestKubernetes.NAMESPACE)
             .withName("kafka")
             .get()
             .getMetadata()

@@ -1,5 +1,8 @@
 package dev.sluice.kubernetes;
 
+import org.junit.jupiter.api.BeforeEach;
+import dev.sluice.kubernetes.cluster.RequiresKubernetes;
+import org.junit.jupiter.api.AutoClose;
 import static dev.sluice.kubernetes.RealKubernetesFixture.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -17,17 +20,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Validates the manifests against a real API server. */
-@ExtendWith(RealKubernetesExtension.class)
-@ResourceLock(RealKubernetesFixture.RESOURCE_LOCK)
+@RequiresKubernetes
 @Tag("integration")
 class RealManifestsTest {
 
   @TempDir private Path dir;
 
-  private final RealKubernetesFixture cluster;
+  @AutoClose private RealKubernetesFixture cluster;
 
-  RealManifestsTest(RealKubernetesFixture cluster) {
-    this.cluster = cluster;
+  @BeforeEach
+  void setUp() throws Exception {
+    cluster = new RealKubernetesFixture();
   }
 
   @Test
@@ -56,7 +59,7 @@ class RealManifestsTest {
     Path rendered = dir.resolve("rendered.yaml");
     Process process =
         new ProcessBuilder(
-                RealApiServer.binariesDir().resolve("kubectl").toString(),
+                "kubectl",
                 "kustomize",
                 RealKubernetesFixture.MANIFESTS.resolve(overlay).toString())
             .redirectErrorStream(true)

@@ -1,5 +1,7 @@
 package dev.sluice.kubernetes;
 
+import dev.sluice.kubernetes.cluster.RequiresKubernetes;
+import org.junit.jupiter.api.AutoClose;
 import static dev.sluice.kubernetes.RealKubernetesFixture.FIRST_NODE;
 import static dev.sluice.kubernetes.RealKubernetesFixture.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -37,60 +39,49 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.api.parallel.Resources;
 
 /** Rolls pods on a real API server with the permissions granted by the manifests. */
-@ExtendWith(RealKubernetesExtension.class)
-@ResourceLock(RealKubernetesFixture.RESOURCE_LOCK)
+@RequiresKubernetes
 @ResourceLock(Resources.SYSTEM_PROPERTIES)
 @Tag("integration")
 class RealPodRollTest {
 
   @TempDir private Path dir;
 
-  private final RealKubernetesFixture cluster;
-
-  RealPodRollTest(RealKubernetesFixture cluster) {
-    this.cluster = cluster;
-  }
+  @AutoClose private RealKubernetesFixture cluster;
 
   @BeforeEach
-  void setUp() {
+  void setUp() throws Exception {
+    cluster = new RealKubernetesFixture();
     cluster.startTwoBrokers();
-  }
-
-  @AfterEach
-  void tearDown() {
-    cluster.deleteWorkloads();
   }
 
   @Test
   void shouldReplacePodWithDesiredRevisionOnEviction() throws Exception {
-    cluster.kubelet().setUpdateRevision("kafka", "two");
-    var before =
-        cluster.awaitStatus(FIRST_NODE, status -> status.desiredRevision().endsWith("two"));
-    assertThat(before.runningRevision()).endsWith("one");
+    cluster.updateRevision();
+    var before = cluster.platform(RestartMethod.EVICT).status(FIRST_NODE);
 
     cluster.platform(RestartMethod.EVICT).restart(FIRST_NODE, Optional.of(before.since()));
 
     var after = cluster.awaitStatus(FIRST_NODE, PlatformStatus::ready);
-    assertThat(after.runningRevision()).isEqualTo(after.desiredRevision()).endsWith("two");
-    assertThat(cluster.kubelet().creationCount("kafka-0")).isEqualTo(2);
-    assertThat(cluster.kubelet().creationCount("kafka-1")).isEqualTo(1);
+    assertThat(after.runningRevision()).isEqualTo(before.desiredRevision()).isNotEqualTo(before.runningRevision());
+    assertThat(cluster.creationCount("kafka-0")).isEqualTo(2);
+    assertThat(cluster.creationCount("kafka-1")).isEqualTo(1);
   }
 
   @Test
   void shouldCompleteRollWithManifestRole() throws Exception {
-    cluster.kubelet().setUpdateRevision("kafka", "two");
+    cluster.updateRevision();
 
     var outcome =
         PodRollHarness.run(cluster.api(), RealKubernetesFixture.settings(RestartMethod.EVICT));
 
     assertThat(outcome).as(outcome.message()).isInstanceOf(RollOutcome.Finished.class);
-    assertThat(cluster.kubelet().creationCount("kafka-0")).isEqualTo(2);
-    assertThat(cluster.kubelet().creationCount("kafka-1")).isEqualTo(2);
+    assertThat(cluster.creationCount("kafka-0")).isEqualTo(2);
+    assertThat(cluster.creationCount("kafka-1")).isEqualTo(2);
   }
 
   @Test
   void shouldNotEvictWhenBudgetIsExhausted() throws Exception {
-    cluster.createBudget(0);
+    cluster.createExhaustedBudget();
 
     assertThat(
             cluster.platform(RestartMethod.EVICT).status(FIRST_NODE).forbiddenReason().orElse(""))
@@ -102,7 +93,7 @@ class RealPodRollTest {
                 new PodEvictor(cluster.api(), LeaseGuard.ALWAYS_HELD, retryPolicy)
                     .evict(pod, "token"))
         .hasMessageContaining("Eviction of pod kafka-0 was still rejected after 1s");
-    assertThat(cluster.kubelet().creationCount("kafka-0")).isEqualTo(1);
+    assertThat(cluster.creationCount("kafka-0")).isEqualTo(1);
   }
 
   @Test
@@ -115,13 +106,13 @@ class RealPodRollTest {
         .isInstanceOfSatisfying(
             KubernetesApiException.class,
             e -> assertThat(e.statusCode()).isEqualTo(KubernetesApiException.CONFLICT));
-    assertThat(cluster.kubelet().creationCount("kafka-0")).isEqualTo(2);
+    assertThat(cluster.creationCount("kafka-0")).isEqualTo(2);
   }
 
   @Test
   void shouldDateAnnotationByManagedFieldsAndRemoveItWhenCompleted() throws Exception {
     var before = Instant.now().minusSeconds(2);
-    cluster.annotate(Map.of(Annotations.RESTART, "new disks"));
+    cluster.annotate(Annotations.RESTART, "new disks");
 
     assertThat(cluster.platform(RestartMethod.EVICT).status(FIRST_NODE).restartRequests())
         .singleElement()
@@ -135,7 +126,7 @@ class RealPodRollTest {
     assertThat(cluster.annotations())
         .as("the restart is still pending")
         .containsKey(Annotations.RESTART);
-    cluster.annotate(Map.of(Annotations.RESTART, "2020-01-01T00:00:00Z"));
+    cluster.annotate(Annotations.RESTART, "2020-01-01T00:00:00Z");
     new RestartAnnotationCleaner(cluster.api(), cluster.reader(RestartMethod.EVICT))
         .removeCompleted();
     assertThat(cluster.annotations())
@@ -171,10 +162,8 @@ class RealPodRollTest {
         .admin()
         .rbac()
         .roles()
-        .inNamespace(SimKubelet.NAMESPACE)
         .withName("sluice-roll")
         .edit(role -> new RoleBuilder(role).editRule(0).withVerbs("get").endRule().build());
-    try {
       await("the permission is revoked")
           .atMost(TIMEOUT)
           .untilAsserted(
@@ -182,16 +171,12 @@ class RealPodRollTest {
                   assertThatThrownBy(() -> cluster.platform(RestartMethod.EVICT).status(FIRST_NODE))
                       .hasMessageStartingWith(
                           "Missing permission to list pods in namespace kafka"));
-    } finally {
-      cluster.apply("base/role", "");
-      cluster.awaitStatus(FIRST_NODE, PlatformStatus::ready);
-    }
   }
 
   @Test
   void shouldNotEvictAfterLosingLeaseAndLetNewHolderFinish() throws Exception {
     var takeover = new LeaseTakeoverInjector(cluster.admin(), PodRollHarness.Step.LEASE_CHECKED, 1);
-    cluster.kubelet().setUpdateRevision("kafka", "two");
+    cluster.updateRevision();
 
     var outcome =
         PodRollHarness.runWithLease(
@@ -200,7 +185,7 @@ class RealPodRollTest {
     assertThat(outcome).as(outcome.message()).isInstanceOf(RollOutcome.Stopped.class);
     assertThat(outcome.message()).contains("taken over by thief");
     assertThat(
-            cluster.kubelet().creationCount("kafka-0") + cluster.kubelet().creationCount("kafka-1"))
+            cluster.creationCount("kafka-0") + cluster.creationCount("kafka-1"))
         .isEqualTo(2);
     var resumedOutcome =
         PodRollHarness.runWithLease(
@@ -211,17 +196,17 @@ class RealPodRollTest {
     assertThat(resumedOutcome)
         .as(resumedOutcome.message())
         .isInstanceOf(RollOutcome.Finished.class);
-    assertThat(cluster.kubelet().creationCount("kafka-0")).isEqualTo(2);
-    assertThat(cluster.kubelet().creationCount("kafka-1")).isEqualTo(2);
+    assertThat(cluster.creationCount("kafka-0")).isEqualTo(2);
+    assertThat(cluster.creationCount("kafka-1")).isEqualTo(2);
   }
 
   @Test
   void shouldRollWithServiceAccountThatCannotListSecrets() throws Exception {
-    String token = RealApiServer.createToken(cluster.admin(), "sluice-roll");
-    cluster.kubelet().setUpdateRevision("kafka", "two");
+    String token = cluster.kubernetes().createToken("sluice-roll");
+    cluster.updateRevision();
     try (var _ =
-            new InClusterEnvironment(dir, token, "127.0.0.1", cluster.apiServer().port())
-                .withCaCertificate(cluster.apiServer().caCertificate());
+            new InClusterEnvironment(dir, token, "127.0.0.1", cluster.kubernetes().apiServerPort())
+                .withCaCertificate(cluster.kubernetes().caCertificate());
         var inCluster =
             KubernetesRollContext.open(RealKubernetesFixture.settings(RestartMethod.EVICT))) {
       var outcome =
@@ -232,8 +217,8 @@ class RealPodRollTest {
               _ -> {});
 
       assertThat(outcome).as(outcome.message()).isInstanceOf(RollOutcome.Finished.class);
-      assertThat(cluster.kubelet().creationCount("kafka-0")).isEqualTo(2);
-      assertThat(cluster.kubelet().creationCount("kafka-1")).isEqualTo(2);
+      assertThat(cluster.creationCount("kafka-0")).isEqualTo(2);
+      assertThat(cluster.creationCount("kafka-1")).isEqualTo(2);
       assertThatThrownBy(() -> inCluster.api().list(Secret.class, ""))
           .hasMessageContaining("Missing permission to list secrets in namespace kafka");
     }

@@ -1,5 +1,7 @@
 package dev.sluice.kubernetes;
 
+import dev.sluice.kubernetes.cluster.RequiresKubernetes;
+import org.junit.jupiter.api.AutoClose;
 import static dev.sluice.kubernetes.RealKubernetesFixture.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -17,42 +19,33 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Tests pod watches against a real API server over connections that close or stall. */
-@ExtendWith(RealKubernetesExtension.class)
-@ResourceLock(RealKubernetesFixture.RESOURCE_LOCK)
+@RequiresKubernetes
 @Tag("integration")
 class RealWatchTest {
 
   private static final PodWatcher.Timing FAST_CHECKS =
       new PodWatcher.Timing(Duration.ofMillis(500), Duration.ofMillis(500));
 
-  private final RealKubernetesFixture cluster;
-
-  RealWatchTest(RealKubernetesFixture cluster) {
-    this.cluster = cluster;
-  }
+  @AutoClose private RealKubernetesFixture cluster;
 
   @BeforeEach
-  void setUp() {
+  void setUp() throws Exception {
+    cluster = new RealKubernetesFixture();
     cluster.startTwoBrokers();
-  }
-
-  @AfterEach
-  void tearDown() {
-    cluster.deleteWorkloads();
   }
 
   @Test
   void shouldRestartWatchAfterDisconnect() throws Exception {
     var notifications = new AtomicInteger();
-    try (var proxy = new FaultInjectingProxy(cluster.apiServer().port());
+    try (var proxy = new FaultInjectingProxy(cluster.kubernetes().apiServerPort());
         var watchedCluster =
             KubernetesRollContext.of(
-                cluster.apiServer().client("roller", proxy.port()),
+                cluster.rollerClient(proxy.port()),
                 RealKubernetesFixture.settings(RestartMethod.EVICT));
         var _ = watchedCluster.watch(notifications::incrementAndGet)) {
       await("both pods are seen").atMost(TIMEOUT).until(() -> notifications.get() >= 2);
       int initialCount = notifications.get();
-      cluster.kubelet().setBehavior("kafka-1", new SimKubelet.PodBehavior.NeverReady());
+      cluster.touch("kafka-1");
       await("the watch is established")
           .atMost(TIMEOUT)
           .until(() -> notifications.get() > initialCount);
@@ -61,7 +54,7 @@ class RealWatchTest {
       await("another connection").atMost(TIMEOUT).until(() -> proxy.acceptedCount() > before);
       int previousCount = notifications.get();
 
-      cluster.kubelet().setBehavior("kafka-0", new SimKubelet.PodBehavior.NeverReady());
+      cluster.touch("kafka-0");
 
       await("the pod update is observed")
           .atMost(TIMEOUT)
@@ -71,15 +64,13 @@ class RealWatchTest {
 
   @Test
   void shouldRestartWatchAfterDisconnectDuringStartup() throws Exception {
-    var behaviors =
-        List.of(new SimKubelet.PodBehavior.NeverReady(), new SimKubelet.PodBehavior.Running());
     for (int round = 0; round < 5; round++) {
       String pod = "kafka-" + round % 2;
       var notifications = new AtomicInteger();
-      try (var proxy = new FaultInjectingProxy(cluster.apiServer().port());
+      try (var proxy = new FaultInjectingProxy(cluster.kubernetes().apiServerPort());
           var watchedCluster =
               KubernetesRollContext.of(
-                  cluster.apiServer().client("roller", proxy.port()),
+                  cluster.rollerClient(proxy.port()),
                   RealKubernetesFixture.settings(RestartMethod.EVICT));
           var _ = watchedCluster.watch(notifications::incrementAndGet, FAST_CHECKS)) {
         await("the list and watch connections are open")
@@ -89,7 +80,7 @@ class RealWatchTest {
         await("both pods are seen").atMost(TIMEOUT).until(() -> notifications.get() >= 2);
         int previousCount = notifications.get();
 
-        cluster.kubelet().setBehavior(pod, behaviors.get(round / 2 % behaviors.size()));
+        cluster.touch(pod);
 
         await("the pod update is observed")
             .atMost(TIMEOUT)
@@ -101,17 +92,17 @@ class RealWatchTest {
   @Test
   void shouldReplaceStalledConnections() throws Exception {
     var notifications = new AtomicInteger();
-    try (var proxy = new FaultInjectingProxy(cluster.apiServer().port());
+    try (var proxy = new FaultInjectingProxy(cluster.kubernetes().apiServerPort());
         var watchedCluster =
             KubernetesRollContext.of(
-                cluster.apiServer().client("roller", proxy.port()),
+                cluster.rollerClient(proxy.port()),
                 RealKubernetesFixture.settings(RestartMethod.EVICT));
         var _ = watchedCluster.watch(notifications::incrementAndGet, FAST_CHECKS)) {
       await("both pods are seen").atMost(TIMEOUT).until(() -> notifications.get() >= 2);
       proxy.blackholeConnections();
       int previousCount = notifications.get();
 
-      cluster.kubelet().setBehavior("kafka-0", new SimKubelet.PodBehavior.NeverReady());
+      cluster.touch("kafka-0");
 
       await("the pod update is observed")
           .atMost(TIMEOUT)

@@ -1,12 +1,11 @@
 package dev.sluice.integration.docs;
 
+import dev.sluice.kubernetes.cluster.RequiresKubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.integration.fixture.PodRollTestHarness;
-import dev.sluice.kubernetes.RealApiServer;
-import dev.sluice.kubernetes.SimKubelet;
 import dev.sluice.localcluster.LocalClusterConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>Pod logs are unavailable because the kubelet is simulated.
  */
+@RequiresKubernetes
 @Tag("acceptance")
 class KubernetesGuideIT {
 
@@ -40,7 +40,7 @@ class KubernetesGuideIT {
   /** Expected output by command prefix. */
   private static final Map<String, String> EXPECTED_OUTPUT =
       Map.ofEntries(
-          Map.entry(PLAN, "revision changed from 'combined-one'"),
+          Map.entry(PLAN, "revision changed from 'combined-"),
           Map.entry("sluice roll run", "done"),
           Map.entry(SERVE, "Readiness probe: http://"),
           Map.entry("kubectl annotate pod", "pod/combined-0 annotated"),
@@ -50,7 +50,7 @@ class KubernetesGuideIT {
           Map.entry("kubectl wait kafka", "condition met"),
           Map.entry("cp -r", ""),
           Map.entry("kubectl apply -k", "deployment.apps/sluice-roll created"),
-          Map.entry("kubectl get deployment", "0/2"),
+          Map.entry("kubectl get deployment", "/2"),
           Map.entry("kubectl get lease", "lease.coordination.k8s.io/sluice-roll-"),
           Map.entry("kubectl get event", "RollRestart"),
           Map.entry("kubectl auth can-i", "yes"));
@@ -82,22 +82,13 @@ class KubernetesGuideIT {
 
   @TempDir private Path dir;
 
-  @BeforeEach
-  void assumeApiServerInstalled() {
-    if (!RealApiServer.isAvailable()) {
-      System.out.println(
-          "SKIPPED: KubernetesGuideIT, no kube-apiserver in " + RealApiServer.binariesDir());
-    }
-    assumeTrue(RealApiServer.isAvailable());
-  }
-
   @Test
   void shouldRunEveryCommandInKubernetesGuide() throws Exception {
     try (var harness =
-        PodRollTestHarness.startWithRealApiServer(LocalClusterConfig.combined(3), dir)) {
+        PodRollTestHarness.start(LocalClusterConfig.combined(3), dir)) {
       var shell = createShell(harness);
       installStrimziResources(shell);
-      harness.updateRevision("two");
+      harness.pods().updateRevision("two");
       Set<String> verifiedPrefixes = new HashSet<>();
       for (var example : GuidePage.read("docs/roller/kubernetes.md").examples()) {
         var prefix =
@@ -116,10 +107,6 @@ class KubernetesGuideIT {
               .contains(EXPECTED_OUTPUT.get(prefix))
               .doesNotContain("unknown");
         }
-        if (prefix.equals(PATCH)) {
-          // Acknowledge the new generation, as the StatefulSet controller would.
-          harness.updateRevision("two");
-        }
         verifiedPrefixes.add(prefix);
       }
       assertThat(verifiedPrefixes).isEqualTo(EXPECTED_OUTPUT.keySet());
@@ -132,10 +119,14 @@ class KubernetesGuideIT {
    */
   private static void assertRollerSuggestsCommand(
       String command, PodRollTestHarness harness, GuideShell shell) throws Exception {
+    // The partition keeps the controller's update unfinished after it has replaced the last pod.
     runSuccessfully(
         shell,
-        PATCH + " combined -p '{\"spec\":{\"updateStrategy\":{\"type\":\"RollingUpdate\"}}}'");
-    harness.updateRevision("two");
+        PATCH
+            + " combined -p 'spec: { updateStrategy: { type: RollingUpdate, rollingUpdate: { partition: 2 } } }'");
+    await("the last pod is updated")
+        .atMost(TIMEOUT)
+        .until(() -> harness.pods().isReadyAtRevision("combined-2", "two"));
     assertThat(shell.run(PLAN + " -c roll.yaml"))
         .contains(
             "is running its own rolling update; switch it to OnDelete: "
@@ -144,13 +135,12 @@ class KubernetesGuideIT {
 
   private static void assertCommandEffects(PodRollTestHarness harness, GuideShell shell)
       throws Exception {
-    assertThat(harness.pods())
-        .allSatisfy(pod -> assertThat(harness.kubelet().creationCount(pod)).isEqualTo(2));
+    assertThat(harness.pods().names())
+        .allSatisfy(pod -> assertThat(harness.kubernetes().creationCount(pod)).isEqualTo(2));
     assertThat(runSuccessfully(shell, "kubectl get statefulset combined -o yaml"))
         .contains("type: OnDelete");
     assertThat(runSuccessfully(shell, "kubectl get kafka my-cluster -o yaml"))
         .contains("strimzi.io/pause-reconciliation: \"true\"");
-    harness.updateRevision("two");
     assertThat(shell.run(PLAN + " -c roll.yaml"))
         .contains("annotation strimzi.io/manual-rolling-update on pod combined-0")
         .contains("annotation sluice.dev/restart on StatefulSet combined: new disks");
@@ -173,25 +163,17 @@ class KubernetesGuideIT {
           .untilAsserted(
               () -> {
                 assertThat(Files.readString(output)).contains(EXPECTED_OUTPUT.get(SERVE));
-                assertThat(leaseHolder(harness)).as(Files.readString(output)).isNotEmpty();
+                assertThat(harness.leaseHolder()).as(Files.readString(output)).isNotEmpty();
               });
       process.destroy();
       assertThat(process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
           .as(Files.readString(output))
           .isTrue();
-      assertThat(leaseHolder(harness)).as(Files.readString(output)).isEmpty();
+      assertThat(harness.leaseHolder()).as(Files.readString(output)).isEmpty();
     } finally {
       process.descendants().forEach(ProcessHandle::destroyForcibly);
       process.destroyForcibly();
     }
-  }
-
-  private static String leaseHolder(PodRollTestHarness harness) {
-    return harness.client().leases().inNamespace(SimKubelet.NAMESPACE).list().getItems().stream()
-        .map(lease -> lease.getSpec().getHolderIdentity())
-        .filter(holder -> holder != null && !holder.isEmpty())
-        .findFirst()
-        .orElse("");
   }
 
   /**
@@ -199,12 +181,10 @@ class KubernetesGuideIT {
    * cluster.
    */
   private GuideShell createShell(PodRollTestHarness harness) throws Exception {
-    Files.createSymbolicLink(
-        dir.resolve("kubectl"), RealApiServer.binariesDir().resolve("kubectl").toRealPath());
     var shell =
         GuideShell.create(dir)
             .withTimeout(TIMEOUT)
-            .withEnv("KUBECONFIG", harness.kubeconfig().toRealPath().toString())
+            .withEnv("KUBECONFIG", harness.kubernetes().kubeconfig().toRealPath().toString())
             .withEnv("HOME", dir.toString())
             .withReplacement(DOCUMENTED_STATEFUL_SET, ACTUAL_STATEFUL_SET)
             .withReplacement("--bind-address 0.0.0.0", "--bind-address 127.0.0.1 --port 0");

@@ -1,5 +1,7 @@
 package dev.sluice.integration.kubernetes;
 
+import dev.sluice.kubernetes.cluster.RequiresKubernetes;
+import dev.sluice.kubernetes.cluster.Image;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -16,9 +18,6 @@ import dev.sluice.integration.fixture.MinIsrMonitor;
 import dev.sluice.integration.fixture.PodRollTestHarness;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SluiceProcess;
-import dev.sluice.kubernetes.RealApiServer;
-import dev.sluice.kubernetes.SimKubelet;
-import dev.sluice.kubernetes.SimKubelet.PodBehavior;
 import dev.sluice.localcluster.LocalClusterConfig;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudgetBuilder;
 import io.fabric8.kubernetes.client.dsl.NonDeletingOperation;
@@ -38,15 +37,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Rolls real Kafka nodes through the Kubernetes platform, with a simulated kubelet. */
+/** Rolls real Kafka nodes through the Kubernetes platform, with the real controllers. */
+@RequiresKubernetes
 @Tag("acceptance")
 class PodRollIT {
 
   private static final Duration ROLL_TIMEOUT = Duration.ofMinutes(8);
   private static final String COMMIT_RETRY_VIOLATION = "java-consumer: exceptions";
-
-  private static final String LIST_STATEFUL_SETS =
-      "GET /apis/apps/v1/namespaces/kafka/statefulsets";
 
   /** The leader is killed at a random time early in the roll. */
   private static final int MAX_KILL_DELAY_MS = 15_000;
@@ -57,10 +54,10 @@ class PodRollIT {
   void shouldRecreateOutdatedPodsOneByOneWhenBudgetAllows() throws Exception {
     try (var harness = PodRollTestHarness.start(LocalClusterConfig.combined(3), dir)) {
       setDisruptionBudget(harness, 0);
-      harness.updateRevision("two");
+      harness.pods().updateRevision("two");
       try (var roll = harness.startRoller("run", "-o", "json")) {
         roll.awaitAnyOutput("PodDisruptionBudget kafka allows no evictions");
-        assertThat(harness.pods())
+        assertThat(harness.pods().names())
             .allSatisfy(pod -> assertThat(creationCount(harness, pod)).isEqualTo(1));
         setDisruptionBudget(harness, 1);
 
@@ -69,9 +66,10 @@ class PodRollIT {
             .hasSize(3)
             .allMatch(batch -> batch.size() == 1);
       }
-      assertThat(harness.pods())
+      assertThat(harness.pods().names())
           .allSatisfy(pod -> assertThat(creationCount(harness, pod)).isEqualTo(2));
-      assertThat(harness.client().v1().events().inNamespace(SimKubelet.NAMESPACE).list().getItems())
+      assertThat(harness.kubernetes().client().v1().events().list().getItems())
+          .filteredOn(event -> event.getReason().startsWith("Roll"))
           .as("events")
           .hasSize(6)
           .allSatisfy(event -> assertThat(event.getMessage()).contains("revision changed from"));
@@ -86,18 +84,6 @@ class PodRollIT {
   }
 
   @Test
-  void shouldRollWithRealApiServerAndServiceAccount() throws Exception {
-    if (!RealApiServer.isAvailable()) {
-      System.out.println("SKIPPED: no kube-apiserver in " + RealApiServer.binariesDir());
-    }
-    assumeTrue(RealApiServer.isAvailable());
-    try (var harness =
-        PodRollTestHarness.startWithRealApiServer(LocalClusterConfig.isolated(3, 3), dir)) {
-      rollUnderLoad(harness);
-    }
-  }
-
-  @Test
   void shouldFailOverWithoutRestartingPodTwiceWhenLeaderIsKilled() throws Exception {
     long seed = System.nanoTime();
     System.out.println("Kill timing seed: " + seed);
@@ -106,10 +92,10 @@ class PodRollIT {
         var second = harness.startRoller("serve", "--port", "0")) {
       await("a roller holds the lease")
           .atMost(ROLL_TIMEOUT)
-          .until(() -> !leaseHolder(harness).isEmpty());
-      harness.updateRevision("two");
+          .until(() -> !harness.leaseHolder().isEmpty());
+      harness.pods().updateRevision("two");
       var killDelay = Duration.ofMillis(new Random(seed).nextInt(MAX_KILL_DELAY_MS));
-      var leader = leaseHolder(harness).contains("/" + first.pid() + "/") ? first : second;
+      var leader = harness.leaseHolder().contains("/" + first.pid() + "/") ? first : second;
       assertThat(leader.exitsWithin(killDelay)).as(leader.output()).isFalse();
       leader.signal("KILL");
 
@@ -117,11 +103,11 @@ class PodRollIT {
           .atMost(ROLL_TIMEOUT)
           .untilAsserted(
               () ->
-                  assertThat(harness.pods())
+                  assertThat(harness.pods().names())
                       .as((leader == first ? second : first).output())
                       .allSatisfy(
-                          pod -> assertThat(harness.isReadyAtRevision(pod, "two")).isTrue()));
-      assertThat(harness.pods())
+                          pod -> assertThat(harness.pods().isReadyAtRevision(pod, "two")).isTrue()));
+      assertThat(harness.pods().names())
           .allSatisfy(pod -> assertThat(creationCount(harness, pod)).isEqualTo(2));
     }
   }
@@ -129,8 +115,8 @@ class PodRollIT {
   @Test
   void shouldBeLiveButNotReadyWhileKafkaIsDown() throws Exception {
     try (var harness = PodRollTestHarness.start(LocalClusterConfig.combined(1), dir)) {
-      var kafka = harness.nodeOf("combined-0");
-      kafka.stop();
+      harness.kubernetes().kubectl("cordon", "node-1", "node-2", "node-3");
+      harness.kubernetes().kubectl("delete", "pod", "combined-0");
       try (var roller = harness.startRoller("serve", "--port", "0")) {
         roller.awaitAnyOutput("Waiting for the cluster: Cannot fetch the cluster ID from ");
         assertThat(ProbeResponse.get(roller, "/livez").status()).as(roller.output()).isEqualTo(200);
@@ -138,7 +124,7 @@ class PodRollIT {
         assertThat(ready.status()).isEqualTo(503);
         assertThat(ready.body())
             .contains("waiting for the cluster: Cannot fetch the cluster ID from ");
-        kafka.start();
+        harness.kubernetes().kubectl("uncordon", "node-1");
 
         awaitLeaderReady(harness, roller);
       }
@@ -148,13 +134,13 @@ class PodRollIT {
   @Test
   void shouldBeLiveButNotReadyWhileApiServerDeniesAccess() throws Exception {
     try (var harness = PodRollTestHarness.start(LocalClusterConfig.combined(1), dir)) {
-      harness.simulatedApiServer().reject(LIST_STATEFUL_SETS, 403, "not yet");
+      harness.kubernetes().kubectl("delete", "rolebindings", "--all");
       try (var roller = harness.startRoller("serve", "--port", "0")) {
         roller.awaitAnyOutput(
-            "Waiting for the cluster: Missing permission to list statefulsets in namespace kafka");
+            "Waiting for the cluster: Missing permission to list ");
         assertThat(ProbeResponse.get(roller, "/livez").status()).as(roller.output()).isEqualTo(200);
         assertThat(ProbeResponse.get(roller, "/readyz").status()).isEqualTo(503);
-        harness.simulatedApiServer().allow(LIST_STATEFUL_SETS);
+        harness.grantPermissions();
 
         awaitLeaderReady(harness, roller);
       }
@@ -163,11 +149,11 @@ class PodRollIT {
 
   @ParameterizedTest
   @MethodSource
-  void shouldHaltWithOneNodeDownWhenPodFailsToStart(PodBehavior failure, String expectedMessage)
+  void shouldHaltWithOneNodeDownWhenPodFailsToStart(String podSpec, String expectedMessage)
       throws Exception {
     try (var harness = PodRollTestHarness.start(LocalClusterConfig.combined(3), dir)) {
-      harness.pods().forEach(pod -> harness.kubelet().setNextBehavior(pod, failure));
-      harness.updateRevision("two");
+      harness.kubernetes().registerImage("shell", Image.ofEntryPoint(Path.of("/bin/sh")));
+      harness.pods().patchTemplate("{ spec: " + podSpec + " }");
       try (var roll = harness.startRoller("run", "-o", "json")) {
         assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isEqualTo(3);
         assertThat(RollTestHarness.result(roll).path("result").path("message").asText())
@@ -180,13 +166,15 @@ class PodRollIT {
   static Stream<Arguments> shouldHaltWithOneNodeDownWhenPodFailsToStart() {
     return Stream.of(
         Arguments.of(
-            new PodBehavior.Unschedulable("0/3 nodes are available: 3 Insufficient memory."),
+            "{ containers: [ { name: kafka, resources: { requests: { memory: 1Pi } } } ] }",
             "0/3 nodes are available: 3 Insufficient memory."),
         Arguments.of(
-            new PodBehavior.Waiting("ImagePullBackOff", "Back-off pulling image"),
+            "{ containers: [ { name: kafka, image: missing } ] }",
             "(ImagePullBackOff): Back-off pulling image"),
         Arguments.of(
-            new PodBehavior.CrashLooping(1, "log.dirs is not writable"),
+            """
+            { containers: [ { name: kafka, image: shell, terminationMessagePolicy: FallbackToLogsOnError,
+                args: [ -c, "echo log.dirs is not writable; exit 1" ] } ] }""",
             "log.dirs is not writable"));
   }
 
@@ -199,7 +187,7 @@ class PodRollIT {
       assertThat(audit.warmUp(System.out::println)).as("clients without progress").isEmpty();
       audit.enterPhase(AuditPhase.EVENT);
       try (var isrMonitor = new MinIsrMonitor(harness.kafka())) {
-        harness.updateRevision("two");
+        harness.pods().updateRevision("two");
         try (var roll = harness.startRoller("run", "-o", "json")) {
           assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
         }
@@ -212,7 +200,7 @@ class PodRollIT {
           .filteredOn(violation -> !violation.startsWith(COMMIT_RETRY_VIOLATION))
           .isEmpty();
     }
-    assertThat(harness.pods())
+    assertThat(harness.pods().names())
         .allSatisfy(pod -> assertThat(creationCount(harness, pod)).isEqualTo(2));
   }
 
@@ -221,7 +209,7 @@ class PodRollIT {
         .atMost(ROLL_TIMEOUT)
         .untilAsserted(
             () -> {
-              assertThat(leaseHolder(harness)).as(roller.output()).isNotEmpty();
+              assertThat(harness.leaseHolder()).as(roller.output()).isNotEmpty();
               assertThat(ProbeResponse.get(roller, "/readyz").status())
                   .as(roller.output())
                   .isEqualTo(200);
@@ -247,41 +235,19 @@ class PodRollIT {
   }
 
   private static int creationCount(PodRollTestHarness harness, String pod) {
-    return harness.kubelet().creationCount(pod);
+    return harness.kubernetes().creationCount(pod);
   }
 
-  private static String leaseHolder(PodRollTestHarness harness) {
-    return harness.client().leases().inNamespace(SimKubelet.NAMESPACE).list().getItems().stream()
-        .map(lease -> lease.getSpec().getHolderIdentity())
-        .findFirst()
-        .orElse("");
-  }
-
-  private static void setDisruptionBudget(PodRollTestHarness harness, int allowed) {
+  private static void setDisruptionBudget(PodRollTestHarness harness, int maxUnavailable) {
     harness
-        .client()
-        .policy()
-        .v1()
-        .podDisruptionBudget()
-        .inNamespace(SimKubelet.NAMESPACE)
-        .resource(
-            new PodDisruptionBudgetBuilder()
-                .withNewMetadata()
-                .withName("kafka")
-                .withNamespace(SimKubelet.NAMESPACE)
-                .endMetadata()
-                .withNewSpec()
-                .withNewSelector()
-                .addToMatchLabels("app", "kafka")
-                .endSelector()
-                .endSpec()
-                .withNewStatus()
-                .withDisruptionsAllowed(allowed)
-                .withCurrentHealthy(3)
-                .withDesiredHealthy(3 - allowed)
-                .withExpectedPods(3)
-                .endStatus()
-                .build())
-        .createOr(NonDeletingOperation::update);
+        .kubernetes()
+        .apply(
+            """
+            apiVersion: policy/v1
+            kind: PodDisruptionBudget
+            metadata: { name: kafka }
+            spec: { maxUnavailable: %d, selector: { matchLabels: { app: kafka } } }
+            """
+                .formatted(maxUnavailable));
   }
 }

@@ -1,4 +1,4 @@
-package dev.sluice.kubernetes;
+package dev.sluice.kubernetes.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,28 +13,25 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that the API server fixture tolerates port conflicts. */
+/** Tests that the control plane tolerates port conflicts. */
 @Tag("acceptance")
-@ExtendWith(RealKubernetesExtension.class)
-class RealApiServerTest {
-
-  @TempDir private Path dir;
+@RequiresKubernetes
+class ControlPlaneTest {
 
   @Test
   void shouldRetryStartupWhenPortIsInUse() throws Exception {
     try (var occupied = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       var attempts = new AtomicInteger();
-      var apiServer =
-          RealApiServer.start(
-              dir,
+      var controlPlane =
+          ControlPlane.start(
               () -> {
-                List<Integer> ports = new ArrayList<>(RealApiServer.freePorts());
+                List<Integer> ports = new ArrayList<>(ControlPlane.freePorts());
                 if (attempts.getAndIncrement() == 0) {
                   ports.set(2, occupied.getLocalPort());
                 }
                 return ports;
               });
-      apiServer.close();
+      controlPlane.close();
 
       assertThat(attempts).hasValueGreaterThan(1);
     }
