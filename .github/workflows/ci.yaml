@@ -25,17 +25,12 @@ jobs:
           distribution: temurin
           java-version: "25"
           cache: maven
-      - uses: actions/setup-go@v6
-        with:
-          go-version-file: roller/kubernetes/control-plane/go.mod
-          cache-dependency-path: "**/go.sum"
+      # .ci/run installs the Kubernetes control plane and Helm with micromamba.
+      - uses: mamba-org/setup-micromamba@v2
       - name: Install test tools
         run: |
           sudo apt-get update
           sudo apt-get install --yes --no-install-recommends kcat haproxy
-      # Without this step, .ci/run would skip the tests that need the control plane if its build is slow.
-      - name: Build the Kubernetes control plane
-        run: roller/kubernetes/control-plane/build
       - name: Build and test
         run: .ci/run
       - name: Upload test reports

@@ -114,7 +114,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- Shares the test API server with the integration tests. -->
+        <!-- Shares the test Kubernetes cluster with the integration tests. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
@@ -155,37 +155,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <!-- Builds etcd, kube-apiserver and kubectl for the tests. Requires Go; the first build takes minutes. -->
-      <id>control-plane</id>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>exec-maven-plugin</artifactId>
-            <version>3.6.3</version>
-            <executions>
-              <execution>
-                <id>control-plane</id>
-                <goals>
-                  <goal>exec</goal>
-                </goals>
-                <phase>generate-test-resources</phase>
-                <configuration>
-                  <executable>${project.basedir}/control-plane/build</executable>
-                  <successCodes>
-                    <successCode>0</successCode>
-                    <!-- The script could not build the binaries, so the tests that need them are skipped. -->
-                    <successCode>3</successCode>
-                  </successCodes>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>
