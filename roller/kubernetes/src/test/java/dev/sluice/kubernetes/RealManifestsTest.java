@@ -1,21 +1,19 @@
 package dev.sluice.kubernetes;
 
-import org.junit.jupiter.api.BeforeEach;
-import dev.sluice.kubernetes.cluster.RequiresKubernetes;
-import org.junit.jupiter.api.AutoClose;
 import static dev.sluice.kubernetes.RealKubernetesFixture.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.kubernetes.cluster.RequiresKubernetes;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -59,9 +57,7 @@ class RealManifestsTest {
     Path rendered = dir.resolve("rendered.yaml");
     Process process =
         new ProcessBuilder(
-                "kubectl",
-                "kustomize",
-                RealKubernetesFixture.MANIFESTS.resolve(overlay).toString())
+                "kubectl", "kustomize", RealKubernetesFixture.MANIFESTS.resolve(overlay).toString())
             .redirectErrorStream(true)
             .redirectOutput(rendered.toFile())
             .start();

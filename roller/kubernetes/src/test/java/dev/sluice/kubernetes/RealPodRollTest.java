@@ -1,7 +1,5 @@
 package dev.sluice.kubernetes;
 
-import dev.sluice.kubernetes.cluster.RequiresKubernetes;
-import org.junit.jupiter.api.AutoClose;
 import static dev.sluice.kubernetes.RealKubernetesFixture.FIRST_NODE;
 import static dev.sluice.kubernetes.RealKubernetesFixture.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -9,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.kubernetes.client.KubernetesApiException;
+import dev.sluice.kubernetes.cluster.RequiresKubernetes;
 import dev.sluice.kubernetes.coordination.ConfigMapJournal;
 import dev.sluice.kubernetes.coordination.LeaseAcquirer;
 import dev.sluice.kubernetes.coordination.LeaseGuard;
@@ -26,14 +25,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.api.parallel.Resources;
@@ -62,7 +59,9 @@ class RealPodRollTest {
     cluster.platform(RestartMethod.EVICT).restart(FIRST_NODE, Optional.of(before.since()));
 
     var after = cluster.awaitStatus(FIRST_NODE, PlatformStatus::ready);
-    assertThat(after.runningRevision()).isEqualTo(before.desiredRevision()).isNotEqualTo(before.runningRevision());
+    assertThat(after.runningRevision())
+        .isEqualTo(before.desiredRevision())
+        .isNotEqualTo(before.runningRevision());
     assertThat(cluster.creationCount("kafka-0")).isEqualTo(2);
     assertThat(cluster.creationCount("kafka-1")).isEqualTo(1);
   }
@@ -164,13 +163,12 @@ class RealPodRollTest {
         .roles()
         .withName("sluice-roll")
         .edit(role -> new RoleBuilder(role).editRule(0).withVerbs("get").endRule().build());
-      await("the permission is revoked")
-          .atMost(TIMEOUT)
-          .untilAsserted(
-              () ->
-                  assertThatThrownBy(() -> cluster.platform(RestartMethod.EVICT).status(FIRST_NODE))
-                      .hasMessageStartingWith(
-                          "Missing permission to list pods in namespace kafka"));
+    await("the permission is revoked")
+        .atMost(TIMEOUT)
+        .untilAsserted(
+            () ->
+                assertThatThrownBy(() -> cluster.platform(RestartMethod.EVICT).status(FIRST_NODE))
+                    .hasMessageStartingWith("Missing permission to list pods in namespace kafka"));
   }
 
   @Test
@@ -184,9 +182,7 @@ class RealPodRollTest {
 
     assertThat(outcome).as(outcome.message()).isInstanceOf(RollOutcome.Stopped.class);
     assertThat(outcome.message()).contains("taken over by thief");
-    assertThat(
-            cluster.creationCount("kafka-0") + cluster.creationCount("kafka-1"))
-        .isEqualTo(2);
+    assertThat(cluster.creationCount("kafka-0") + cluster.creationCount("kafka-1")).isEqualTo(2);
     var resumedOutcome =
         PodRollHarness.runWithLease(
             LeaseTakeoverInjector.IDENTITY,

@@ -1,22 +1,18 @@
 package dev.sluice.kubernetes;
 
-import dev.sluice.kubernetes.cluster.RequiresKubernetes;
-import org.junit.jupiter.api.AutoClose;
 import static dev.sluice.kubernetes.RealKubernetesFixture.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.kubernetes.cluster.RequiresKubernetes;
 import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
 import dev.sluice.kubernetes.observe.PodWatcher;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Tests pod watches against a real API server over connections that close or stall. */
 @RequiresKubernetes

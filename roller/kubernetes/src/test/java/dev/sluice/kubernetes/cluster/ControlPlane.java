@@ -244,7 +244,8 @@ final class ControlPlane implements AutoCloseable {
   private Path writePem(String name, String label, byte[] der) throws IOException {
     String text = Base64.getMimeEncoder(PEM_WIDTH, new byte[] {'\n'}).encodeToString(der);
     return Files.writeString(
-        dir.resolve(name), "-----BEGIN %s-----\n%s\n-----END %s-----\n".formatted(label, text, label));
+        dir.resolve(name),
+        "-----BEGIN %s-----\n%s\n-----END %s-----\n".formatted(label, text, label));
   }
 
   private void run(String... command) {

@@ -76,7 +76,13 @@ final class Kubelet implements AutoCloseable {
 
   void registerNode(String name) {
     var resources =
-        Map.of("cpu", new Quantity("64"), "memory", new Quantity("256Gi"), "pods", new Quantity("110"));
+        Map.of(
+            "cpu",
+            new Quantity("64"),
+            "memory",
+            new Quantity("256Gi"),
+            "pods",
+            new Quantity("110"));
     client
         .resource(
             new NodeBuilder()
@@ -155,7 +161,8 @@ final class Kubelet implements AutoCloseable {
     // Ends the wait of the workers that are within a grace period.
     workers.stream()
         .filter(worker -> worker.pod().getMetadata().getDeletionTimestamp() != null)
-        .forEach(worker -> worker.container().ifPresent(container -> container.stop(Duration.ZERO)));
+        .forEach(
+            worker -> worker.container().ifPresent(container -> container.stop(Duration.ZERO)));
     try {
       for (Thread thread : lastThreadByPod.values()) {
         thread.join(CLOSE_TIMEOUT);

@@ -1,6 +1,5 @@
 package dev.sluice.kubernetes.cluster;
 
-import io.fabric8.kubernetes.api.model.KeyToPathBuilder;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -10,6 +9,7 @@ import io.fabric8.kubernetes.api.model.EnvFromSource;
 import io.fabric8.kubernetes.api.model.EnvVar;
 import io.fabric8.kubernetes.api.model.EnvVarSource;
 import io.fabric8.kubernetes.api.model.KeyToPath;
+import io.fabric8.kubernetes.api.model.KeyToPathBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.Volume;
@@ -44,7 +44,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class PodSandbox {
 
-  private static final String SERVICE_ACCOUNT_PATH = "/var/run/secrets/kubernetes.io/serviceaccount";
+  private static final String SERVICE_ACCOUNT_PATH =
+      "/var/run/secrets/kubernetes.io/serviceaccount";
   private static final String DATA_LINK = "..data";
   private static final Pattern VARIABLE = Pattern.compile("\\$\\((\\w+)\\)");
   private static final Pattern WILDCARD = Pattern.compile("(?<![\\d.])0\\.0\\.0\\.0(?![\\d./])");
@@ -79,8 +80,7 @@ final class PodSandbox {
     Files.createDirectories(dir);
     syncVolumes();
     Map<String, String> env =
-        new HashMap<>(
-            TestKubernetes.inClusterEnvironment(client, hostPath(SERVICE_ACCOUNT_PATH)));
+        new HashMap<>(TestKubernetes.inClusterEnvironment(client, hostPath(SERVICE_ACCOUNT_PATH)));
     env.put("HOSTNAME", pod.getMetadata().getName());
     for (EnvFromSource source : spec.getEnvFrom()) {
       var secret = source.getSecretRef();

@@ -1,6 +1,5 @@
 package dev.sluice.kubernetes.cluster;
 
-import java.util.List;
 import io.fabric8.kubernetes.api.model.ContainerState;
 import io.fabric8.kubernetes.api.model.ContainerStateBuilder;
 import io.fabric8.kubernetes.api.model.ContainerStatusBuilder;
@@ -20,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -252,7 +252,12 @@ final class PodWorker {
     report(
         startCount == 0 ? "Pending" : "Running",
         false,
-        new ContainerStateBuilder().withNewWaiting().withReason(reason).withMessage(message).endWaiting().build());
+        new ContainerStateBuilder()
+            .withNewWaiting()
+            .withReason(reason)
+            .withMessage(message)
+            .endWaiting()
+            .build());
   }
 
   private void report(String phase, boolean isReady, ContainerState state) {

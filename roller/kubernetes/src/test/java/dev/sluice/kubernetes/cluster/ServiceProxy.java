@@ -92,7 +92,8 @@ final class ServiceProxy implements AutoCloseable {
             .filter(worker -> worker.isEndpoint() && selects(service, worker))
             .toList();
     if (endpoints.isEmpty()) {
-      throw new ConnectException("Service " + service.getMetadata().getName() + " has no endpoints");
+      throw new ConnectException(
+          "Service " + service.getMetadata().getName() + " has no endpoints");
     }
     PodWorker endpoint = endpoints.get(connectionCount.getAndIncrement() % endpoints.size());
     return SocketChannel.open(endpoint.address(port.getTargetPort()));

@@ -73,7 +73,8 @@ public final class TestKubernetes implements AutoCloseable {
   private TestKubernetes(ControlPlane controlPlane) throws IOException {
     this.controlPlane = controlPlane;
     this.dir = Files.createTempDirectory("kubelet");
-    this.client = ControlPlane.client(ControlPlane.ADMIN_TOKEN, controlPlane.port(), REQUEST_TIMEOUT);
+    this.client =
+        ControlPlane.client(ControlPlane.ADMIN_TOKEN, controlPlane.port(), REQUEST_TIMEOUT);
     this.kubelet = new Kubelet(client, dir);
     this.serviceProxy = new ServiceProxy(client, kubelet, controlPlane.egressSocket());
   }
@@ -122,7 +123,12 @@ public final class TestKubernetes implements AutoCloseable {
             "/api/v1/namespaces/%s/serviceaccounts/%s/token".formatted(namespace, serviceAccount),
             "POST",
             Map.of(
-                "apiVersion", "authentication.k8s.io/v1", "kind", "TokenRequest", "spec", Map.of()));
+                "apiVersion",
+                "authentication.k8s.io/v1",
+                "kind",
+                "TokenRequest",
+                "spec",
+                Map.of()));
     return parse(client, response).get("status", "token");
   }
 

@@ -1,11 +1,10 @@
 package dev.sluice.integration.docs;
 
-import dev.sluice.kubernetes.cluster.RequiresKubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.integration.fixture.PodRollTestHarness;
+import dev.sluice.kubernetes.cluster.RequiresKubernetes;
 import dev.sluice.localcluster.LocalClusterConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,7 +13,6 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -84,8 +82,7 @@ class KubernetesGuideIT {
 
   @Test
   void shouldRunEveryCommandInKubernetesGuide() throws Exception {
-    try (var harness =
-        PodRollTestHarness.start(LocalClusterConfig.combined(3), dir)) {
+    try (var harness = PodRollTestHarness.start(LocalClusterConfig.combined(3), dir)) {
       var shell = createShell(harness);
       installStrimziResources(shell);
       harness.pods().updateRevision("two");

@@ -1,10 +1,7 @@
 package dev.sluice.integration.kubernetes;
 
-import dev.sluice.kubernetes.cluster.RequiresKubernetes;
-import dev.sluice.kubernetes.cluster.Image;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.audit.Audit;
 import dev.sluice.audit.client.LogbackSource;
@@ -18,9 +15,9 @@ import dev.sluice.integration.fixture.MinIsrMonitor;
 import dev.sluice.integration.fixture.PodRollTestHarness;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.kubernetes.cluster.Image;
+import dev.sluice.kubernetes.cluster.RequiresKubernetes;
 import dev.sluice.localcluster.LocalClusterConfig;
-import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudgetBuilder;
-import io.fabric8.kubernetes.client.dsl.NonDeletingOperation;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -106,7 +103,8 @@ class PodRollIT {
                   assertThat(harness.pods().names())
                       .as((leader == first ? second : first).output())
                       .allSatisfy(
-                          pod -> assertThat(harness.pods().isReadyAtRevision(pod, "two")).isTrue()));
+                          pod ->
+                              assertThat(harness.pods().isReadyAtRevision(pod, "two")).isTrue()));
       assertThat(harness.pods().names())
           .allSatisfy(pod -> assertThat(creationCount(harness, pod)).isEqualTo(2));
     }
@@ -136,8 +134,7 @@ class PodRollIT {
     try (var harness = PodRollTestHarness.start(LocalClusterConfig.combined(1), dir)) {
       harness.kubernetes().kubectl("delete", "rolebindings", "--all");
       try (var roller = harness.startRoller("serve", "--port", "0")) {
-        roller.awaitAnyOutput(
-            "Waiting for the cluster: Missing permission to list ");
+        roller.awaitAnyOutput("Waiting for the cluster: Missing permission to list ");
         assertThat(ProbeResponse.get(roller, "/livez").status()).as(roller.output()).isEqualTo(200);
         assertThat(ProbeResponse.get(roller, "/readyz").status()).isEqualTo(503);
         harness.grantPermissions();
