@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -279,12 +280,28 @@ public final class EvictionReviewer implements AutoCloseable {
   }
 
   private boolean release(Cluster connected) throws IOException, InterruptedException {
-    if (read(connected).approvals().evictions().isEmpty()) {
+    List<Approval> evictions = read(connected).approvals().evictions();
+    if (evictions.isEmpty()) {
       return false;
+    }
+    PodSetSnapshot pods = reader.read();
+    if (evictions.stream().allMatch(eviction -> isAwaitingPod(eviction, pods))) {
+      return false; // That can take hours, and describing the partitions is expensive.
     }
     Observation observation = observe(connected);
     return !observation.pending().equals(observation.stored().approvals())
         && write(connected, observation, observation.pending());
+  }
+
+  /** Returns whether the evicted pod is still terminating or its replacement is unready. */
+  private static boolean isAwaitingPod(Approval eviction, PodSetSnapshot pods) {
+    return pods.pods().stream()
+        .filter(pod -> pod.name().equals(eviction.podName()))
+        .anyMatch(
+            pod ->
+                pod.uid().equals(eviction.podUid())
+                    ? pod.deletionRequestedAt().isPresent()
+                    : !pod.ready());
   }
 
   private Observation observe(Cluster connected) throws IOException, InterruptedException {

@@ -2,6 +2,7 @@ package dev.sluice.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.fail;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.kubernetes.EvictionReviewer.Decision;
@@ -143,6 +144,18 @@ class EvictionReviewerTest {
     nanoTime.incrementAndGet();
     assertThat(evict(reviewer, "kafka-1").allowed()).isTrue();
     assertThat(approvedPods()).containsExactly("kafka-1");
+  }
+
+  @Test
+  void shouldNotObserveKafkaWhileReplacementIsUnready() throws Exception {
+    assertThat(evict(connect(), "kafka-0").allowed()).isTrue();
+    kubelet.setNextBehavior("kafka-0", new SimKubelet.PodBehavior.NeverReady());
+    client.pods().withName("kafka-0").delete();
+    await().atMost(TIMEOUT).ignoreExceptions().until(() -> !pod("kafka-0").ready());
+
+    connect(() -> fail("Observed Kafka")).releaseApprovals();
+
+    assertThat(approvedPods()).containsExactly("kafka-0");
   }
 
   @Test

@@ -132,9 +132,10 @@ public final class EvictionWebhookServer implements AutoCloseable {
         .properties()
         .forEach(entry -> annotations.put(entry.getKey(), entry.getValue().asText()));
     String namespace = request.path("namespace").asText();
-    Decision decision =
-        reviewer.review(
-            new Request(namespace, podName, annotations, request.path("dryRun").asBoolean()));
+    // kubectl drain --dry-run=server sets only the Eviction's delete options.
+    boolean dryRun =
+        request.path("dryRun").asBoolean() || !request.at("/object/deleteOptions/dryRun").isEmpty();
+    Decision decision = reviewer.review(new Request(namespace, podName, annotations, dryRun));
     var status =
         decision.allowed()
             ? null

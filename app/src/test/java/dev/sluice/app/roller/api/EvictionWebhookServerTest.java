@@ -59,6 +59,21 @@ class EvictionWebhookServerTest {
   }
 
   @Test
+  void shouldRecognizeDryRunInDeleteOptions() throws Exception {
+    var eviction = REVIEW.formatted("a").replace("true", "false");
+    var dryRun =
+        eviction.replace(
+            "\"metadata\"", "\"deleteOptions\": {\"dryRun\": [\"All\"]}, \"metadata\"");
+    writeCertificate(authority);
+    try (var server = start()) {
+      var _ = post(server, authority, eviction);
+      var _ = post(server, authority, dryRun);
+
+      assertThat(requests).extracting(Request::dryRun).containsExactly(false, true);
+    }
+  }
+
+  @Test
   void shouldRejectOtherRequests() throws Exception {
     writeCertificate(authority);
     try (var server = start()) {
