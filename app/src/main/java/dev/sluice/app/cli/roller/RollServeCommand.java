@@ -55,9 +55,6 @@ public final class RollServeCommand implements Callable<Integer> {
 
   private static final int DEFAULT_POLL_INTERVAL_SECONDS = 30;
 
-  /** Gives Kubernetes time to stop sending reviews to a terminating pod. */
-  private static final Duration WEBHOOK_SHUTDOWN_DELAY = Duration.ofSeconds(5);
-
   private final Terminal terminal;
   @Spec private CommandSpec spec = CommandSpec.create();
   @Mixin private final RollConfigAndApprovalOptions configOptions;
@@ -128,7 +125,7 @@ public final class RollServeCommand implements Callable<Integer> {
     try (var server =
             RollStatusServer.start(
                 bindAddress, port, tokenFile.validatedFile(), tracker, registry::scrape, health);
-        var webhook =
+        var _ =
             webhookConfig.isPresent()
                 ? startWebhook(config, webhookConfig.get(), health, metrics)
                 : null) {
@@ -145,9 +142,6 @@ public final class RollServeCommand implements Callable<Integer> {
             health,
             new CompositeRollListener(
                 List.of(health, tracker, metrics, new RollProgressPrinter(terminal), server)));
-      }
-      if (webhook != null) {
-        Thread.sleep(WEBHOOK_SHUTDOWN_DELAY);
       }
       return ExitStatus.SUCCESS;
     } catch (IOException e) {

@@ -5,6 +5,7 @@ import dev.sluice.app.http.HttpServerDefaults;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.http.Probes;
 import dev.sluice.app.http.ProblemException;
+import dev.sluice.kubernetes.EvictionReviewer;
 import dev.sluice.kubernetes.EvictionReviewer.Decision;
 import dev.sluice.kubernetes.EvictionReviewer.Request;
 import dev.sluice.kubernetes.model.Annotations;
@@ -19,6 +20,7 @@ import io.javalin.Javalin;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
@@ -46,6 +48,7 @@ public final class EvictionWebhookServer implements AutoCloseable {
   private static final String KIND = "AdmissionReview";
   private static final String JSON = "application/json";
   private static final int TOO_MANY_REQUESTS = 429;
+  private static final Duration STOP_TIMEOUT = EvictionReviewer.REVIEW_TIMEOUT.plusSeconds(2);
 
   private static final Logger LOG = LoggerFactory.getLogger(EvictionWebhookServer.class);
 
@@ -86,6 +89,7 @@ public final class EvictionWebhookServer implements AutoCloseable {
         Javalin.create(
             server -> {
               HttpServerDefaults.apply(server);
+              server.jetty.modifyServer(jetty -> jetty.setStopTimeout(STOP_TIMEOUT.toMillis()));
               server.jetty.addConnector(
                   (jetty, httpConfig) -> {
                     var httpsConfig = new HttpConfiguration(httpConfig);
@@ -94,6 +98,7 @@ public final class EvictionWebhookServer implements AutoCloseable {
                     var connector =
                         new ServerConnector(
                             jetty, sslContextFactory, new HttpConnectionFactory(httpsConfig));
+                    connector.setShutdownIdleTimeout(STOP_TIMEOUT.toMillis());
                     connector.setHost(config.bindAddress());
                     connector.setPort(config.port());
                     return connector;
@@ -124,6 +129,8 @@ public final class EvictionWebhookServer implements AutoCloseable {
   }
 
   private void respond(Context ctx) throws InterruptedException {
+    // The API server would keep using an open connection after the Service has dropped this pod.
+    ctx.header("Connection", "close");
     JsonNode request = parseRequest(ctx.body());
     String podName = request.path("name").asText();
     var annotations = new HashMap<String, String>();
@@ -213,6 +220,7 @@ public final class EvictionWebhookServer implements AutoCloseable {
     }
   }
 
+  /** Stops accepting connections, and waits for the reviews in progress. */
   @Override
   public void close() {
     javalin.stop();

@@ -2,6 +2,7 @@ package dev.sluice.app.roller.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.app.http.Json;
@@ -9,6 +10,8 @@ import dev.sluice.kubernetes.EvictionReviewer.Decision;
 import dev.sluice.kubernetes.EvictionReviewer.Request;
 import dev.sluice.localcluster.TestCertificateAuthority;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -20,6 +23,8 @@ import java.security.cert.CertificateFactory;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.Test;
@@ -36,6 +41,7 @@ class EvictionWebhookServerTest {
 
   private final TestCertificateAuthority authority = TestCertificateAuthority.create("first");
   private final List<Request> requests = new CopyOnWriteArrayList<>();
+  private final CountDownLatch finishSlowReview = new CountDownLatch(1);
 
   @TempDir Path dir;
 
@@ -71,6 +77,28 @@ class EvictionWebhookServerTest {
 
       assertThat(requests).extracting(Request::dryRun).containsExactly(false, true);
     }
+  }
+
+  @Test
+  void shouldFinishReviewInProgressWhenClosed() throws Exception {
+    writeCertificate(authority);
+    var server = start();
+    int port = server.port();
+    var response = new FutureTask<>(() -> post(server, authority, REVIEW.formatted("slow")));
+    Thread.startVirtualThread(response);
+    await().until(() -> !requests.isEmpty());
+
+    var closer = Thread.startVirtualThread(server::close);
+    await()
+        .untilAsserted(
+            () ->
+                assertThatThrownBy(() -> new Socket(InetAddress.getLoopbackAddress(), port).close())
+                    .isInstanceOf(IOException.class));
+    finishSlowReview.countDown();
+
+    assertThat(response(response.get()).at("/status/code").asInt()).isEqualTo(429);
+    assertThat(response.get().headers().firstValue("Connection")).hasValue("close");
+    closer.join();
   }
 
   @Test
@@ -119,6 +147,9 @@ class EvictionWebhookServerTest {
             "127.0.0.1", 0, dir.resolve("tls.crt"), dir.resolve("tls.key")),
         request -> {
           requests.add(request);
+          if (request.podName().equals("slow")) {
+            finishSlowReview.await();
+          }
           return new Decision(request.podName().equals("kafka-0"), "the reason");
         });
   }
