@@ -55,7 +55,7 @@ class GuideTest {
 
   private static final Set<String> OTHER_PROGRAMS =
       Set.of(
-          "kcat", "curl", "echo", "mvn", "kill", "ssh", "sed", "cp", "kubectl", "openssl",
+          "kcat", "curl", "echo", "mvn", "kill", "ssh", "sed", "cp", "kubectl", "helm", "openssl",
           "keytool");
 
   private static final String MINIMAL_CLUSTER =
