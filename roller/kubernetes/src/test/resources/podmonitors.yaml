@@ -58,3 +58,12 @@ spec:
                       scrapeTimeout: { type: string, pattern: '^([0-9]+(ms|s|m|h|d|w|y))+$' }
                       honorLabels: { type: boolean }
                       honorTimestamps: { type: boolean }
+                      authorization:
+                        type: object
+                        properties:
+                          credentials:
+                            type: object
+                            required: [key]
+                            properties:
+                              name: { type: string }
+                              key: { type: string }

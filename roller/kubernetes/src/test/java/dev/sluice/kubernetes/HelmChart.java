@@ -41,6 +41,15 @@ public enum HelmChart {
     return Path.of("../../deploy/helm", chartName).toAbsolutePath().normalize();
   }
 
+  /** Renders the roller's service account, role and role binding under the given name. */
+  public static List<GenericKubernetesResource> rollerAccount(String name, String action) {
+    return ROLLER.render(
+        STATEFUL_SET_VALUES,
+        "--set=fullnameOverride=" + name + ",config.platform.kubernetes.action=" + action,
+        "--show-only=templates/serviceaccount.yaml",
+        "--show-only=templates/rbac.yaml");
+  }
+
   /** Skips the test unless helm is on the PATH. */
   public static void assumeHelmInstalled() {
     boolean installed =

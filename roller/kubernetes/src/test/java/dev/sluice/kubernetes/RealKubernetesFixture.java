@@ -1,6 +1,5 @@
 package dev.sluice.kubernetes;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.kubernetes.client.NamespacedApi;
@@ -13,17 +12,12 @@ import dev.sluice.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.RollNode;
-import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -34,7 +28,6 @@ import java.util.function.Predicate;
 /** A test cluster with two broker pods that run no process, and the roller's service account. */
 final class RealKubernetesFixture implements AutoCloseable {
 
-  static final Path MANIFESTS = Path.of("../../deploy/kubernetes");
   static final Duration TIMEOUT = Duration.ofSeconds(90);
   static final RollNode FIRST_NODE = node(0);
 
@@ -57,19 +50,26 @@ final class RealKubernetesFixture implements AutoCloseable {
   private final KubernetesClient admin;
   private final String token;
   private final KubernetesClient roller;
+  private final KubernetesClient deletingRoller;
 
   RealKubernetesFixture() throws Exception {
     this.kubernetes = TestKubernetes.start(1);
     this.admin = kubernetes.client();
-    for (String file : List.of("base/service-account", "base/role", "base/role-binding")) {
-      apply(file, "");
-    }
-    this.token = kubernetes.createToken("sluice-roll");
+    this.token = createAccount("sluice-roll", "evict");
+    this.deletingRoller =
+        kubernetes.createClient(createAccount("deleting", "delete"), kubernetes.apiServerPort());
     this.roller = rollerClient(kubernetes.apiServerPort());
+  }
+
+  /** Creates the service account that the chart renders for an action, and returns its token. */
+  private String createAccount(String name, String action) {
+    HelmChart.rollerAccount(name, action).forEach(object -> admin.resource(object).create());
+    return kubernetes.createToken(name);
   }
 
   @Override
   public void close() {
+    deletingRoller.close();
     roller.close();
     kubernetes.close();
   }
@@ -99,7 +99,13 @@ final class RealKubernetesFixture implements AutoCloseable {
   }
 
   NamespacedApi api() {
-    return new NamespacedApi(roller, TestKubernetes.NAMESPACE);
+    return api(RestartMethod.EVICT);
+  }
+
+  /** Returns a client with the permissions that the chart grants for an action. */
+  NamespacedApi api(RestartMethod action) {
+    var client = action == RestartMethod.DELETE ? deletingRoller : roller;
+    return new NamespacedApi(client, TestKubernetes.NAMESPACE);
   }
 
   PodSnapshotReader reader(RestartMethod action) {
@@ -108,7 +114,7 @@ final class RealKubernetesFixture implements AutoCloseable {
 
   KubernetesPlatform platform(RestartMethod action) {
     return new KubernetesPlatform(
-        api(), reader(action), settings(action), LeaseGuard.ALWAYS_HELD, Clock.systemUTC());
+        api(action), reader(action), settings(action), LeaseGuard.ALWAYS_HELD, Clock.systemUTC());
   }
 
   PlatformStatus awaitStatus(RollNode node, Predicate<PlatformStatus> condition) {
@@ -133,32 +139,6 @@ final class RealKubernetesFixture implements AutoCloseable {
   }
 
   // Operations as the administrator
-
-  GenericKubernetesResource parseResource(String yaml) {
-    return admin.getKubernetesSerialization().unmarshal(yaml, GenericKubernetesResource.class);
-  }
-
-  void apply(String file, String extraQuery) throws IOException {
-    apply(parseResource(Files.readString(MANIFESTS.resolve(file + ".yaml"))), extraQuery);
-  }
-
-  /** Creates or replaces a resource with strict server-side field validation. */
-  void apply(GenericKubernetesResource object, String extraQuery) {
-    String plural = object.getKind().toLowerCase(Locale.ROOT) + "s";
-    String apiPath =
-        object.getApiVersion().contains("/")
-            ? "/apis/" + object.getApiVersion()
-            : "/api/" + object.getApiVersion();
-    String path = apiPath + "/namespaces/" + TestKubernetes.NAMESPACE + "/" + plural;
-    String name = "/" + object.getMetadata().getName();
-    boolean exists = admin.raw(path + name) != null;
-    String query = "?fieldValidation=Strict" + extraQuery;
-    assertThat(
-            exists
-                ? admin.raw(path + name + query, "PUT", object)
-                : admin.raw(path + query, "POST", object))
-        .contains(object.getMetadata().getName());
-  }
 
   /** Changes the pod template and waits until the controller has created the new revision. */
   void updateRevision() {

@@ -1,95 +1,95 @@
 package dev.sluice.kubernetes;
 
-import static dev.sluice.kubernetes.RealKubernetesFixture.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import dev.sluice.kubernetes.cluster.RequiresKubernetes;
+import dev.sluice.kubernetes.cluster.TestKubernetes;
+import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
+import io.fabric8.kubernetes.client.utils.Serialization;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
-/** Validates the manifests against a real API server. */
+/** Validates what the charts render, with their optional resources, against a real API server. */
 @RequiresKubernetes
 @Tag("integration")
 class RealManifestsTest {
 
+  private static final String OPTIONAL_VALUES =
+      """
+      podMonitor: { enabled: true, labels: { release: prometheus } }
+      tokenSecret: api
+      secretMounts: { extra: extra }
+      imagePullSecrets: [ { name: registry } ]
+      podLabels: { team: data }
+      podAnnotations: { note: any }
+      nodeSelector: { pool: tools }
+      tolerations: [ { operator: Exists } ]
+      priorityClassName: high
+      extraArgs: [ --log-format=json ]
+      extraVolumes: [ { name: filters, emptyDir: {} } ]
+      extraVolumeMounts: [ { name: filters, mountPath: /opt/sluice/filters } ]
+      """;
+
+  private static final String WEBHOOK =
+      "--set=webhook.enabled=true,webhook.tls.secretName=tls,webhook.tls.caBundle=-----BEGIN CERTIFICATE-----";
+
   @TempDir private Path dir;
 
-  @AutoClose private RealKubernetesFixture cluster;
+  @AutoClose private TestKubernetes kubernetes;
 
   @BeforeEach
   void setUp() throws Exception {
-    cluster = new RealKubernetesFixture();
+    kubernetes = TestKubernetes.start(0);
+    kubernetes.apply(Files.readString(Path.of("src/test/resources/podmonitors.yaml")));
+    kubernetes.kubectl(
+        "wait", "--for=condition=Established", "crd/podmonitors.monitoring.coreos.com");
   }
 
   @Test
-  void shouldAcceptBaseManifests() throws Exception {
-    for (String file : List.of("service-account", "role", "role-binding", "deployment")) {
-      cluster.apply("base/" + file, "&dryRun=All");
-    }
-  }
+  void shouldAcceptProxyChartAndRejectUnknownField() throws Exception {
+    var manifests =
+        toYaml(
+            HelmChart.PROXY.render(
+                OPTIONAL_VALUES,
+                "--set=bootstrapServers=kafka:9092,service.type=LoadBalancer",
+                "--set=service.loadBalancerSourceRanges={10.0.0.0/8},service.annotations.a=b"));
 
-  @Test
-  void shouldAcceptPodMonitorAndRejectUnknownField() throws Exception {
-    installPodMonitorCrd();
-    cluster.apply("prometheus/podmonitor", "&dryRun=All");
-
-    String invalid =
-        Files.readString(RealKubernetesFixture.MANIFESTS.resolve("prometheus/podmonitor.yaml"))
-            .replace("interval:", "every:");
-    assertThatThrownBy(() -> cluster.apply(cluster.parseResource(invalid), "&dryRun=All"))
+    assertThat(validate(manifests)).contains("deployment", "service/", "podmonitor");
+    assertThatThrownBy(() -> validate(manifests.replace("interval:", "every:")))
         .hasMessageContaining("unknown field \"spec.podMetricsEndpoints[0].every\"");
   }
 
-  @ParameterizedTest
-  @CsvSource({"base,5", "prometheus,1", "example,5"})
-  void shouldAcceptKustomizeOutput(String overlay, int expectedCount) throws Exception {
-    installPodMonitorCrd();
-    Path rendered = dir.resolve("rendered.yaml");
-    Process process =
-        new ProcessBuilder(
-                "kubectl", "kustomize", RealKubernetesFixture.MANIFESTS.resolve(overlay).toString())
-            .redirectErrorStream(true)
-            .redirectOutput(rendered.toFile())
-            .start();
-    int status = process.waitFor();
-    String output = Files.readString(rendered);
-
-    assertThat(status).as(output).isZero();
-    String[] documents = output.split("\n---\n");
-    assertThat(documents).as(output).hasSize(expectedCount);
-    for (String document : documents) {
-      cluster.apply(cluster.parseResource(document), "&dryRun=All");
-    }
+  @Test
+  void shouldAcceptRollerChartWithEachPreset() throws Exception {
+    assertThat(validate(renderRoller("values-bitnami.yaml", "networkPolicy.enabled=false")))
+        .contains("deployment", "podmonitor", "validatingwebhookconfiguration");
+    assertThat(validate(renderRoller("values-strimzi.yaml", "networkPolicy.enabled=true")))
+        .contains("deployment", "networkpolicy", "validatingwebhookconfiguration");
   }
 
-  private void installPodMonitorCrd() throws Exception {
-    String crdPath = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
-    if (cluster.admin().raw(crdPath + "/podmonitors.monitoring.coreos.com") == null) {
-      String definition = Files.readString(Path.of("src", "test", "resources", "podmonitors.yaml"));
-      assertThat(
-              cluster
-                  .admin()
-                  .raw(
-                      crdPath + "?fieldValidation=Strict",
-                      "POST",
-                      cluster.parseResource(definition)))
-          .contains("PodMonitor");
-    }
-    await("the CRD is served")
-        .atMost(TIMEOUT)
-        .until(
-            () ->
-                cluster.admin().raw("/apis/monitoring.coreos.com/v1/namespaces/kafka/podmonitors")
-                    != null);
+  private static String renderRoller(String preset, String setting) {
+    return toYaml(
+        HelmChart.ROLLER.render(
+            OPTIONAL_VALUES,
+            "--values=" + HelmChart.ROLLER.dir().resolve(preset),
+            WEBHOOK,
+            "--set=" + setting));
+  }
+
+  private static String toYaml(List<GenericKubernetesResource> resources) {
+    return resources.stream().map(Serialization::asYaml).collect(Collectors.joining());
+  }
+
+  private String validate(String manifests) throws Exception {
+    var file = Files.writeString(dir.resolve("manifests.yaml"), manifests);
+    return kubernetes.kubectl("create", "--dry-run=server", "--validate=strict", "-f=" + file);
   }
 }

@@ -101,7 +101,7 @@ class RealPodRollTest {
     cluster.platform(RestartMethod.DELETE).restart(FIRST_NODE, Optional.empty());
     cluster.awaitStatus(FIRST_NODE, PlatformStatus::ready);
 
-    assertThatThrownBy(() -> cluster.api().deletePod(first))
+    assertThatThrownBy(() -> cluster.api(RestartMethod.DELETE).deletePod(first))
         .isInstanceOfSatisfying(
             KubernetesApiException.class,
             e -> assertThat(e.statusCode()).isEqualTo(KubernetesApiException.CONFLICT));

@@ -7,8 +7,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.PodRollTestHarness;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.integration.fixture.Subprocess;
+import dev.sluice.kubernetes.cluster.RequiresKubernetes;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.LocalClusterConfig;
@@ -69,7 +71,7 @@ class ContainerImageIT {
   private static final String RUN =
       """
       exec buildah run --network host --user 0 --cap-add CAP_SYS_ADMIN --volume "$HOME/config:/etc/sluice:ro" \\
-        --env SLUICE_LOG_LEVEL="$LOG_LEVEL" sluice -- sh -ec '
+        --env SLUICE_LOG_LEVEL="$LOG_LEVEL" --env KUBECONFIG=/etc/sluice/kubeconfig sluice -- sh -ec '
           mount -o remount,bind,ro /
           mount -t tmpfs tmpfs /tmp
           exec setpriv --reuid 65532 --regid 65532 --clear-groups --no-new-privs --bounding-set -all "$@"' sh "$@"
@@ -126,13 +128,28 @@ class ContainerImageIT {
   }
 
   @Test
-  void shouldProxyAndRollRealBroker() throws Exception {
+  void shouldProxyCompressedRecordsOverTlsWithEpoll() throws Exception {
     try (var kafka = LocalCluster.start(LocalClusterConfig.combined(1))) {
       assertProxiesCompressedRecordsOverTls(kafka);
+    }
+  }
 
-      var plan =
-          startSluice("INFO", "roll", "plan", "--bootstrap-server", kafka.bootstrapServers());
-      assertThat(outputOf(plan)).contains(kafka.clusterId(), "broker", "controller");
+  @Test
+  @RequiresKubernetes
+  void shouldRestartKafkaPod() throws Exception {
+    var configDir = dir.resolve("config");
+    try (var harness = PodRollTestHarness.start(LocalClusterConfig.combined(3), configDir)) {
+      var kubernetes = harness.kubernetes();
+      Files.writeString(
+          configDir.resolve("kubeconfig"), kubernetes.kubectl("config", "view", "--flatten"));
+      kubernetes.kubectl("annotate", "pod", "combined-1", "sluice.dev/restart=new disk");
+
+      var output = outputOf(startSluice("INFO", "roll", "run", "-c", "/etc/sluice/roll.yaml"));
+
+      assertThat(harness.pods().names())
+          .as(output)
+          .extracting(kubernetes::creationCount)
+          .containsExactly(1, 2, 1);
     }
   }
 

@@ -46,8 +46,7 @@ class KubernetesGuideIT {
           Map.entry("kubectl annotate kafka", "kafka.kafka.strimzi.io/my-cluster annotated"),
           Map.entry(PATCH, "statefulset.apps/combined patched"),
           Map.entry("kubectl wait kafka", "condition met"),
-          Map.entry("cp -r", ""),
-          Map.entry("kubectl apply -k", "deployment.apps/sluice-roll created"),
+          Map.entry("helm install", "STATUS: deployed"),
           Map.entry("kubectl get deployment", "/2"),
           Map.entry("kubectl get lease", "lease.coordination.k8s.io/sluice-roll-"),
           Map.entry("kubectl get event", "RollRestart"),
@@ -174,8 +173,8 @@ class KubernetesGuideIT {
   }
 
   /**
-   * Creates a shell that has the manifests and maps the documented names to those of the test
-   * cluster.
+   * Creates a shell that has the charts and the documented values, and maps the documented names to
+   * those of the test cluster.
    */
   private GuideShell createShell(PodRollTestHarness harness) throws Exception {
     var shell =
@@ -185,8 +184,11 @@ class KubernetesGuideIT {
             .withEnv("HOME", dir.toString())
             .withReplacement(DOCUMENTED_STATEFUL_SET, ACTUAL_STATEFUL_SET)
             .withReplacement("--bind-address 0.0.0.0", "--bind-address 127.0.0.1 --port 0");
-    var manifests = Path.of("../..", "deploy", "kubernetes").toRealPath();
+    var manifests = Path.of("../..", "deploy", "helm").toRealPath();
     runSuccessfully(shell, "mkdir deploy && cp -r " + manifests + " deploy/");
+    var guide = Files.readString(Path.of("../../docs/roller/kubernetes.md"));
+    Files.writeString(
+        dir.resolve("values.yaml"), guide.split("```yaml illustration", -1)[1].split("```", -1)[0]);
     return shell;
   }
 

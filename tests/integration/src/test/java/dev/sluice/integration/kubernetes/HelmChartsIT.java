@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Checks what the charts render. {@code HelmInstallIT} installs them. */
+/** Checks what the charts render. {@link HelmInstallIT} installs them. */
 class HelmChartsIT {
 
   private static final String BOOTSTRAP = "bootstrapServers: kafka:9092";
