@@ -216,7 +216,10 @@ class HelmInstallIT {
       assertThat(kafkaPods.names()).extracting(kubernetes::creationCount).containsExactly(1, 2, 1);
       // Reading nodes is optional and needs a ClusterRole.
       assertThat(names(rollers))
-          .allSatisfy(pod -> assertThat(kubernetes.logs(pod)).doesNotContainPattern("Missing permission to (?!get nodes)"));
+          .allSatisfy(
+              pod ->
+                  assertThat(kubernetes.logs(pod))
+                      .doesNotContainPattern("Missing permission to (?!get nodes)"));
     }
   }
 
