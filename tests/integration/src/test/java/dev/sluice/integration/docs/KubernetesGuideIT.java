@@ -123,7 +123,7 @@ class KubernetesGuideIT {
     await("the last pod is updated")
         .atMost(TIMEOUT)
         .until(() -> harness.pods().isReadyAtRevision("combined-2", "two"));
-    assertThat(shell.run(PLAN + " -c roll.yaml"))
+    assertThat(shell.run(PLAN + " -c roll.yaml --reason test"))
         .contains(
             "is running its own rolling update; switch it to OnDelete: "
                 + command.replace(DOCUMENTED_STATEFUL_SET, ACTUAL_STATEFUL_SET));
