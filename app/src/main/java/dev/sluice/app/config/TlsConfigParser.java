@@ -8,6 +8,7 @@ import dev.sluice.proxy.tls.PrivateKeyConfig;
 import dev.sluice.proxy.tls.TlsConfig;
 import dev.sluice.proxy.tls.TrustConfig;
 import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -44,10 +45,15 @@ public final class TlsConfigParser {
 
   /** Returns the TLS settings, or empty if the parent has no {@code tls} key. */
   public Optional<TlsConfig> parse(ConfigTreeNode parent) {
-    if (!parent.has("tls")) {
+    return parse(parent, "tls");
+  }
+
+  /** Returns the TLS settings under a key, or empty if the parent does not have it. */
+  public Optional<TlsConfig> parse(ConfigTreeNode parent, String key) {
+    if (!parent.has(key)) {
       return Optional.empty();
     }
-    var section = parent.child("tls");
+    var section = parent.child(key);
     return Optional.of(
         new TlsConfig(
             parseKey(section.child("key")),
@@ -113,7 +119,7 @@ public final class TlsConfigParser {
         .getString("storeType")
         .map(type -> KeyStoreConfig.Type.valueOf(type.toUpperCase(Locale.ROOT)))
         .orElse(
-            PEM_EXTENSIONS.stream().anyMatch(name::endsWith)
+            PEM_EXTENSIONS.stream().anyMatch(name::endsWith) || Files.isDirectory(file)
                 ? KeyStoreConfig.Type.PEM
                 : KeyStoreConfig.Type.PKCS12);
   }

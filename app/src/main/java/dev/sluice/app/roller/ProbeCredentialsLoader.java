@@ -1,52 +1,58 @@
 package dev.sluice.app.roller;
 
 import dev.sluice.app.roller.config.ProbeSecurityConfig;
-import dev.sluice.proxy.tls.FileReference;
-import dev.sluice.proxy.tls.SslContextLoader;
-import dev.sluice.proxy.tls.TlsConfig;
 import dev.sluice.proxy.tls.TlsMaterialException;
 import dev.sluice.roller.recovery.ProbeCredentials;
 import java.io.IOException;
-import java.util.List;
 import java.util.Optional;
-import javax.net.ssl.SSLContext;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Reads the credentials of a recovery probe, and rebuilds its TLS context when a file changes. */
+/** Reads the credentials of a recovery probe, and keeps the last ones while a file is unusable. */
 final class ProbeCredentialsLoader implements ProbeCredentials.Source {
 
+  private static final Logger LOG = LoggerFactory.getLogger(ProbeCredentialsLoader.class);
+
   private final ProbeSecurityConfig config;
-  private List<String> loadedDigests = List.of();
-  private Optional<SSLContext> sslContext = Optional.empty();
+  private final ClientSslContextCache sslContexts;
+  private ProbeCredentials credentials;
+  private String lastProblem = "";
 
   /** Creates a loader, and fails if the files cannot be used now. */
   ProbeCredentialsLoader(ProbeSecurityConfig config) throws IOException {
     this.config = config;
-    var _ = load();
+    this.sslContexts = new ClientSslContextCache(config.tls());
+    this.credentials = read();
   }
 
   @Override
-  public synchronized ProbeCredentials load() throws IOException {
+  public synchronized ProbeCredentials load() {
     try {
-      if (config.tls().isPresent()) {
-        maybeReload(config.tls().get());
+      credentials = read();
+      lastProblem = "";
+    } catch (IOException e) {
+      var problem = String.valueOf(e.getMessage());
+      if (!problem.equals(lastProblem)) {
+        LOG.warn("Keeping the previous credentials of the recovery probe: {}", problem);
       }
-      var key = config.username().isPresent() ? "password" : "token";
-      return new ProbeCredentials(
-          sslContext,
-          config.username(),
-          config.secret().isPresent()
-              ? Optional.of(new String(config.secret().get().read(key)))
-              : Optional.empty());
-    } catch (TlsMaterialException e) {
-      throw new IOException("recovery." + e.message(), e);
+      lastProblem = problem;
     }
+    return credentials;
   }
 
-  private void maybeReload(TlsConfig tls) throws TlsMaterialException {
-    var digests = tls.files().stream().map(file -> FileReference.digestOf(file.path())).toList();
-    if (sslContext.isEmpty() || !digests.equals(loadedDigests)) {
-      sslContext = Optional.of(SslContextLoader.forJdkClient(tls));
-      loadedDigests = digests;
+  private ProbeCredentials read() throws IOException {
+    var key = config.username().isPresent() ? "password" : "token";
+    try {
+      Optional<String> secret =
+          config.secret().isPresent()
+              ? Optional.of(new String(config.secret().get().read(key)))
+              : Optional.empty();
+      if (secret.filter(String::isEmpty).isPresent()) {
+        throw new IOException("recovery.%s: The %s is empty.".formatted(key, key));
+      }
+      return new ProbeCredentials(sslContexts.load(), config.username(), secret);
+    } catch (TlsMaterialException e) {
+      throw new IOException("recovery." + e.message(), e);
     }
   }
 }

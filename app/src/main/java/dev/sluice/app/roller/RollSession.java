@@ -4,20 +4,19 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
 import dev.sluice.kubernetes.KubernetesRollContext;
+import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.roller.cluster.AdminClients;
 import dev.sluice.roller.cluster.MetadataVersionProbe;
 import dev.sluice.roller.cluster.NodeInventory;
 import dev.sluice.roller.cluster.RollRunner;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Objects;
+import java.util.ArrayList;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
-import javax.security.auth.login.LoginException;
 
 /** Builds a {@link RollRunner} from a configuration and owns its Kafka and Kubernetes clients. */
 public final class RollSession implements AutoCloseable {
@@ -54,7 +53,7 @@ public final class RollSession implements AutoCloseable {
         fallback
             .map(inventory -> withSavedAddresses(config.kafka(), inventory))
             .orElse(config.kafka());
-    var adminClients = openAdminClients(adminConfig);
+    var adminClients = openAdminClients(adminConfig, config);
     Optional<KubernetesRollContext> kubernetes = Optional.empty();
     try {
       kubernetes = maybeOpenKubernetes(config);
@@ -114,7 +113,7 @@ public final class RollSession implements AutoCloseable {
     if (inventory.isEmpty()) {
       return inventory;
     }
-    try (var clients = openAdminClients(config.kafka())) {
+    try (var clients = openAdminClients(config.kafka(), config)) {
       return clients.brokersRespond(FALLBACK_DELAY) ? Optional.empty() : inventory;
     } catch (ClusterUnreachableException _) {
       return inventory;
@@ -127,8 +126,8 @@ public final class RollSession implements AutoCloseable {
     return new RollConfig.AdminConfig(
         servers + "," + String.join(",", inventory.otherAddresses(servers)),
         config.bootstrapControllers(),
-        config.properties(),
-        config.controllerProperties());
+        config.brokers(),
+        config.controllers());
   }
 
   /** Passes a cluster's journal entries to the consumer without contacting Kafka. */
@@ -150,7 +149,7 @@ public final class RollSession implements AutoCloseable {
    */
   public static void forgetNodes(RollConfig config, Set<Integer> nodeIds)
       throws IOException, InterruptedException {
-    try (var adminClients = openAdminClients(config.kafka())) {
+    try (var adminClients = openAdminClients(config.kafka(), config)) {
       var clusterId = adminClients.fetchClusterId(CLUSTER_ID_TIMEOUT);
       checkClusterId(clusterId);
       new RollNodeResolver(config, clusterId).forget(nodeIds, adminClients);
@@ -168,41 +167,53 @@ public final class RollSession implements AutoCloseable {
     }
   }
 
-  /** Converts client creation failures, such as unresolvable host names, to {@code IOException}. */
-  private static AdminClients openAdminClients(RollConfig.AdminConfig adminConfig)
-      throws IOException {
+  private static AdminClients openAdminClients(
+      RollConfig.AdminConfig adminConfig, RollConfig config)
+      throws IOException, InterruptedException {
+    var controllers = bootstrapControllers(config);
     try {
       return AdminClients.open(
           adminConfig.bootstrapServers(),
-          adminConfig.bootstrapControllers(),
-          adminConfig.properties(),
-          adminConfig.controllerProperties());
-    } catch (RuntimeException e) {
-      // The cause is omitted because --debug would print it, and it can quote a password.
-      var message = "Cannot create the Kafka Admin client: " + describeClientFailure(e);
+          controllers,
+          new ClientSettingsLoader(adminConfig.brokers()),
+          new ClientSettingsLoader(adminConfig.controllers()));
+    } catch (IOException e) {
       // A headless Kubernetes service does not resolve while none of its pods is ready.
+      var message = String.valueOf(e.getMessage());
       throw message.contains("No resolvable bootstrap")
           ? new ClusterUnreachableException(message)
-          : new IOException(message);
+          : e;
     }
   }
 
-  /** Skips Kafka's generic wrappers, and replaces JAAS errors because they quote the config. */
-  private static String describeClientFailure(Throwable failure) {
-    var causes = Stream.iterate(failure, Objects::nonNull, Throwable::getCause).toList();
-    if (causes.stream()
-        .flatMap(cause -> Stream.of(cause.getStackTrace()))
-        .anyMatch(frame -> frame.getClassName().endsWith(".JaasContext"))) {
-      return "sasl.jaas.config is missing or invalid. Check the quotes and the final semicolon: <login module class> required username=\"...\" password=\"...\";";
+  /**
+   * Repeats an address with {@code {pod}} for each controller pod. Strimzi has no Service that
+   * selects only the controllers.
+   */
+  private static Optional<String> bootstrapControllers(RollConfig config)
+      throws IOException, InterruptedException {
+    var template = config.kafka().bootstrapControllers();
+    if (template.filter(address -> address.contains("{pod}")).isEmpty()
+        || !(config.platform() instanceof PlatformConfig.Kubernetes(var settings))) {
+      return template;
     }
-    if (causes.stream().anyMatch(LoginException.class::isInstance)) {
-      return "the JAAS login failed. Check the login module class and its options in sasl.jaas.config.";
+    var addresses = new ArrayList<String>();
+    try (var kubernetes = KubernetesRollContext.open(settings)) {
+      for (var node : kubernetes.listNodes()) {
+        if (node.roles().contains(NodeRole.CONTROLLER)) {
+          var address = template.get();
+          for (var variable : kubernetes.templateVariables(node).entrySet()) {
+            address = address.replace("{" + variable.getKey() + "}", variable.getValue());
+          }
+          addresses.add(address);
+        }
+      }
     }
-    return causes.stream()
-        .map(cause -> Objects.toString(cause.getMessage(), cause.getClass().getName()))
-        .filter(message -> !message.startsWith("Failed to create new "))
-        .findFirst()
-        .orElseGet(failure::toString);
+    if (addresses.isEmpty()) {
+      throw new IOException(
+          "kafka.bootstrapControllers contains {pod}, but no selected pod is a controller.");
+    }
+    return Optional.of(String.join(",", addresses));
   }
 
   static Optional<KubernetesRollContext> maybeOpenKubernetes(RollConfig config) {

@@ -32,6 +32,13 @@ import java.util.Optional;
 import java.util.Set;
 import javax.management.remote.JMXServiceURL;
 import javax.net.ssl.SSLContext;
+import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.handler.ContextHandler;
+import org.eclipse.jetty.util.Callback;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -131,6 +138,30 @@ class SecuredRecoveryProbeTest {
     }
   }
 
+  /** Strimzi's agent is a Jetty context, which redirects to its path with a trailing slash. */
+  @Test
+  void shouldQueryAgentThatRedirectsToTrailingSlash() throws Exception {
+    var server = new Server(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+    server.setHandler(
+        new ContextHandler(
+            new Handler.Abstract() {
+              @Override
+              public boolean handle(Request request, Response response, Callback callback) {
+                Content.Sink.write(response, true, "{\"brokerState\":2}", callback);
+                return true;
+              }
+            },
+            "/v1/broker-state"));
+    server.start();
+    try {
+      var probe = probe("agent: 'http://localhost:" + server.getURI().getPort() + "'");
+
+      assertThat(probe.probe(NODE).recovering()).isTrue();
+    } finally {
+      server.stop();
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -156,6 +187,12 @@ class SecuredRecoveryProbeTest {
     assertRejected(probe, loginError);
     Files.writeString(dir.resolve("secret"), "changeit");
     assertThat(probe.probe(NODE)).isEqualTo(LogRecoveryStatus.NOT_RECOVERING);
+    for (var file : List.of(dir.resolve("client.key"), dir.resolve("secret"))) {
+      var content = Files.readString(file);
+      Files.writeString(file, "");
+      assertThat(probe.probe(NODE)).as("empty " + file).isEqualTo(LogRecoveryStatus.NOT_RECOVERING);
+      Files.writeString(file, content);
+    }
   }
 
   private static void assertRejected(LogRecoveryProbe probe, String message) {

@@ -7,7 +7,6 @@ import dev.sluice.kubernetes.coordination.EvictionApprovalStore;
 import dev.sluice.kubernetes.coordination.LeaseAcquirer;
 import dev.sluice.kubernetes.coordination.LeaseGuard;
 import dev.sluice.kubernetes.coordination.RollLease;
-import dev.sluice.kubernetes.model.PodInfo;
 import dev.sluice.kubernetes.model.PodNodeMapping;
 import dev.sluice.kubernetes.model.PodOwnerInfo;
 import dev.sluice.kubernetes.model.PodRollSettings;
@@ -176,7 +175,7 @@ public final class KubernetesRollContext implements AutoCloseable {
   /** Returns the values of address placeholders other than {@code {id}}. */
   public Map<String, String> templateVariables(RollNode node) throws IOException {
     try {
-      String pod = reader.read().podOf(node.id()).map(PodInfo::name).orElse("");
+      String pod = reader.read().podNameOf(node.id()).orElse("");
       return Map.of("pod", pod, "namespace", api.namespace());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

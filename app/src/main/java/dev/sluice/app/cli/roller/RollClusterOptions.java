@@ -5,12 +5,14 @@ import dev.sluice.app.config.ConfigIssue;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.Terminal;
+import dev.sluice.app.roller.config.KafkaClientConfig.Keys;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.app.roller.config.RollConfigLoader;
 import dev.sluice.app.roller.config.RollConfigLoader.Result.Accepted;
 import dev.sluice.app.roller.config.RollConfigLoader.Result.Rejected;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -130,23 +132,23 @@ final class RollClusterOptions {
       if (bootstrapControllers != null) {
         kafka.put("bootstrapControllers", bootstrapControllers);
       }
-      overrideProperties(kafka, "properties", "--command-config", commandConfig);
+      overrideProperties(kafka, Keys.BROKERS, "--command-config", commandConfig);
       overrideProperties(
-          kafka, "controllerProperties", "--controller-command-config", controllerCommandConfig);
+          kafka, Keys.CONTROLLERS, "--controller-command-config", controllerCommandConfig);
     }
   }
 
-  /** Also drops the inline properties, which would take precedence over the file. */
+  /** Also drops the other settings, which would take precedence over the file. */
   private void overrideProperties(
-      ObjectNode kafka, String key, String option, @Nullable Path propertiesFile) {
+      ObjectNode kafka, Keys keys, String option, @Nullable Path propertiesFile) {
     if (propertiesFile == null) {
       return;
     }
     if (!Files.isReadable(propertiesFile)) {
       throw usageError("Cannot read the " + option + " file " + propertiesFile + ".");
     }
-    kafka.remove(key);
-    kafka.put(key + "File", propertiesFile.toAbsolutePath().toString());
+    kafka.remove(List.of(keys.properties(), keys.tls(), keys.sasl()));
+    kafka.put(keys.propertiesFile(), propertiesFile.toAbsolutePath().toString());
   }
 
   private ParameterException usageError(String message) {

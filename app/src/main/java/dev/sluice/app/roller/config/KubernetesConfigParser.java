@@ -64,7 +64,7 @@ final class KubernetesConfigParser {
 
   private Optional<ConfigLocation> configSource() {
     if (!kubernetes.has("configuration")) {
-      return Optional.empty();
+      return kubernetes.getString("strimzi").map(_ -> ConfigLocation.STRIMZI);
     }
     var config = kubernetes.child("configuration");
     var secret = config.has("secret");

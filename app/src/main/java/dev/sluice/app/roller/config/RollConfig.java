@@ -78,21 +78,12 @@ public record RollConfig(
    *
    * @param bootstrapControllers the controller addresses, or empty if controllers are not reachable
    *     directly
-   * @param properties client properties for brokers, including secrets
-   * @param controllerProperties client properties for controllers, including secrets
    */
   public record AdminConfig(
       String bootstrapServers,
       Optional<String> bootstrapControllers,
-      Map<String, String> properties,
-      Map<String, String> controllerProperties) {
-
-    /** Omits property values, which may be secrets. */
-    @Override
-    public String toString() {
-      return "Kafka[" + bootstrapServers + ", " + properties.keySet() + "]";
-    }
-  }
+      KafkaClientConfig brokers,
+      KafkaClientConfig controllers) {}
 
   /** Selects the source of log recovery progress. Addresses may contain placeholders. */
   public sealed interface RecoveryConfig {

@@ -1,6 +1,7 @@
 package dev.sluice.app.roller.config;
 
 import dev.sluice.app.config.ConfigTreeNode;
+import dev.sluice.app.roller.config.KafkaClientConfig.Keys;
 import dev.sluice.app.roller.config.RollConfig.AdminConfig;
 import dev.sluice.app.roller.config.RollConfig.ComparisonConfig;
 import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
@@ -13,8 +14,6 @@ import dev.sluice.roller.platform.CommandPlatform;
 import dev.sluice.roller.platform.CommandPlatform.Commands;
 import dev.sluice.roller.platform.CommandTemplate;
 import dev.sluice.roller.platform.StepCommand;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,13 +22,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Properties;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 
 /** Parses the root of a roll configuration. */
 final class RollConfigParser {
@@ -178,41 +175,17 @@ final class RollConfigParser {
 
   private Optional<AdminConfig> parseKafka() {
     var kafka = root.child("kafka");
-    var properties = clientProperties(kafka, "properties", "propertiesFile");
-    var controllerProperties =
-        kafka.has("controllerProperties") || kafka.has("controllerPropertiesFile")
-            ? clientProperties(kafka, "controllerProperties", "controllerPropertiesFile")
-            : properties;
+    var brokers = KafkaClientConfig.parse(kafka, Keys.BROKERS, directory);
+    var controllers =
+        Keys.CONTROLLERS.anySetIn(kafka)
+            ? KafkaClientConfig.parse(kafka, Keys.CONTROLLERS, directory)
+            : brokers;
     return kafka
         .getString("bootstrapServers")
         .map(
-            brokers ->
+            servers ->
                 new AdminConfig(
-                    brokers,
-                    kafka.getString("bootstrapControllers"),
-                    properties,
-                    controllerProperties));
-  }
-
-  private Map<String, String> clientProperties(
-      ConfigTreeNode kafka, String inlineKey, String fileKey) {
-    var properties = new TreeMap<String, String>();
-    kafka
-        .getPath(fileKey, directory)
-        .ifPresent(file -> properties.putAll(loadProperties(kafka, fileKey, file)));
-    properties.putAll(kafka.getStringMap(inlineKey));
-    return properties;
-  }
-
-  private static Map<String, String> loadProperties(ConfigTreeNode kafka, String key, Path file) {
-    var properties = new Properties();
-    try (var reader = Files.newBufferedReader(file)) {
-      properties.load(reader);
-    } catch (IOException | IllegalArgumentException _) {
-      kafka.error(key, "cannot read properties file " + kafka.displayValue(key));
-    }
-    return properties.entrySet().stream()
-        .collect(Collectors.toMap(e -> e.getKey().toString(), e -> e.getValue().toString()));
+                    servers, kafka.getString("bootstrapControllers"), brokers, controllers));
   }
 
   private List<RollNode> parseNodes(

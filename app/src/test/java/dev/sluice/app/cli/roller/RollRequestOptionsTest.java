@@ -65,13 +65,11 @@ class RollRequestOptionsTest {
 
     var config = command.options.loadConfig(new Terminal(silent, silent, false));
 
-    assertThat(config.kafka())
-        .isEqualTo(
-            new RollConfig.AdminConfig(
-                "new:1",
-                Optional.of("new:2"),
-                Map.of("client.id", "broker"),
-                Map.of("client.id", "controller")));
+    assertThat(config.kafka().bootstrapServers()).isEqualTo("new:1");
+    assertThat(config.kafka().bootstrapControllers()).contains("new:2");
+    assertThat(config.kafka().brokers().readProperties()).isEqualTo(Map.of("client.id", "broker"));
+    assertThat(config.kafka().controllers().readProperties())
+        .isEqualTo(Map.of("client.id", "controller"));
     assertThat(config.stateDir()).isEqualTo(Path.of("state").toAbsolutePath());
     assertThat(config.policy().maxParallel()).isEqualTo(7);
     var commands = ((RollConfig.PlatformConfig.Command) config.platform()).commands();

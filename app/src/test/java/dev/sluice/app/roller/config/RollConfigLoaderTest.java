@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
 import dev.sluice.app.roller.config.RollConfigLoader.Result;
+import dev.sluice.kubernetes.model.PodRollSettings.ConfigLocation;
 import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.policy.Exemption;
 import dev.sluice.planner.policy.RollPolicy;
@@ -60,9 +61,18 @@ class RollConfigLoaderTest {
         (RollConfigLoader.Result.Accepted)
             loader.load(yaml.formatted(", controllerProperties: {}"), Path.of(""));
 
-    assertThat(inherited.config().kafka().controllerProperties())
+    assertThat(inherited.config().kafka().controllers().properties())
         .containsOnlyKeys("security.protocol");
-    assertThat(separate.config().kafka().controllerProperties()).isEmpty();
+    assertThat(separate.config().kafka().controllers().properties()).isEmpty();
+  }
+
+  @Test
+  void shouldCompareWithPerPodConfigMapsOfStrimziByDefault() {
+    var config =
+        loadValid(PROCESS_CONFIG.replace("process: { dir: kafka }", "kubernetes: { strimzi: a }"));
+
+    assertThat(((PlatformConfig.Kubernetes) config.platform()).settings().configuration())
+        .contains(new ConfigLocation(false, "{pod}", "server.config"));
   }
 
   @Test
@@ -124,7 +134,7 @@ class RollConfigLoaderTest {
                   - { id: 1, roles: [broker], variables: { host: kafka-1, port: 22 } }
                 """);
 
-    assertThat(config.kafka().properties()).containsEntry("retries", "3");
+    assertThat(config.kafka().brokers().properties()).containsEntry("retries", "3");
     assertThat(config.variables().get(1)).containsEntry("port", "22");
   }
 

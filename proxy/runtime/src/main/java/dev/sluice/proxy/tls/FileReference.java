@@ -1,11 +1,14 @@
 package dev.sluice.proxy.tls;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import java.util.List;
 
 /**
  * A file referenced by the configuration.
@@ -26,12 +29,37 @@ public record FileReference(Path path, String digest) {
     return new FileReference(path, digestOf(path));
   }
 
-  /** Returns the hexadecimal SHA-256 digest of a file, following symbolic links. Blocking. */
+  /**
+   * Returns the hexadecimal SHA-256 digest of a file, or of the {@code .crt} files in a directory,
+   * following symbolic links. Blocking.
+   */
   public static String digestOf(Path path) {
-    try (var in = Files.newInputStream(path)) {
-      return digestOf(in.readNBytes(MAX_BYTES));
+    try {
+      var content = new ByteArrayOutputStream();
+      for (var file : expand(path)) {
+        try (var in = Files.newInputStream(file)) {
+          content.writeBytes(in.readNBytes(MAX_BYTES - content.size()));
+        }
+      }
+      return digestOf(content.toByteArray());
     } catch (IOException _) {
       return UNREADABLE;
+    }
+  }
+
+  /**
+   * Returns the {@code .crt} files of a directory in name order, or else the path itself. A mounted
+   * Secret holds one such file for each CA while a CA is replaced. Blocking.
+   */
+  static List<Path> expand(Path path) {
+    if (!Files.isDirectory(path)) {
+      return List.of(path);
+    }
+    try (var entries = Files.list(path)) {
+      var files = entries.filter(entry -> entry.toString().endsWith(".crt")).sorted().toList();
+      return files.isEmpty() ? List.of(path) : files;
+    } catch (IOException | UncheckedIOException _) {
+      return List.of(path);
     }
   }
 

@@ -170,14 +170,16 @@ public final class SslContextLoader {
 
   private static X509ExtendedTrustManager loadTrustManager(TrustConfig.Store trust)
       throws TlsMaterialException, GeneralSecurityException, IOException {
-    List<X509Certificate> certificates;
+    var certificates = new ArrayList<X509Certificate>();
     var crls = new ArrayList<X509CRL>();
     if (trust.store().type() == KeyStoreConfig.Type.PEM) {
-      var file = PemFile.read(TRUST_PREFIX + ".storeFile", trust.store().file().path());
-      certificates = file.certificates();
-      crls.addAll(file.crls());
+      for (var path : FileReference.expand(trust.store().file().path())) {
+        var file = PemFile.read(TRUST_PREFIX + ".storeFile", path);
+        certificates.addAll(file.certificates());
+        crls.addAll(file.crls());
+      }
     } else {
-      certificates = LoadedKeyStore.load(TRUST_PREFIX, trust.store()).trustedCertificates();
+      certificates.addAll(LoadedKeyStore.load(TRUST_PREFIX, trust.store()).trustedCertificates());
     }
     if (trust.crlFile().isPresent()) {
       crls.addAll(RevocationLists.read(trust.crlFile().get().path()));

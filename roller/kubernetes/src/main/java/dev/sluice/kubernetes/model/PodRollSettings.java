@@ -46,5 +46,10 @@ public record PodRollSettings(
    * @param name the resource name; may contain {@code {id}}, {@code {pod}} and {@code {role}}
    * @param key the data key that holds the properties; supports the same placeholders
    */
-  public record ConfigLocation(boolean secret, String name, String key) {}
+  public record ConfigLocation(boolean secret, String name, String key) {
+
+    /** The ConfigMap that Strimzi writes for each pod. */
+    public static final ConfigLocation STRIMZI =
+        new ConfigLocation(false, "{pod}", "server.config");
+  }
 }

@@ -73,14 +73,25 @@ public record PodSetSnapshot(
   /** Returns the owner that declares a node's pod, even if the pod does not exist. */
   public Optional<PodOwnerInfo> ownerOf(int nodeId) {
     return owners.values().stream()
+        .filter(owner -> declaredPodName(owner, nodeId).isPresent())
+        .findFirst();
+  }
+
+  /** Returns the name of a node's pod, even if the pod is only declared by its owner. */
+  public Optional<String> podNameOf(int nodeId) throws IOException {
+    return podOf(nodeId)
+        .map(PodInfo::name)
+        .or(() -> ownerOf(nodeId).flatMap(owner -> declaredPodName(owner, nodeId)));
+  }
+
+  private Optional<String> declaredPodName(PodOwnerInfo owner, int nodeId) {
+    return owner.podLabels().entrySet().stream()
         .filter(
-            owner ->
-                owner.podLabels().entrySet().stream()
-                    .anyMatch(
-                        entry ->
-                            toNodeConfig(entry.getKey(), entry.getValue())
-                                .filter(node -> node.id() == nodeId)
-                                .isPresent()))
+            entry ->
+                toNodeConfig(entry.getKey(), entry.getValue())
+                    .filter(node -> node.id() == nodeId)
+                    .isPresent())
+        .map(Map.Entry::getKey)
         .findFirst();
   }
 

@@ -69,14 +69,31 @@ public final class KubernetesDesiredConfigSource implements DesiredConfigSource 
 
   @Override
   public Optional<DesiredConfig> load(RollNode node) throws IOException {
-    Optional<ConfigLocation> source;
+    Optional<ConfigLocation> source = findSource(node, readSnapshot());
+    return source.isEmpty() ? Optional.empty() : Optional.of(read(source.get()));
+  }
+
+  /**
+   * Strimzi rewrites a pod's ConfigMap for dynamic configs and log levels too, so its age says
+   * nothing about the values that Kafka does not report. Strimzi rolls out changes to those itself.
+   */
+  @Override
+  public Optional<Map<String, String>> loadedValues(RollNode node) throws IOException {
+    PodSetSnapshot snapshot = readSnapshot();
+    return snapshot.podOf(node.id()).filter(PodInfo::isOwnedByStrimzi).isPresent()
+            && findSource(node, snapshot)
+                .equals(Optional.of(expand(ConfigLocation.STRIMZI, node, snapshot)))
+        ? load(node).map(DesiredConfig::values)
+        : Optional.empty();
+  }
+
+  private PodSetSnapshot readSnapshot() throws IOException {
     try {
-      source = findSource(node, reader.read());
+      return reader.read();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted", e);
     }
-    return source.isEmpty() ? Optional.empty() : Optional.of(read(source.get()));
   }
 
   private Optional<ConfigLocation> findSource(RollNode node, PodSetSnapshot snapshot)
@@ -88,10 +105,13 @@ public final class KubernetesDesiredConfigSource implements DesiredConfigSource 
                 () ->
                     pod.flatMap(snapshot::ownerOf)
                         .map(owner -> owner.annotations().get(Annotations.CONFIGURATION)));
-    if (annotation.isPresent()) {
-      return Optional.of(expand(parseAnnotation(annotation.get()), node, pod));
-    }
-    return settings.configuration().map(template -> expand(template, node, pod));
+    Optional<ConfigLocation> template =
+        annotation.isPresent()
+            ? Optional.of(parseAnnotation(annotation.get()))
+            : settings.configuration();
+    return template.isEmpty()
+        ? Optional.empty()
+        : Optional.of(expand(template.get(), node, snapshot));
   }
 
   private static ConfigLocation parseAnnotation(String text) throws IOException {
@@ -107,19 +127,23 @@ public final class KubernetesDesiredConfigSource implements DesiredConfigSource 
   }
 
   private static ConfigLocation expand(
-      ConfigLocation source, RollNode node, Optional<PodInfo> pod) {
+      ConfigLocation source, RollNode node, PodSetSnapshot snapshot) throws IOException {
+    Optional<String> pod = snapshot.podNameOf(node.id());
+    if (pod.isEmpty() && (source.name() + source.key()).contains("{pod}")) {
+      throw new IOException("Node " + node.id() + " has no pod");
+    }
     return new ConfigLocation(
         source.secret(), expand(source.name(), node, pod), expand(source.key(), node, pod));
   }
 
-  private static String expand(String text, RollNode node, Optional<PodInfo> pod) {
+  private static String expand(String text, RollNode node, Optional<String> pod) {
     String role =
         !node.isBroker()
             ? "controller"
             : node.roles().contains(NodeRole.CONTROLLER) ? "combined" : "broker";
     return text.replace("{id}", Integer.toString(node.id()))
         .replace("{role}", role)
-        .replace("{pod}", pod.map(PodInfo::name).orElse(""));
+        .replace("{pod}", pod.orElse(""));
   }
 
   private DesiredConfig read(ConfigLocation source) throws IOException {

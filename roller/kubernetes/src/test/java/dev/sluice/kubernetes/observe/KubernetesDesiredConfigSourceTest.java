@@ -73,6 +73,32 @@ class KubernetesDesiredConfigSourceTest {
   }
 
   @Test
+  void shouldReadConfigMapOfStrimziPodWhileItIsRecreated() throws Exception {
+    createConfigMap(SimStrimzi.POD, "server.config", "num.partitions=3");
+    admin
+        .pods()
+        .inNamespace(SimKubelet.NAMESPACE)
+        .withName(SimStrimzi.POD)
+        .withGracePeriod(0)
+        .delete();
+
+    assertThat(admin.pods().inNamespace(SimKubelet.NAMESPACE).list().getItems()).isEmpty();
+    assertThat(values(ConfigLocation.STRIMZI, COMBINED))
+        .containsExactly(Map.entry("num.partitions", "3"));
+  }
+
+  @Test
+  void shouldLeaveUnreportedValuesToStrimziOnlyInItsOwnConfigMap() throws Exception {
+    createConfigMap(SimStrimzi.POD, "server.config", "super.users=User:a");
+    createConfigMap("other", "server.config", "super.users=User:a");
+    var other = location(false, "other", "server.config");
+
+    assertThat(configSource(Optional.of(ConfigLocation.STRIMZI)).loadedValues(COMBINED))
+        .contains(Map.of("super.users", "User:a"));
+    assertThat(configSource(Optional.of(other)).loadedValues(COMBINED)).isEmpty();
+  }
+
+  @Test
   void shouldReadSecretWithoutLeakingValuesInErrors() throws Exception {
     createSecret("kafka-broker", "server.properties", "ssl.key.password=" + PASSWORD);
     createSecret("broken", "server.properties", "ssl.key.password=" + PASSWORD + "\\u00zz");

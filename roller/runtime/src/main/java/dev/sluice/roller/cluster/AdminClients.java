@@ -4,12 +4,10 @@ import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.RollNode;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -18,7 +16,6 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
-import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.IllegalSaslStateException;
@@ -37,44 +34,21 @@ public final class AdminClients implements AutoCloseable {
 
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration PROTOCOL_CHECK_DELAY = Duration.ofSeconds(2);
-  private static final String REQUEST_TIMEOUT_MS = "3000";
 
-  /**
-   * Makes the client rebootstrap soon after a loss of quorum. A controller without a leader reports
-   * no other controllers, which by default stalls the client for five minutes (Kafka 4.4.0). The
-   * value must exceed the connection setup time, because a rebootstrap closes all connections.
-   */
-  private static final String REBOOTSTRAP_TRIGGER_MS = "10000";
+  private final ReloadableAdmin brokers;
+  private final ReloadableAdmin controllers;
 
-  /**
-   * In KRaft mode, Metadata responses name a random broker as the controller. The client sends that
-   * broker all controller requests until its next refresh, even if the broker hangs.
-   */
-  private static final String BROKER_METADATA_MAX_AGE_MS = "1000";
-
-  private final Set<String> bootstrapServers;
-  private volatile ConfiguredClient brokers;
-  private volatile Optional<ConfiguredClient> controllers;
-  private final Map<String, Object> controllerConfig;
-
-  private AdminClients(
-      ConfiguredClient brokers,
-      Optional<ConfiguredClient> controllers,
-      Map<String, Object> controllerConfig) {
-    this.bootstrapServers =
-        NodeInventory.split(
-            String.valueOf(brokers.config().get(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG)));
+  private AdminClients(ReloadableAdmin brokers, ReloadableAdmin controllers) {
     this.brokers = brokers;
     this.controllers = controllers;
-    this.controllerConfig = controllerConfig;
   }
 
-  private record ConfiguredClient(Admin admin, Map<String, Object> config) {}
-
-  /** Opens clients that use the same properties for brokers and controllers. */
+  /** Opens clients that use the same fixed properties for brokers and controllers. */
   public static AdminClients open(
-      String brokers, Optional<String> controllers, Map<String, String> properties) {
-    return open(brokers, controllers, properties, properties);
+      String brokers, Optional<String> controllers, Map<String, String> properties)
+      throws IOException {
+    ClientSettings.Source settings = () -> new ClientSettings(properties, Optional.empty());
+    return open(brokers, controllers, settings, settings);
   }
 
   /**
@@ -82,48 +56,36 @@ public final class AdminClients implements AutoCloseable {
    *
    * @param brokers the bootstrap servers, as {@code host:port,...}
    * @param controllers the bootstrap controllers; empty if controllers are not reachable
-   * @param properties client properties for brokers
-   * @param controllerProperties client properties for controllers
+   * @throws IOException with a user-facing message if the settings are unusable
    */
   public static AdminClients open(
       String brokers,
       Optional<String> controllers,
-      Map<String, String> properties,
-      Map<String, String> controllerProperties) {
-    ConfiguredClient brokerClient =
-        createClient(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, brokers, properties);
+      ClientSettings.Source brokerSettings,
+      ClientSettings.Source controllerSettings)
+      throws IOException {
+    var brokerClient =
+        new ReloadableAdmin(
+            AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, Optional.of(brokers), brokerSettings);
     try {
       return new AdminClients(
           brokerClient,
-          controllers.map(
-              addresses ->
-                  createClient(
-                      AdminClientConfig.BOOTSTRAP_CONTROLLERS_CONFIG,
-                      addresses,
-                      controllerProperties)),
-          new HashMap<>(controllerProperties));
-    } catch (RuntimeException e) {
-      brokerClient.admin().close(Duration.ZERO); // Avoid leaking a client on every retry.
+          new ReloadableAdmin(
+              AdminClientConfig.BOOTSTRAP_CONTROLLERS_CONFIG, controllers, controllerSettings));
+    } catch (IOException | RuntimeException e) {
+      brokerClient.closeAdmin(Duration.ZERO); // Avoid leaking a client on every retry.
       throw e;
     }
   }
 
-  private static ConfiguredClient createClient(
-      String bootstrapKey, String addresses, Map<String, String> properties) {
-    Map<String, Object> config = new HashMap<>(properties);
-    // A shared properties file may name bootstrap servers, and the client rejects having both keys.
-    config.remove(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG);
-    config.remove(AdminClientConfig.BOOTSTRAP_CONTROLLERS_CONFIG);
-    config.put(bootstrapKey, addresses);
-    config.putIfAbsent(AdminClientConfig.CLIENT_ID_CONFIG, "sluice-roller");
-    config.putIfAbsent(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, REQUEST_TIMEOUT_MS);
-    config.putIfAbsent(
-        AdminClientConfig.METADATA_RECOVERY_REBOOTSTRAP_TRIGGER_MS_CONFIG, REBOOTSTRAP_TRIGGER_MS);
-    if (bootstrapKey.equals(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG)) {
-      config.putIfAbsent(AdminClientConfig.METADATA_MAX_AGE_CONFIG, BROKER_METADATA_MAX_AGE_MS);
-    }
-    config.putIfAbsent(AdminClientConfig.ENABLE_METRICS_PUSH_CONFIG, "false");
-    return new ConfiguredClient(Admin.create(config), config);
+  /**
+   * Replaces each client whose credentials have changed, unless the new ones are unusable or Kafka
+   * rejects them. Requests in flight complete on the previous client. After a change, blocks for up
+   * to three seconds per client.
+   */
+  public void reloadCredentials() throws InterruptedException {
+    brokers.reload();
+    controllers.reload();
   }
 
   /**
@@ -136,28 +98,13 @@ public final class AdminClients implements AutoCloseable {
       throws InterruptedException {
     List<String> addresses =
         nodes.stream().filter(RollNode::isBroker).flatMap(node -> node.address().stream()).toList();
-    if (bootstrapServers.containsAll(addresses)) {
-      return;
+    if (brokers.addBootstrapAddresses(addresses)) {
+      var _ = brokersRespond(timeout);
     }
-    ConfiguredClient previous = brokers;
-    Map<String, Object> config = new HashMap<>(previous.config());
-    config.put(
-        AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG,
-        Stream.concat(bootstrapServers.stream(), addresses.stream()).distinct().toList());
-    try {
-      brokers = new ConfiguredClient(Admin.create(config), previous.config());
-    } catch (KafkaException _) {
-      // The exception can quote a password.
-      LOG.warn("Cannot add {} to the bootstrap servers", addresses);
-      return;
-    }
-    bootstrapServers.addAll(addresses);
-    previous.admin().close(Duration.ZERO);
-    var _ = brokersRespond(timeout);
   }
 
   Admin brokers() {
-    return brokers.admin();
+    return brokers.admin().orElseThrow(() -> new IllegalStateException("The client is closed"));
   }
 
   Map<String, Object> brokerConfig() {
@@ -165,15 +112,13 @@ public final class AdminClients implements AutoCloseable {
   }
 
   Optional<Admin> controllers() {
-    return controllers.map(ConfiguredClient::admin);
+    return controllers.admin();
   }
 
   /** Closes the controller client, which would otherwise retry its bootstrap indefinitely. */
   synchronized void disableControllerClient() {
-    Optional<Admin> client = controllers();
-    controllers = Optional.empty();
-    if (client.isPresent()) {
-      client.get().close(Duration.ZERO);
+    if (controllers().isPresent()) {
+      controllers.closeAdmin(Duration.ZERO);
       LOG.warn(
           "Bootstrap controllers need metadata.version 3.7 or later; observing the controllers through the brokers instead");
     }
@@ -191,9 +136,7 @@ public final class AdminClients implements AutoCloseable {
 
   /** Returns the client config for connecting directly to a node. */
   Map<String, Object> configFor(RollNode node) {
-    return node.isBroker()
-        ? brokers.config()
-        : controllers.map(ConfiguredClient::config).orElse(controllerConfig);
+    return node.isBroker() ? brokers.config() : controllers.config();
   }
 
   /**
@@ -206,20 +149,20 @@ public final class AdminClients implements AutoCloseable {
         brokers,
         AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG,
         "--command-config or kafka.properties");
-    if (controllers.isPresent()) {
+    if (controllers().isPresent()) {
       checkSecurityProtocol(
-          controllers.get(),
+          controllers,
           AdminClientConfig.BOOTSTRAP_CONTROLLERS_CONFIG,
           "--controller-command-config or kafka.controllerProperties");
     }
   }
 
   private static void checkSecurityProtocol(
-      ConfiguredClient client, String bootstrapKey, String settings)
+      ReloadableAdmin client, String bootstrapKey, String settings)
       throws IOException, InterruptedException {
     try {
       var options = new DescribeClusterOptions().timeoutMs((int) PROTOCOL_CHECK_DELAY.toMillis());
-      get(client.admin().describeCluster(options).clusterId(), PROTOCOL_CHECK_DELAY);
+      get(client.admin().orElseThrow().describeCluster(options).clusterId(), PROTOCOL_CHECK_DELAY);
     } catch (ExecutionException | TimeoutException e) {
       if (e.getCause() instanceof IllegalSaslStateException) {
         throw new IOException(
@@ -318,7 +261,7 @@ public final class AdminClients implements AutoCloseable {
 
   @Override
   public void close() {
-    brokers().close(CLOSE_TIMEOUT);
-    controllers().ifPresent(admin -> admin.close(CLOSE_TIMEOUT));
+    brokers.closeAdmin(CLOSE_TIMEOUT);
+    controllers.closeAdmin(CLOSE_TIMEOUT);
   }
 }

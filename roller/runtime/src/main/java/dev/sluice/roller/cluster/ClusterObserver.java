@@ -234,6 +234,7 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
 
   private BaseObservation observeWithoutPartitions(RollHistory history, RollPolicy policy)
       throws InterruptedException {
+    context.adminClients().reloadCredentials();
     long deadlineNanos = probeRunner.newDeadlineNanos();
     var authenticationFailure = new AtomicReference<String>();
     var brokers =

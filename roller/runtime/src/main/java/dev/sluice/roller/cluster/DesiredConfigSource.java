@@ -21,7 +21,7 @@ public interface DesiredConfigSource {
    */
   Optional<DesiredConfig> load(RollNode node) throws IOException;
 
-  /** Returns the values that the node started with, if the platform keeps a copy of them. */
+  /** Returns the values that the node started with, if the platform knows them. */
   default Optional<Map<String, String>> loadedValues(RollNode node) throws IOException {
     return Optional.empty();
   }

@@ -244,6 +244,7 @@ public final class RollRunner {
 
   /** Rediscovers the nodes, which may have been added or removed. */
   public void refreshNodes() throws IOException, InterruptedException {
+    context.adminClients().reloadCredentials();
     context = contextLoader.load();
   }
 

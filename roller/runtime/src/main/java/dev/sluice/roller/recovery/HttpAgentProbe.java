@@ -16,6 +16,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.Optional;
+import java.util.Set;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,7 @@ public final class HttpAgentProbe implements LogRecoveryProbe {
 
   private static final int MAX_BODY_BYTES = 4_096;
 
+  private static final Set<Integer> REDIRECTS = Set.of(301, 302, 307, 308);
   private static final int OK = 200;
   private static final int UNAUTHORIZED = 401;
   private static final int FORBIDDEN = 403;
@@ -69,6 +71,12 @@ public final class HttpAgentProbe implements LogRecoveryProbe {
   public LogRecoveryStatus probe(RollNode node) throws IOException, InterruptedException {
     URI uri = addressResolver.resolve(node).resolve("/v1/broker-state");
     HttpResponse<String> response = send(uri);
+    if (REDIRECTS.contains(response.statusCode())) {
+      // Strimzi's agent redirects to this path. The Location header is ignored, so that the
+      // credentials never go to another host.
+      uri = uri.resolve("/v1/broker-state/");
+      response = send(uri);
+    }
     if (response.statusCode() == UNAUTHORIZED || response.statusCode() == FORBIDDEN) {
       throw ProbeFailures.rejected(
           "the agent at "

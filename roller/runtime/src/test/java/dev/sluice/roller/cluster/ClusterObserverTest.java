@@ -123,7 +123,7 @@ class ClusterObserverTest {
     assertThat(decide()).isInstanceOf(RollDecision.Execute.class);
   }
 
-  private RollDecision decide() throws InterruptedException {
+  private RollDecision decide() throws Exception {
     var request = new RollRequest(Instant.now(), Optional.of("test"), Set.of());
     try (var adminClients = AdminClients.open(broker.address(), Optional.empty(), Map.of())) {
       var context =

@@ -132,7 +132,7 @@ class NodeListenerProbeTest {
   }
 
   @Test
-  void shouldReportUnresponsiveOnlyAfterThreshold() {
+  void shouldReportUnresponsiveOnlyAfterThreshold() throws Exception {
     try (var adminClients = AdminClients.open("127.0.0.1:1", Optional.empty(), Map.of())) {
       var node = node("127.0.0.1:1");
       var probe = newProbe(adminClients, "ours", node);
@@ -156,7 +156,7 @@ class NodeListenerProbeTest {
   }
 
   @Test
-  void shouldReportUnresponsiveImmediatelyDuringStartup() {
+  void shouldReportUnresponsiveImmediatelyDuringStartup() throws Exception {
     try (var adminClients = AdminClients.open("127.0.0.1:1", Optional.empty(), Map.of())) {
       var node = node("127.0.0.1:1");
       var starting = running(NOW.minus(Duration.ofSeconds(10)));

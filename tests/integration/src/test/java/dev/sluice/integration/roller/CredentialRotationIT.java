@@ -1,0 +1,139 @@
+package dev.sluice.integration.roller;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.app.config.ConfigSchema;
+import dev.sluice.app.roller.RollSession;
+import dev.sluice.app.roller.config.RollConfigLoader;
+import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.KafkaVersion;
+import dev.sluice.integration.fixture.SecuredCluster;
+import dev.sluice.integration.fixture.SecuredRoller;
+import dev.sluice.localcluster.TestCertificateAuthority;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.kafka.clients.admin.ScramCredentialInfo;
+import org.apache.kafka.clients.admin.ScramMechanism;
+import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
+import org.assertj.core.api.ThrowingConsumer;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Changes the password and the CA files of a session that stays open. */
+@Tag("acceptance")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class CredentialRotationIT {
+
+  private static final String USER = "roller";
+  private static final String LOGIN_MODULE =
+      "org.apache.kafka.common.security.scram.ScramLoginModule required";
+
+  private SecuredCluster cluster;
+  @TempDir private Path dir;
+
+  @BeforeAll
+  void startCluster(@TempDir Path clusterDir) throws Exception {
+    cluster =
+        SecuredCluster.start(
+            clusterDir,
+            _ -> KafkaVersion.V4_4,
+            config ->
+                config
+                    .withProperty("listener.name.client.sasl.enabled.mechanisms", "SCRAM-SHA-512")
+                    .withProperty(
+                        "listener.name.client.scram-sha-512.sasl.jaas.config", LOGIN_MODULE + ";"));
+    new SecuredRoller(cluster, clusterDir, USER).grantMinimumAcls();
+    cluster.createTopic("orders");
+  }
+
+  @AfterAll
+  void stopCluster() {
+    cluster.close();
+  }
+
+  @Test
+  void shouldReloadPasswordFileAndCaDirectory() throws Exception {
+    assertRotation(
+        """
+        tls: { trust: { storeFile: . } }, \
+        sasl: { mechanism: SCRAM-SHA-512, username: roller, password: { passwordFile: password } }\
+        """,
+        "quote\" backslash\\ semicolon; ${a:b}",
+        password -> Files.writeString(dir.resolve("password"), password));
+  }
+
+  @Test
+  void shouldReloadPropertiesFileAndItsTrustStore() throws Exception {
+    assertRotation(
+        "propertiesFile: client.properties",
+        "second",
+        password -> {
+          var config = new HashMap<>(cluster.clientConfig(USER));
+          config.put("ssl.truststore.location", dir.resolve("ca.crt").toString());
+          config.put("sasl.mechanism", "SCRAM-SHA-512");
+          config.put(
+              "sasl.jaas.config",
+              "%s username=\"%s\" password=\"%s\";".formatted(LOGIN_MODULE, USER, password));
+          Files.write(
+              dir.resolve("client.properties"),
+              Files.readAllBytes(cluster.writeProperties(config)));
+        });
+  }
+
+  private void assertRotation(
+      String settings, String newPassword, ThrowingConsumer<String> writePassword)
+      throws Exception {
+    var ca = cluster.authority().root().writeCertificateChain(dir.resolve("ca.crt"));
+    writePassword.accept("first");
+    setPasswordInKafka("first");
+    var result =
+        new RollConfigLoader(ConfigSchema.loadRoll(), _ -> Optional.empty())
+            .load(
+                "{ stateDir: state, kafka: { bootstrapServers: '%s', %s } }"
+                    .formatted(cluster.bootstrapServers(), settings),
+                dir);
+    assertThat(result.issues()).isEmpty();
+    try (var session = RollSession.open(((RollConfigLoader.Result.Accepted) result).config())) {
+      assertObserves(session, "before the rotation");
+
+      writePassword.accept(newPassword);
+      assertObserves(session, "while Kafka rejects the new password");
+      setPasswordInKafka(newPassword);
+      assertObserves(session, "once Kafka rejects the old password");
+
+      Files.writeString(ca, "-----BEGIN CERTIFICATE-----\n");
+      assertObserves(session, "with a truncated CA");
+      Files.delete(ca);
+      assertObserves(session, "without a CA");
+      TestCertificateAuthority.create("other").root().writeCertificateChain(ca);
+      assertObserves(session, "with the wrong CA");
+    }
+  }
+
+  /** Every check opens new connections to the brokers. */
+  private static void assertObserves(RollSession session, String when) throws Exception {
+    var result = session.runner().checkStop(Set.of(1), Duration.ZERO, _ -> {});
+    assertThat(result.isSafe()).as("%s: %s", when, result).isTrue();
+  }
+
+  private void setPasswordInKafka(String password) throws Exception {
+    var credential = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4096);
+    JavaClients.getResult(
+        cluster
+            .admin()
+            .alterUserScramCredentials(
+                List.of(new UserScramCredentialUpsertion(USER, credential, password)))
+            .all());
+    // ACLs are applied after SCRAM credentials.
+    cluster.awaitMetadataPropagation();
+  }
+}
