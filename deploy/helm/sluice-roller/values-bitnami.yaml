@@ -1,29 +1,38 @@
-# For the StatefulSets of the Bitnami Kafka chart with its default SASL listeners. Install the chart in their namespace.
+# Rolls the StatefulSets of the Bitnami Kafka chart with its default SASL listeners. Install the chart in their namespace.
+# See docs/roller/bitnami.md.
 
-# The prefix of the StatefulSets' names, which must also be the name of the Kafka release.
+# The name of the Kafka release.
 clusterName: kafka
+
+secretMounts:
+  passwords: '{{ include "sluice-roller.bitnamiName" . }}-user-passwords'
 
 config:
   platform:
     kubernetes:
       pods:
-        - labels: { app.kubernetes.io/instance: "{{ .Values.clusterName }}", app.kubernetes.io/component: controller-eligible }
+        # With controller.controllerOnly, the roles are [controller]. The offset is controller.minId.
+        - labels:
+            app.kubernetes.io/instance: "{{ .Values.clusterName }}"
+            app.kubernetes.io/part-of: kafka
+            app.kubernetes.io/component: controller-eligible
           roles: [broker, controller]
-        - labels: { app.kubernetes.io/instance: "{{ .Values.clusterName }}", app.kubernetes.io/component: broker }
+          nodeIdOffset: 0
+        # The offset is broker.minId.
+        - labels:
+            app.kubernetes.io/instance: "{{ .Values.clusterName }}"
+            app.kubernetes.io/part-of: kafka
+            app.kubernetes.io/component: broker
           roles: [broker]
           nodeIdOffset: 100
   kafka:
-    bootstrapServers: "{{ .Values.clusterName }}:9092"
-    properties:
-      security.protocol: SASL_PLAINTEXT
-      sasl.mechanism: PLAIN
-      sasl.jaas.config: org.apache.kafka.common.security.plain.PlainLoginModule required username="user1" password="${env:KAFKA_PASSWORD}";
-
-env:
-  # With several client users, this key holds a list. Use a Secret of your own in that case.
-  - name: KAFKA_PASSWORD
-    valueFrom:
-      secretKeyRef: { name: "{{ .Values.clusterName }}-user-passwords", key: client-passwords }
+    bootstrapServers: '{{ include "sluice-roller.bitnamiName" . }}:9092'
+    bootstrapControllers: '{{ include "sluice-roller.bitnamiName" . }}-controller-headless:9093'
+    # With PLAIN, the controller listener accepts the client users too.
+    sasl:
+      mechanism: PLAIN
+      username: user1
+      password: { passwordFile: /etc/sluice/secrets/passwords/client-passwords }
 
 webhook:
-  podNamePattern: "{{ .Values.clusterName }}-(controller|broker)-[0-9]+"
+  podNamePattern: '{{ include "sluice-roller.bitnamiName" . }}-(controller|broker)-[0-9]+'

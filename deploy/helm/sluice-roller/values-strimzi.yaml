@@ -1,16 +1,34 @@
-# For a Strimzi cluster. Install the chart in the namespace of the Kafka resource, and read "Roll a Strimzi cluster" in
-# docs/roller/kubernetes.md first.
+# Makes node drains safe for a Strimzi cluster, in place of Drain Cleaner. The operator keeps running and does all rolls.
+# Install the chart in the namespace of the Kafka resource, and give the webhook a certificate. See docs/roller/strimzi.md.
 
 # The name of the Kafka resource.
 clusterName: my-cluster
+
+roll:
+  enabled: false
+
+webhook:
+  enabled: true
+  # Strimzi names a pod after its cluster, its node pool and its node ID.
+  podNamePattern: "{{ .Values.clusterName }}-.+-[0-9]+"
+
+secretMounts:
+  cluster-ca: "{{ .Values.clusterName }}-cluster-ca-cert"
+  # The Secret of the KafkaUser in deploy/strimzi/kafka-user.yaml.
+  user: sluice
 
 config:
   platform:
     kubernetes:
       strimzi: "{{ .Values.clusterName }}"
   kafka:
-    bootstrapServers: "{{ .Values.clusterName }}-kafka-bootstrap:9092"
-
-webhook:
-  # Strimzi names a pod after its cluster, its node pool and its node ID.
-  podNamePattern: "{{ .Values.clusterName }}-.+-[0-9]+"
+    # An internal listener with TLS client authentication.
+    bootstrapServers: "{{ .Values.clusterName }}-kafka-bootstrap:9093"
+    tls:
+      # The directory has several certificates while the CA is replaced. The user's own ca.crt is another CA.
+      trust: { storeFile: /etc/sluice/secrets/cluster-ca }
+      key:
+        certificateFile: /etc/sluice/secrets/user/user.crt
+        privateKeyFile: /etc/sluice/secrets/user/user.key
+  configuration:
+    compare: false

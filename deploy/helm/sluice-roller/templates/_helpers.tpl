@@ -37,7 +37,8 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- if not (dig "kafka" "bootstrapServers" "" .Values.config) -}}
   {{- fail "Set config.kafka.bootstrapServers." -}}
 {{- end -}}
-{{- tpl (toYaml .Values.config) . -}}
+{{- /* Helm keeps a null that overrides a key of a preset, because the key is not among the chart's defaults. */ -}}
+{{- regexReplaceAll "(?m)\\n *[^ \\n]+: null$" (tpl (toYaml .Values.config) .) "" -}}
 {{- end }}
 
 {{/* The section platform.kubernetes of roll.yaml. */}}
@@ -62,4 +63,9 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- else -}}
   {{- $tls.secretName -}}
 {{- end -}}
+{{- end }}
+
+{{/* The prefix that the Bitnami Kafka chart gives the resources of the release clusterName. */}}
+{{- define "sluice-roller.bitnamiName" -}}
+{{ .Values.clusterName }}{{ if not (contains "kafka" .Values.clusterName) }}-kafka{{ end }}
 {{- end }}
