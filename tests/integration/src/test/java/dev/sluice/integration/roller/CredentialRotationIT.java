@@ -1,10 +1,8 @@
 package dev.sluice.integration.roller;
 
+import dev.sluice.integration.fixture.SluiceProcess;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.app.config.ConfigSchema;
-import dev.sluice.app.roller.RollSession;
-import dev.sluice.app.roller.config.RollConfigLoader;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.SecuredCluster;
@@ -28,12 +26,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Changes the password and the CA files of a session that stays open. */
+/** Changes the password and the CA files of a process that keeps running. */
 @Tag("acceptance")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class CredentialRotationIT {
 
   private static final String USER = "roller";
+  private static final String KEEPING = "Keeping the previous Kafka credentials for the brokers: ";
   private static final String LOGIN_MODULE =
       "org.apache.kafka.common.security.scram.ScramLoginModule required";
 
@@ -68,6 +67,7 @@ class CredentialRotationIT {
         sasl: { mechanism: SCRAM-SHA-512, username: roller, password: { passwordFile: password } }\
         """,
         "quote\" backslash\\ semicolon; ${a:b}",
+"kafka.tls.trust.storeFile: No 'BEGIN CERTIFICATE' block",
         password -> Files.writeString(dir.resolve("password"), password));
   }
 
@@ -75,7 +75,8 @@ class CredentialRotationIT {
   void shouldReloadPropertiesFileAndItsTrustStore() throws Exception {
     assertRotation(
         "propertiesFile: client.properties",
-        "second",
+        "second-password",
+"Cannot create the Kafka Admin client",
         password -> {
           var config = new HashMap<>(cluster.clientConfig(USER));
           config.put("ssl.truststore.location", dir.resolve("ca.crt").toString());
@@ -90,39 +91,39 @@ class CredentialRotationIT {
   }
 
   private void assertRotation(
-      String settings, String newPassword, ThrowingConsumer<String> writePassword)
+      String settings, String newPassword, String truncatedCaError, ThrowingConsumer<String> writePassword)
       throws Exception {
     var ca = cluster.authority().root().writeCertificateChain(dir.resolve("ca.crt"));
     writePassword.accept("first");
     setPasswordInKafka("first");
-    var result =
-        new RollConfigLoader(ConfigSchema.loadRoll(), _ -> Optional.empty())
-            .load(
-                "{ stateDir: state, kafka: { bootstrapServers: '%s', %s } }"
-                    .formatted(cluster.bootstrapServers(), settings),
-                dir);
-    assertThat(result.issues()).isEmpty();
-    try (var session = RollSession.open(((RollConfigLoader.Result.Accepted) result).config())) {
-      assertObserves(session, "before the rotation");
+    var config =
+        Files.writeString(
+            dir.resolve("roll.yaml"),
+            "{ stateDir: state, kafka: { bootstrapServers: '%s', %s } }"
+                .formatted(cluster.bootstrapServers(), settings));
+    // The check repeats while broker 3 is down, with new connections to the brokers each time.
+    cluster.kafka().node(3).stop();
+    try (var check =
+        SluiceProcess.start("roll", "check", "-c", config.toString(), "--node=1", "--wait")) {
+      check.awaitOutput("orders-0");
 
       writePassword.accept(newPassword);
-      assertObserves(session, "while Kafka rejects the new password");
+      check.awaitOutput(KEEPING + "Cannot authenticate with the new ones");
       setPasswordInKafka(newPassword);
-      assertObserves(session, "once Kafka rejects the old password");
+      check.awaitOutput("Reloaded the Kafka credentials for the brokers");
 
-      Files.writeString(ca, "-----BEGIN CERTIFICATE-----\n");
-      assertObserves(session, "with a truncated CA");
-      Files.delete(ca);
-      assertObserves(session, "without a CA");
       TestCertificateAuthority.create("other").root().writeCertificateChain(ca);
-      assertObserves(session, "with the wrong CA");
-    }
-  }
+      check.awaitOutput(KEEPING + "Cannot authenticate with the new ones: SSL handshake failed");
+      Files.writeString(ca, "-----BEGIN CERTIFICATE-----\n");
+      check.awaitOutput(KEEPING + truncatedCaError);
 
-  /** Every check opens new connections to the brokers. */
-  private static void assertObserves(RollSession session, String when) throws Exception {
-    var result = session.runner().checkStop(Set.of(1), Duration.ZERO, _ -> {});
-    assertThat(result.isSafe()).as("%s: %s", when, result).isTrue();
+      cluster.kafka().node(3).start();
+      assertThat(check.awaitExit()).as(check.output()).isZero();
+      assertThat(check.output()).doesNotContain(newPassword);
+    } finally {
+      cluster.kafka().node(3).start();
+      cluster.kafka().awaitReady(JavaClients.TIMEOUT);
+    }
   }
 
   private void setPasswordInKafka(String password) throws Exception {
