@@ -37,6 +37,7 @@ public final class AdminClients implements AutoCloseable {
 
   private final ReloadableAdmin brokers;
   private final ReloadableAdmin controllers;
+  private volatile boolean controllersResponded;
 
   private AdminClients(ReloadableAdmin brokers, ReloadableAdmin controllers) {
     this.brokers = brokers;
@@ -115,9 +116,17 @@ public final class AdminClients implements AutoCloseable {
     return controllers.admin();
   }
 
-  /** Closes the controller client, which would otherwise retry its bootstrap indefinitely. */
+  /** Records that the cluster supports the controller client. */
+  void onControllerResponse() {
+    controllersResponded = true;
+  }
+
+  /**
+   * Closes the controller client, which would otherwise retry its bootstrap indefinitely. Keeps one
+   * that has worked before, because a starting controller also reports an unsupported version.
+   */
   synchronized void disableControllerClient() {
-    if (controllers().isPresent()) {
+    if (controllers().isPresent() && !controllersResponded) {
       controllers.closeAdmin(Duration.ZERO);
       LOG.warn(
           "Bootstrap controllers need metadata.version 3.7 or later; observing the controllers through the brokers instead");

@@ -428,8 +428,10 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
       return Map.of();
     }
     try {
-      return ClusterMembershipProbe.describe(
+      Map<Integer, Node> members = ClusterMembershipProbe.describe(
           controllers.get(), new DescribeClusterOptions(), context.clusterId(), context.timeout());
+      context.adminClients().onControllerResponse();
+      return members;
     } catch (ExecutionException e) {
       // No broker may have been running when metadata.version was checked.
       if (e.getCause() instanceof UnsupportedVersionException) {

@@ -52,9 +52,10 @@ final class ReloadableAdmin {
 
   /**
    * In KRaft mode, Metadata responses name a random broker as the controller. The client sends that
-   * broker all controller requests until its next refresh, even if the broker hangs.
+   * broker all controller requests until its next refresh, even if the broker hangs. A controller
+   * client that refreshes during an election sends no request at all until its next refresh.
    */
-  private static final String BROKER_METADATA_MAX_AGE_MS = "1000";
+  private static final String METADATA_MAX_AGE_MS = "1000";
 
   private final String bootstrapKey;
   private final String addresses;
@@ -220,9 +221,7 @@ final class ReloadableAdmin {
     config.putIfAbsent(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, REQUEST_TIMEOUT_MS);
     config.putIfAbsent(
         AdminClientConfig.METADATA_RECOVERY_REBOOTSTRAP_TRIGGER_MS_CONFIG, REBOOTSTRAP_TRIGGER_MS);
-    if (bootstrapKey.equals(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG)) {
-      config.putIfAbsent(AdminClientConfig.METADATA_MAX_AGE_CONFIG, BROKER_METADATA_MAX_AGE_MS);
-    }
+    config.putIfAbsent(AdminClientConfig.METADATA_MAX_AGE_CONFIG, METADATA_MAX_AGE_MS);
     config.putIfAbsent(AdminClientConfig.ENABLE_METRICS_PUSH_CONFIG, "false");
     try {
       if (credentials.settings().sslContext().isPresent()) {

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 /** Tests when clients are replaced. {@code CredentialRotationIT} covers real logins. */
 class AdminClientsTest {
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private volatile ClientSettings.Source current = settings(Map.of("client.id", "first"));
 
@@ -63,6 +63,20 @@ class AdminClientsTest {
       clients.reloadCredentials();
 
       assertThat(clients.controllers()).isEmpty();
+    }
+  }
+
+  @Test
+  void shouldFindActiveControllerAfterElection() throws Exception {
+    try (var server = new SyntheticClusterServer(1, 1)) {
+      server.activeController = -1;
+      try (var clients = open(server, Optional.of(server.address()))) {
+        assertThat(clients.quorum().describeCluster().clusterId()).failsWithin(Duration.ofMillis(500));
+
+        server.activeController = 0;
+
+        assertThat(clients.quorum().describeCluster().clusterId()).succeedsWithin(TIMEOUT);
+      }
     }
   }
 

@@ -65,6 +65,23 @@ class ClusterObserverDiscoveryTest {
     }
   }
 
+  /** A controller also reports an unsupported version until it has loaded the metadata. */
+  @Test
+  void shouldKeepControllerClientThatHasWorkedBefore() throws Exception {
+    try (var broker = new SyntheticClusterServer(1, 1);
+        var controller = new SyntheticClusterServer(1, 1);
+        var adminClients =
+            AdminClients.open(broker.address(), Optional.of(controller.address()), Map.of());
+        var observer = new ClusterObserver(context(adminClients), Clock.systemUTC())) {
+      var _ = observer.observe(RollHistory.EMPTY, RollPolicy.DEFAULT);
+
+      controller.errors.put(ApiKeys.DESCRIBE_CLUSTER, Errors.UNSUPPORTED_VERSION);
+      var _ = observer.observe(RollHistory.EMPTY, RollPolicy.DEFAULT);
+
+      assertThat(adminClients.controllers()).isPresent();
+    }
+  }
+
   @Test
   void shouldCompareConfigFileWhenControllersAreTooOld() throws Exception {
     try (var broker = new SyntheticClusterServer(1, 1);

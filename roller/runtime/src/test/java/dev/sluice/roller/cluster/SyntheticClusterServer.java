@@ -1,5 +1,6 @@
 package dev.sluice.roller.cluster;
 
+import org.apache.kafka.common.message.DescribeClusterRequestData;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -71,6 +72,9 @@ final class SyntheticClusterServer implements AutoCloseable {
   /** Whether to omit the API versions that Kafka 3.9 lacks. */
   volatile boolean kafka39;
 
+  /** The active controller in DescribeCluster responses; -1 during an election. */
+  volatile int activeController;
+
   private final Set<String> deleted = ConcurrentHashMap.newKeySet();
   private final ServerSocket socket;
   private final int topicCount;
@@ -137,7 +141,7 @@ final class SyntheticClusterServer implements AutoCloseable {
           case DESCRIBE_QUORUM -> describeQuorum();
           case LIST_PARTITION_REASSIGNMENTS ->
               new ListPartitionReassignmentsResponseData().setErrorCode(errorCode(header.apiKey()));
-          case DESCRIBE_CLUSTER -> describeCluster();
+          case DESCRIBE_CLUSTER -> describeCluster((DescribeClusterRequestData) request.data());
           case LIST_CONFIG_RESOURCES -> listConfigResources();
           case DESCRIBE_CONFIGS -> describeConfigs((DescribeConfigsRequestData) request.data());
           case DESCRIBE_TOPIC_PARTITIONS ->
@@ -264,12 +268,13 @@ final class SyntheticClusterServer implements AutoCloseable {
     return topic;
   }
 
-  private ApiMessage describeCluster() {
+  private ApiMessage describeCluster(DescribeClusterRequestData request) {
     var cluster =
         new DescribeClusterResponseData()
             .setErrorCode(errorCode(ApiKeys.DESCRIBE_CLUSTER))
             .setClusterId("generated")
-            .setControllerId(0);
+            .setEndpointType(request.endpointType())
+            .setControllerId(activeController);
     for (int id = 0; id < BROKER_COUNT; id++) {
       cluster
           .brokers()
