@@ -64,15 +64,15 @@ public enum HelmChart {
   /**
    * Renders the chart for the namespace {@code kafka}.
    *
-   * @param values the contents of a values file
+   * @param values the contents of a values file, which overrides those in the options
    * @param options options of {@code helm template}
    * @throws IllegalArgumentException with helm's message, if it rejects the values
    */
   public List<GenericKubernetesResource> render(String values, String... options) {
     assumeHelmInstalled();
     var command = new ArrayList<>(List.of("helm", "template", chartName, dir().toString()));
-    command.addAll(List.of("--namespace=kafka", "--values=-"));
     command.addAll(List.of(options));
+    command.addAll(List.of("--namespace=kafka", "--values=-"));
     try {
       var helm = new ProcessBuilder(command).start();
       try (var stdin = helm.getOutputStream()) {

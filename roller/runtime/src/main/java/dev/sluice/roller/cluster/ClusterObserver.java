@@ -428,8 +428,12 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
       return Map.of();
     }
     try {
-      Map<Integer, Node> members = ClusterMembershipProbe.describe(
-          controllers.get(), new DescribeClusterOptions(), context.clusterId(), context.timeout());
+      Map<Integer, Node> members =
+          ClusterMembershipProbe.describe(
+              controllers.get(),
+              new DescribeClusterOptions(),
+              context.clusterId(),
+              context.timeout());
       context.adminClients().onControllerResponse();
       return members;
     } catch (ExecutionException e) {

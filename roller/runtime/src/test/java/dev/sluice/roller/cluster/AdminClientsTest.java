@@ -71,7 +71,8 @@ class AdminClientsTest {
     try (var server = new SyntheticClusterServer(1, 1)) {
       server.activeController = -1;
       try (var clients = open(server, Optional.of(server.address()))) {
-        assertThat(clients.quorum().describeCluster().clusterId()).failsWithin(Duration.ofMillis(500));
+        assertThat(clients.quorum().describeCluster().clusterId())
+            .failsWithin(Duration.ofMillis(500));
 
         server.activeController = 0;
 

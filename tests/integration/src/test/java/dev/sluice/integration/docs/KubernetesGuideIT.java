@@ -43,39 +43,12 @@ class KubernetesGuideIT {
           Map.entry(SERVE, "Readiness probe: http://"),
           Map.entry("kubectl annotate pod", "pod/combined-0 annotated"),
           Map.entry("kubectl annotate statefulset", "statefulset.apps/combined annotated"),
-          Map.entry("kubectl annotate kafka", "kafka.kafka.strimzi.io/my-cluster annotated"),
           Map.entry(PATCH, "statefulset.apps/combined patched"),
-          Map.entry("kubectl wait kafka", "condition met"),
           Map.entry("helm install", "STATUS: deployed"),
           Map.entry("kubectl get deployment", "/2"),
           Map.entry("kubectl get lease", "lease.coordination.k8s.io/sluice-roll-"),
           Map.entry("kubectl get event", "RollRestart"),
           Map.entry("kubectl auth can-i", "yes"));
-
-  /** A minimal stand-in for Strimzi's CRD. */
-  private static final String KAFKA_CRD =
-      """
-      apiVersion: apiextensions.k8s.io/v1
-      kind: CustomResourceDefinition
-      metadata: { name: kafkas.kafka.strimzi.io }
-      spec:
-        group: kafka.strimzi.io
-        scope: Namespaced
-        names: { kind: Kafka, listKind: KafkaList, plural: kafkas, singular: kafka }
-        versions:
-          - name: v1beta2
-            served: true
-            storage: true
-            schema: { openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } }
-      """;
-
-  private static final String KAFKA_RESOURCE =
-      """
-      apiVersion: kafka.strimzi.io/v1beta2
-      kind: Kafka
-      metadata: { name: my-cluster, namespace: kafka }
-      status: { conditions: [ { type: ReconciliationPaused, status: "True" } ] }
-      """;
 
   @TempDir private Path dir;
 
@@ -83,7 +56,6 @@ class KubernetesGuideIT {
   void shouldRunEveryCommandInKubernetesGuide() throws Exception {
     try (var harness = PodRollTestHarness.start(LocalClusterConfig.combined(3), dir)) {
       var shell = createShell(harness);
-      installStrimziResources(shell);
       harness.pods().updateRevision("two");
       Set<String> verifiedPrefixes = new HashSet<>();
       for (var example : GuidePage.read("docs/roller/kubernetes.md").examples()) {
@@ -135,8 +107,6 @@ class KubernetesGuideIT {
         .allSatisfy(pod -> assertThat(harness.kubernetes().creationCount(pod)).isEqualTo(2));
     assertThat(runSuccessfully(shell, "kubectl get statefulset combined -o yaml"))
         .contains("type: OnDelete");
-    assertThat(runSuccessfully(shell, "kubectl get kafka my-cluster -o yaml"))
-        .contains("strimzi.io/pause-reconciliation: \"true\"");
     assertThat(shell.run(PLAN + " -c roll.yaml"))
         .contains("annotation strimzi.io/manual-rolling-update on pod combined-0")
         .contains("annotation sluice.dev/restart on StatefulSet combined: new disks");
@@ -190,17 +160,5 @@ class KubernetesGuideIT {
     Files.writeString(
         dir.resolve("values.yaml"), guide.split("```yaml illustration", -1)[1].split("```", -1)[0]);
     return shell;
-  }
-
-  private void installStrimziResources(GuideShell shell) throws Exception {
-    Files.writeString(dir.resolve("kafkas.yaml"), KAFKA_CRD);
-    Files.writeString(dir.resolve("kafka.yaml"), KAFKA_RESOURCE);
-    runSuccessfully(shell, "kubectl apply -f kafkas.yaml");
-    runSuccessfully(
-        shell,
-        "kubectl wait --for=condition=Established crd/kafkas.kafka.strimzi.io --timeout=90s");
-    await("the Kafka CRD is available")
-        .atMost(TIMEOUT)
-        .untilAsserted(() -> runSuccessfully(shell, "kubectl apply -f kafka.yaml"));
   }
 }

@@ -1,20 +1,17 @@
 package dev.sluice.integration.roller;
 
-import dev.sluice.integration.fixture.SluiceProcess;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.SecuredCluster;
 import dev.sluice.integration.fixture.SecuredRoller;
+import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.TestCertificateAuthority;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Optional;
-import java.util.Set;
 import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
@@ -67,7 +64,7 @@ class CredentialRotationIT {
         sasl: { mechanism: SCRAM-SHA-512, username: roller, password: { passwordFile: password } }\
         """,
         "quote\" backslash\\ semicolon; ${a:b}",
-"kafka.tls.trust.storeFile: No 'BEGIN CERTIFICATE' block",
+        "kafka.tls.trust.storeFile: No 'BEGIN CERTIFICATE' block",
         password -> Files.writeString(dir.resolve("password"), password));
   }
 
@@ -76,7 +73,7 @@ class CredentialRotationIT {
     assertRotation(
         "propertiesFile: client.properties",
         "second-password",
-"Cannot create the Kafka Admin client",
+        "Cannot create the Kafka Admin client",
         password -> {
           var config = new HashMap<>(cluster.clientConfig(USER));
           config.put("ssl.truststore.location", dir.resolve("ca.crt").toString());
@@ -91,7 +88,10 @@ class CredentialRotationIT {
   }
 
   private void assertRotation(
-      String settings, String newPassword, String truncatedCaError, ThrowingConsumer<String> writePassword)
+      String settings,
+      String newPassword,
+      String truncatedCaError,
+      ThrowingConsumer<String> writePassword)
       throws Exception {
     var ca = cluster.authority().root().writeCertificateChain(dir.resolve("ca.crt"));
     writePassword.accept("first");

@@ -1,0 +1,132 @@
+package dev.sluice.integration.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.integration.fixture.KafkaServerImage;
+import dev.sluice.integration.fixture.PodImages;
+import dev.sluice.kubernetes.cluster.TestKubernetes;
+import dev.sluice.localcluster.TestCertificateAuthority;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+import java.util.UUID;
+import org.awaitility.core.ThrowingRunnable;
+
+/** Runs the commands of one section of a guide that installs the roller's chart, in order. */
+final class ChartGuide {
+
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
+  private static final String RELEASE = "sluice-roller";
+
+  private final TestKubernetes kubernetes;
+  private final GuideShell shell;
+  private final Queue<String> commands = new ArrayDeque<>();
+
+  ChartGuide(
+      TestKubernetes kubernetes, KafkaServerImage kafka, Path dir, String page, String heading)
+      throws Exception {
+    this.kubernetes = kubernetes;
+    this.shell =
+        GuideShell.create(dir)
+            .withTimeout(TIMEOUT)
+            .withEnv("KUBECONFIG", kubernetes.kubeconfig().toString())
+            .withEnv("HOME", dir.toString());
+    kubernetes.registerImage("sluice", PodImages.sluice());
+    Files.createSymbolicLink(dir.resolve("deploy"), Path.of("../../deploy").toRealPath());
+    var ca = TestCertificateAuthority.create("webhook");
+    var certificate = ca.issue("webhook", "dns:" + RELEASE + ".kafka.svc");
+    kubernetes.kubectl(
+        "create",
+        "secret",
+        "tls",
+        "webhook",
+        "--cert=" + certificate.writeCertificateChain(dir.resolve("tls.crt")),
+        "--key=" + certificate.writePrivateKey(dir.resolve("tls.key")));
+    // The values that the guides leave to the reader, and timeouts that suit a test.
+    Files.writeString(
+        dir.resolve("my-values.yaml"),
+        """
+      replicaCount: 1
+      javaOptions: -Xmx256m %s
+      webhook:
+        tls:
+          secretName: webhook
+          caBundle: |
+      %s\
+      config:
+        policy: { minReadyTime: 1s, pollInterval: 500ms, externalRestartCooldown: 0s }
+      """
+            .formatted(kafka.dnsOption(), ca.root().toPem().indent(6)));
+
+    String text = Files.readString(Path.of("../..", page));
+    String section = text.substring(text.indexOf("\n## " + heading) + 1).split("\n## ", -1)[0];
+    Path file = Files.writeString(dir.resolve("section.md"), section);
+    GuidePage.read(file.toString()).examples().forEach(example -> commands.add(example.command()));
+  }
+
+  /** Returns the next command, which must have the prefix. */
+  String next(String prefix) {
+    String command = commands.remove();
+    assertThat(command).startsWith(prefix);
+    return command;
+  }
+
+  /** Runs the next command, which must have the prefix and succeed, and returns its output. */
+  String runNext(String prefix) throws Exception {
+    return run(next(prefix));
+  }
+
+  String run(String command) throws Exception {
+    String output = shell.run(command + "\necho \"exit status $?\"");
+    assertThat(output).as(() -> command + "\n" + rollerLog()).endsWith("exit status 0\n");
+    return output;
+  }
+
+  /** Makes the roller check the cluster now, which it does whenever a pod changes. */
+  void skipPollInterval(String pod) {
+    kubernetes.kubectl("annotate", "--overwrite", "pod", pod, "touched=" + UUID.randomUUID());
+  }
+
+  List<String> remainingCommands() {
+    return List.copyOf(commands);
+  }
+
+  /** Waits until an assertion holds, but fails at once if a roll halts. */
+  void eventually(ThrowingRunnable assertion) {
+    try {
+      await()
+          .atMost(TIMEOUT)
+          .pollInterval(Duration.ofSeconds(1))
+          .failFast(() -> rollerLog().contains("halted"))
+          .untilAsserted(assertion);
+    } catch (RuntimeException e) {
+      throw new AssertionError(e.getMessage() + "\n" + rollerLog() + kubernetes.describePods(), e);
+    }
+  }
+
+  String rollerLog() {
+    var pods = kubernetes.client().pods().withLabel("app.kubernetes.io/name", RELEASE).list();
+    return pods.getItems().stream()
+        .filter(pod -> pod.getSpec().getNodeName() != null)
+        .map(pod -> kubernetes.logs(pod.getMetadata().getName()))
+        .findFirst()
+        .orElse("");
+  }
+
+  /** Returns the pods that were restarted, after checking that only one was down at a time. */
+  static List<String> restartedPods(List<String> events) {
+    var pods =
+        events.stream()
+            .filter(event -> event.startsWith("stop "))
+            .map(event -> event.substring("stop ".length()))
+            .toList();
+    assertThat(events.stream().dropWhile(event -> event.startsWith("start ")))
+        .containsExactlyElementsOf(
+            pods.stream().flatMap(pod -> List.of("stop " + pod, "start " + pod).stream()).toList());
+    return pods;
+  }
+}
