@@ -74,7 +74,7 @@ class EvictionReviewerTest {
   private final SimApiServer apiServer = new SimApiServer();
   private final KubernetesClient client = apiServer.client();
   private final NamespacedApi api = new NamespacedApi(client, SimKubelet.NAMESPACE);
-  private final SimKubelet kubelet = new SimKubelet(client, SimKubelet.Processes.NONE);
+  private final SimKubelet kubelet = new SimKubelet(client);
   private final EvictionApprovalStore store = new EvictionApprovalStore(api, CLUSTER_ID);
   private final AtomicLong nanoTime = new AtomicLong();
   private final List<EvictionReviewer> reviewers = new ArrayList<>();

@@ -45,7 +45,7 @@ class KubernetesPlatformTest {
 
   private final SimApiServer apiServer = new SimApiServer();
   private final KubernetesClient client = apiServer.client();
-  private final SimKubelet kubelet = new SimKubelet(client, SimKubelet.Processes.NONE);
+  private final SimKubelet kubelet = new SimKubelet(client);
   private boolean held = true;
 
   @BeforeEach

@@ -44,7 +44,7 @@ class KubernetesRollContextTest {
 
   private final SimApiServer apiServer = new SimApiServer();
   private final KubernetesClient client = apiServer.client();
-  private final SimKubelet kubelet = new SimKubelet(client, SimKubelet.Processes.NONE);
+  private final SimKubelet kubelet = new SimKubelet(client);
   private final KubernetesRollContext cluster =
       KubernetesRollContext.of(apiServer.client(), settings());
 

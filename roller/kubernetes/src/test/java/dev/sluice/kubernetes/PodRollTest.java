@@ -39,7 +39,7 @@ class PodRollTest {
 
   private final SimApiServer apiServer = new SimApiServer();
   private final KubernetesClient client = apiServer.client();
-  private final SimKubelet kubelet = new SimKubelet(client, SimKubelet.Processes.NONE);
+  private final SimKubelet kubelet = new SimKubelet(client);
 
   @BeforeEach
   void setUp() {

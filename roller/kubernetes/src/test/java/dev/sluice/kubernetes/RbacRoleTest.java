@@ -54,7 +54,7 @@ class RbacRoleTest {
   private final KubernetesClient admin = apiServer.client();
   private final KubernetesClient roller = apiServer.client(ROLLER);
   private final NamespacedApi api = new NamespacedApi(roller, SimKubelet.NAMESPACE);
-  private final SimKubelet kubelet = new SimKubelet(admin, SimKubelet.Processes.NONE);
+  private final SimKubelet kubelet = new SimKubelet(admin);
 
   @BeforeEach
   void setUp() {

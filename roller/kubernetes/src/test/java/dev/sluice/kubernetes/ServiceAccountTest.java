@@ -31,7 +31,7 @@ class ServiceAccountTest {
 
   private final SimApiServer apiServer = new SimApiServer();
   private final KubernetesClient admin = apiServer.client();
-  private final SimKubelet kubelet = new SimKubelet(admin, SimKubelet.Processes.NONE);
+  private final SimKubelet kubelet = new SimKubelet(admin);
 
   @AfterEach
   void tearDown() {

@@ -23,7 +23,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Simulates the StatefulSet controller, scheduler and kubelet against a mock or real API server.
+ * Simulates the StatefulSet controller, scheduler and kubelet against {@link SimApiServer}, for tests
+ * that must run without a control plane.
  */
 public final class SimKubelet implements AutoCloseable {
 
@@ -35,7 +36,6 @@ public final class SimKubelet implements AutoCloseable {
   private static final String NODE = "node-1";
 
   private final KubernetesClient client;
-  private final Processes processes;
   private final Map<String, PodBehavior> behaviors = new ConcurrentHashMap<>();
   private final Map<String, PodBehavior> nextBehaviors = new ConcurrentHashMap<>();
   private final Map<String, Instant> startTimes = new ConcurrentHashMap<>();
@@ -43,30 +43,6 @@ public final class SimKubelet implements AutoCloseable {
   private final Thread thread;
   private volatile @Nullable RuntimeException lastFailure;
   private volatile boolean closed;
-
-  /** Controls the processes that back the pods. */
-  public interface Processes {
-    void start(String pod);
-
-    void stop(String pod);
-
-    boolean isReady(String pod);
-
-    /** Runs no processes; pods are ready immediately. */
-    Processes NONE =
-        new Processes() {
-          @Override
-          public void start(String pod) {}
-
-          @Override
-          public void stop(String pod) {}
-
-          @Override
-          public boolean isReady(String pod) {
-            return true;
-          }
-        };
-  }
 
   /** The simulated behavior of a pod. */
   public sealed interface PodBehavior {
@@ -84,9 +60,8 @@ public final class SimKubelet implements AutoCloseable {
     record NotCreated() implements PodBehavior {}
   }
 
-  public SimKubelet(KubernetesClient client, Processes processes) {
+  public SimKubelet(KubernetesClient client) {
     this.client = client;
-    this.processes = processes;
     this.thread = Thread.ofPlatform().daemon().name("sim-kubelet").start(this::run);
   }
 
@@ -229,15 +204,12 @@ public final class SimKubelet implements AutoCloseable {
   }
 
   private void deletePod(String name) {
-    processes.stop(name);
     startTimes.remove(name);
     client.pods().inNamespace(NAMESPACE).withName(name).withGracePeriod(0).delete();
   }
 
   private void createPod(String name, StatefulSet statefulSet) {
-    if (startTimes.remove(name) != null) {
-      processes.stop(name);
-    }
+    startTimes.remove(name);
     PodBehavior next = nextBehaviors.remove(name);
     if (next != null) {
       behaviors.put(name, next);
@@ -320,15 +292,8 @@ public final class SimKubelet implements AutoCloseable {
     }
   }
 
-  private PodStatus running(String name, boolean canBecomeReady) {
-    Instant since =
-        startTimes.computeIfAbsent(
-            name,
-            _ -> {
-              processes.start(name);
-              return Instant.now();
-            });
-    boolean ready = canBecomeReady && processes.isReady(name);
+  private PodStatus running(String name, boolean ready) {
+    Instant since = startTimes.computeIfAbsent(name, _ -> Instant.now());
     return status(
         "Running",
         ready,
