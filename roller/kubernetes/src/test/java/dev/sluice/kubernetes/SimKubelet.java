@@ -23,8 +23,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Simulates the StatefulSet controller, scheduler and kubelet against {@link SimApiServer}, for tests
- * that must run without a control plane.
+ * Simulates the StatefulSet controller, scheduler and kubelet against {@link SimApiServer}, for
+ * tests that must run without a control plane.
  */
 public final class SimKubelet implements AutoCloseable {
 
