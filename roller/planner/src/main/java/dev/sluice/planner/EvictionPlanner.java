@@ -3,6 +3,7 @@ package dev.sluice.planner;
 import dev.sluice.planner.history.EvictionApprovals;
 import dev.sluice.planner.history.EvictionApprovals.Approval;
 import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.policy.RollPolicy;
@@ -83,7 +84,7 @@ public final class EvictionPlanner {
     String reasons =
         Planner.checkStop(nodeIds, snapshot, policy).blocked().stream()
             .filter(node -> node.nodeId() == nodeId)
-            .map(BlockedNode::message)
+            .map(node -> new BlockedNode(nodeId, withOneExample(node.reason())).message())
             .collect(Collectors.joining("; "));
     if (reasons.isEmpty()) {
       return Optional.empty();
@@ -94,5 +95,16 @@ public final class EvictionPlanner {
             : reasons
                 + ". Still in progress: "
                 + others.stream().map(Approval::message).collect(Collectors.joining(", ")));
+  }
+
+  /** Keeps the reason short, because {@code kubectl drain} prints it at every attempt. */
+  private static BlockReason withOneExample(BlockReason reason) {
+    return switch (reason) {
+      case BlockReason.InsufficientIsr(var examples, int count) ->
+          new BlockReason.InsufficientIsr(examples.subList(0, 1), count);
+      case BlockReason.EligibleLeaderReplica(var examples, int count) ->
+          new BlockReason.EligibleLeaderReplica(examples.subList(0, 1), count);
+      default -> reason;
+    };
   }
 }

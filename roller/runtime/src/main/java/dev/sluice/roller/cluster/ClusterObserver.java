@@ -21,6 +21,7 @@ import dev.sluice.planner.snapshot.PartitionTable;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.PlatformStatus.RestartRequest;
 import dev.sluice.planner.snapshot.PlatformStatus.RestartTrigger;
+import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.Reassignments;
 import dev.sluice.roller.ClusterStateSource;
@@ -555,7 +556,9 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
             && responsive instanceof Known<Boolean>(Boolean responds, _)
             && responds
         ? Observed.missing(
-            "the process is reported as not running, but Kafka responds; if this persists, check the unit name or status command")
+            status.processState() == ProcessState.PENDING
+                ? "the process is stopping or starting, but Kafka responds"
+                : "the process is reported as not running, but Kafka responds; if this persists, check the unit name or status command")
         : platform;
   }
 
