@@ -34,7 +34,7 @@ jobs:
           java-version: "25"
       - name: Build and test the archive
         run: |
-          mvn --batch-mode versions:set -DnewVersion="$VERSION" -DprocessAllModules -DgenerateBackupPoms=false
+          git ls-files -z '*pom.xml' | xargs -0 sed -i "s/>[0-9.]*-SNAPSHOT</>$VERSION</"
           mvn --batch-mode verify
           mkdir -p target/release
           cp "app/target/sluice-$VERSION.tar.gz" target/release/
