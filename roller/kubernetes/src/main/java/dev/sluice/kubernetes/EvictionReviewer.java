@@ -16,14 +16,19 @@ import dev.sluice.planner.history.EvictionApprovals.Approval;
 import dev.sluice.planner.history.EvictionApprovals.Approver;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.Observed.Known;
+import dev.sluice.planner.snapshot.PartitionTable;
+import dev.sluice.planner.snapshot.QuorumStatus;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ExecutionException;
@@ -54,6 +59,8 @@ public final class EvictionReviewer implements AutoCloseable {
    * review, the client's next attempt gets the result.
    */
   private static final Duration MAX_REUSE = Duration.ofSeconds(10);
+
+  private static final Duration SELECTOR_CHECK_INTERVAL = Duration.ofMinutes(5);
 
   private static final int MAX_QUEUED_REVIEWS = 256;
 
@@ -122,7 +129,9 @@ public final class EvictionReviewer implements AutoCloseable {
   private final Map<String, Long> firstSeenNanosByToken = new HashMap<>();
 
   private volatile @Nullable Cluster cluster;
+  private volatile Optional<String> selectorProblem = Optional.empty();
   private @Nullable Observation latest;
+  private long nextSelectorCheckNanos;
 
   EvictionReviewer(
       NamespacedApi api,
@@ -135,6 +144,7 @@ public final class EvictionReviewer implements AutoCloseable {
     this.clock = clock;
     this.nanoTime = nanoTime;
     this.reviewTimeout = reviewTimeout;
+    this.nextSelectorCheckNanos = nanoTime.getAsLong();
   }
 
   /** Supplies the Kafka cluster. Until then, evictions of Kafka pods are denied. */
@@ -152,9 +162,9 @@ public final class EvictionReviewer implements AutoCloseable {
               ? reader.readPod(request.podName())
               : Optional.empty();
       if (pod.isEmpty()) {
-        return Decision.allow("it is not a pod of the Kafka cluster");
+        return Decision.allow("it does not exist in namespace " + api.namespace());
       }
-      decision = reviewKafkaPod(request, pod.get(), deadlineNanos);
+      decision = reviewPod(request, pod.get(), deadlineNanos);
     } catch (IOException e) {
       decision = Decision.deny("the safety checks failed: " + e.getMessage());
     }
@@ -168,13 +178,16 @@ public final class EvictionReviewer implements AutoCloseable {
     return decision;
   }
 
-  private Decision reviewKafkaPod(Request request, PodInfo pod, long deadlineNanos)
+  private Decision reviewPod(Request request, PodInfo pod, long deadlineNanos)
       throws IOException, InterruptedException {
     if (pod.deletionRequestedAt().isPresent()) {
       return Decision.allow("it is already terminating");
     }
     if (allowsEviction(pod)) {
       return Decision.allow("the annotation " + Annotations.ALLOW_EVICTION + " skips the checks");
+    }
+    if (!reader.isSelected(pod)) {
+      return reviewUnselectedPod();
     }
     Cluster connected = cluster;
     if (connected == null) {
@@ -198,6 +211,35 @@ public final class EvictionReviewer implements AutoCloseable {
     } catch (ExecutionException e) {
       throw toIoException(e);
     }
+  }
+
+  /** A mistake in the selectors must not leave Kafka's pods unchecked. */
+  private Decision reviewUnselectedPod() throws IOException, InterruptedException {
+    Optional<String> problem =
+        reader.read().nodes().isEmpty()
+            ? Optional.of("platform.kubernetes selects no pod")
+            : selectorProblem;
+    return problem
+        .map(reason -> Decision.deny("it may be a Kafka pod, because " + reason))
+        .orElse(Decision.allow("platform.kubernetes does not select it as a Kafka pod"));
+  }
+
+  private static Optional<String> findSelectorProblem(ClusterSnapshot snapshot, RollPolicy policy) {
+    var nodeIds = new TreeSet<Integer>();
+    if (snapshot.quorum() instanceof Known<QuorumStatus>(var quorum, _)) {
+      quorum.voters().forEach(voter -> nodeIds.add(voter.id()));
+    }
+    if (snapshot.partitions() instanceof Known<PartitionTable>(var partitions, _)) {
+      Arrays.stream(partitions.nodeIds()).forEach(nodeIds::add);
+    }
+    nodeIds.removeAll(snapshot.nodes().keySet());
+    nodeIds.removeAll(policy.skippedNodes());
+    return nodeIds.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "Kafka nodes "
+                + nodeIds
+                + " have no pod; check the labels and node IDs in platform.kubernetes");
   }
 
   private static Decision timedOut() {
@@ -252,8 +294,17 @@ public final class EvictionReviewer implements AutoCloseable {
       }
     }
     var cutoff = clock.instant().minus(policy.timeouts().maxObservationAge());
+    String annotated =
+        pods.pods().stream()
+            .filter(EvictionReviewer::allowsEviction)
+            .map(
+                other ->
+                    ". Pod %s counts as down because it has the annotation %s"
+                        .formatted(other.name(), Annotations.ALLOW_EVICTION))
+            .collect(Collectors.joining());
     return EvictionPlanner.check(
-        nodeId, approvals, observation.snapshot().expireBefore(cutoff), policy);
+            nodeId, approvals, observation.snapshot().expireBefore(cutoff), policy)
+        .map(reason -> reason + annotated);
   }
 
   private static Approval approve(int nodeId, PodInfo pod) {
@@ -263,7 +314,10 @@ public final class EvictionReviewer implements AutoCloseable {
 
   /**
    * Releases the approvals of completed and abandoned evictions, so that a roll can continue. Call
-   * it every few seconds. It observes Kafka only while an eviction is in progress.
+   * it every few seconds. While no eviction is in progress, it observes Kafka only every few
+   * minutes.
+   *
+   * @throws IOException if the check fails, or Kafka has nodes that no selected pod runs
    */
   public void releaseApprovals() throws IOException, InterruptedException {
     Cluster connected = cluster;
@@ -277,13 +331,21 @@ public final class EvictionReviewer implements AutoCloseable {
     } catch (ExecutionException e) {
       throw toIoException(e);
     }
+    Optional<String> problem = selectorProblem;
+    if (problem.isPresent()) {
+      throw new IOException(problem.get());
+    }
   }
 
   private boolean release(Cluster connected) throws IOException, InterruptedException {
+    if (nanoTime.getAsLong() - nextSelectorCheckNanos >= 0) {
+      var _ = observe(connected);
+    }
     List<Approval> evictions = read(connected).approvals().evictions();
     if (evictions.isEmpty()) {
       return false;
     }
+    reader.invalidate();
     PodSetSnapshot pods = reader.read();
     if (evictions.stream().allMatch(eviction -> isAwaitingPod(eviction, pods))) {
       return false; // That can take hours, and describing the partitions is expensive.
@@ -307,7 +369,10 @@ public final class EvictionReviewer implements AutoCloseable {
   private Observation observe(Cluster connected) throws IOException, InterruptedException {
     long startNanos = nanoTime.getAsLong();
     Observation observation = latest;
-    if (observation != null && startNanos - observation.reusableUntilNanos() < 0) {
+    reader.invalidate();
+    if (observation != null
+        && startNanos - observation.reusableUntilNanos() < 0
+        && readyPodUids(reader.read()).containsAll(readyPodUids(observation.pods()))) {
       return observation;
     }
     latest = null;
@@ -328,6 +393,13 @@ public final class EvictionReviewer implements AutoCloseable {
           pod.deletionRequestedAt().isPresent() ? PodState.TERMINATING : PodState.ACTIVE);
     }
     long endNanos = nanoTime.getAsLong();
+    Optional<String> problem = findSelectorProblem(snapshot, connected.policy());
+    boolean complete =
+        snapshot.quorum() instanceof Known<?> && snapshot.partitions() instanceof Known<?>;
+    if (complete || problem.isPresent()) {
+      selectorProblem = problem;
+      nextSelectorCheckNanos = endNanos + SELECTOR_CHECK_INTERVAL.toNanos();
+    }
     observation =
         new Observation(
             stored,
@@ -338,6 +410,13 @@ public final class EvictionReviewer implements AutoCloseable {
             endNanos + Math.min(endNanos - startNanos, MAX_REUSE.toNanos()));
     latest = observation;
     return observation;
+  }
+
+  private static Set<String> readyPodUids(PodSetSnapshot pods) {
+    return pods.pods().stream()
+        .filter(pod -> pod.isRunning() && pod.ready())
+        .map(PodInfo::uid)
+        .collect(Collectors.toSet());
   }
 
   private Versioned read(Cluster connected) throws IOException {

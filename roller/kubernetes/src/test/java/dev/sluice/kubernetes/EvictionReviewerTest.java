@@ -2,7 +2,6 @@ package dev.sluice.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.fail;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.kubernetes.EvictionReviewer.Decision;
@@ -64,6 +63,10 @@ class EvictionReviewerTest {
   private static final String CLUSTER_ID = "c";
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
+
+  /** The only controller has no pod. */
+  private static final RollPolicy POLICY = RollPolicy.DEFAULT.withSkippedNodes(Set.of(100));
+
   private static final PodRollSettings SETTINGS =
       settings(
           new PodNodeMapping(
@@ -148,13 +151,21 @@ class EvictionReviewerTest {
 
   @Test
   void shouldNotObserveKafkaWhileReplacementIsUnready() throws Exception {
-    assertThat(evict(connect(), "kafka-0").allowed()).isTrue();
+    var observations = new AtomicInteger();
+    var reviewer =
+        connect(
+            () -> {
+              observations.incrementAndGet();
+              return kafka;
+            });
+    assertThat(evict(reviewer, "kafka-0").allowed()).isTrue();
     kubelet.setNextBehavior("kafka-0", new SimKubelet.PodBehavior.NeverReady());
     client.pods().withName("kafka-0").delete();
     await().atMost(TIMEOUT).ignoreExceptions().until(() -> !pod("kafka-0").ready());
 
-    connect(() -> fail("Observed Kafka")).releaseApprovals();
+    reviewer.releaseApprovals();
 
+    assertThat(observations).hasValue(1);
     assertThat(approvedPods()).containsExactly("kafka-0");
   }
 
@@ -186,7 +197,7 @@ class EvictionReviewerTest {
           nanoTime.addAndGet(Duration.ofSeconds(20).toNanos());
           return kafka;
         },
-        RollPolicy.DEFAULT);
+        POLICY);
 
     assertDenied(evict(reviewer, "kafka-0"), "still checking");
     finish.release();
@@ -199,17 +210,7 @@ class EvictionReviewerTest {
   @Test
   void shouldDenyOnlyKafkaPodsUntilConnected() throws Exception {
     var reviewer = newReviewer(SETTINGS, TIMEOUT);
-    api.create(
-        new PodBuilder()
-            .withNewMetadata()
-            .withName("kafka-ui-0")
-            .endMetadata()
-            .withNewSpec()
-            .addNewContainer()
-            .withName("ui")
-            .endContainer()
-            .endSpec()
-            .build());
+    createUnselectedPod("kafka-ui-0");
     annotate("kafka-1");
 
     assertDenied(evict(reviewer, "kafka-0"), "not connected");
@@ -221,10 +222,48 @@ class EvictionReviewerTest {
   }
 
   @Test
+  void shouldDenyUnselectedPodIfSelectorsMatchNoPod() throws Exception {
+    var misspelled =
+        new PodNodeMapping(
+            new TreeMap<>(Map.of("app", "kafak")),
+            Set.of(NodeRole.BROKER),
+            new PodNodeMapping.NodeIdSource.Ordinal(0));
+
+    assertDenied(evict(newReviewer(settings(misspelled), TIMEOUT), "kafka-0"), "selects no pod");
+  }
+
+  @Test
+  void shouldDenyUnselectedPodIfKafkaHasNodeWithoutPod() throws Exception {
+    createUnselectedPod("controller-0");
+    var reviewer = newReviewer(SETTINGS, TIMEOUT);
+    reviewer.onConnected(CLUSTER_ID, () -> kafka, RollPolicy.DEFAULT);
+
+    assertThatThrownBy(reviewer::releaseApprovals)
+        .hasMessageContaining("Kafka nodes [100] have no pod");
+    assertDenied(evict(reviewer, "controller-0"), "Kafka nodes [100] have no pod");
+  }
+
+  @Test
+  void shouldNotReuseObservationAfterPodWasReplaced() throws Exception {
+    var reviewer =
+        connect(
+            () -> {
+              nanoTime.addAndGet(Duration.ofSeconds(20).toNanos());
+              return kafka;
+            });
+    reviewer.releaseApprovals();
+
+    kafka = snapshot(NOW, Set.of(0, 1), 0, 1);
+    replacePod("kafka-2");
+
+    assertDenied(evict(reviewer, "kafka-0"), "min ISR");
+  }
+
+  @Test
   void shouldCountPodThatSkipsChecksAsDown() throws Exception {
     annotate("kafka-1");
 
-    assertDenied(evict(connect(), "kafka-0"), "kafka-1");
+    assertDenied(evict(connect(), "kafka-0"), "Pod kafka-1 counts as down");
   }
 
   @Test
@@ -291,7 +330,7 @@ class EvictionReviewerTest {
     strimzi.applyKafka(false);
     strimzi.createBrokerPodSet();
     var reviewer = newReviewer(settings(PodNodeMapping.strimzi(SimStrimzi.CLUSTER)), TIMEOUT);
-    reviewer.onConnected(CLUSTER_ID, () -> kafka, RollPolicy.DEFAULT);
+    reviewer.onConnected(CLUSTER_ID, () -> kafka, POLICY);
 
     assertDenied(
         evict(reviewer, SimStrimzi.POD), "Strimzi has yet to restart pod " + SimStrimzi.POD);
@@ -314,7 +353,7 @@ class EvictionReviewerTest {
 
   private EvictionReviewer connect(KafkaObserver observer) {
     var reviewer = newReviewer(SETTINGS, TIMEOUT);
-    reviewer.onConnected(CLUSTER_ID, observer, RollPolicy.DEFAULT);
+    reviewer.onConnected(CLUSTER_ID, observer, POLICY);
     return reviewer;
   }
 
@@ -330,6 +369,20 @@ class EvictionReviewerTest {
 
   private PodInfo pod(String name) throws IOException {
     return new PodSnapshotReader(api, SETTINGS).readPod(name).orElseThrow();
+  }
+
+  private void createUnselectedPod(String name) throws IOException {
+    api.create(
+        new PodBuilder()
+            .withNewMetadata()
+            .withName(name)
+            .endMetadata()
+            .withNewSpec()
+            .addNewContainer()
+            .withName("ui")
+            .endContainer()
+            .endSpec()
+            .build());
   }
 
   private void annotate(String pod) {

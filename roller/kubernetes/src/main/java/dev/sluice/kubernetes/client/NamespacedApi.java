@@ -297,8 +297,10 @@ public final class NamespacedApi {
     String message =
         switch (e.getCode()) {
           case KubernetesApiException.FORBIDDEN ->
-              "Missing permission to %s %s in namespace %s; grant it in a Role (%s)"
-                  .formatted(verb, resource, namespace, TextExcerpts.excerpt(detail));
+              resource.equals("nodes")
+                  ? "Missing permission to get nodes, which is optional; grant it in a ClusterRole"
+                  : "Missing permission to %s %s in namespace %s; grant it in a Role (%s)"
+                      .formatted(verb, resource, namespace, TextExcerpts.excerpt(detail));
           case KubernetesApiException.UNAUTHORIZED ->
               "The Kubernetes API server rejected the credentials (%s)"
                   .formatted(TextExcerpts.excerpt(detail));

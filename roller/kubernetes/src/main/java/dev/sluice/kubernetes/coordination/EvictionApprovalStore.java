@@ -79,7 +79,9 @@ public final class EvictionApprovalStore {
                   ? api.update(configMap)
                   : api.create(configMap)));
     } catch (KubernetesApiException e) {
-      if (e.statusCode() == KubernetesApiException.CONFLICT) {
+      if (e.statusCode() == KubernetesApiException.CONFLICT
+          || (e.statusCode() == KubernetesApiException.NOT_FOUND
+              && expected.resourceVersion().isPresent())) {
         return Optional.empty();
       }
       throw e;

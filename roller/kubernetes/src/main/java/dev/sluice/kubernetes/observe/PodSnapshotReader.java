@@ -84,14 +84,14 @@ public final class PodSnapshotReader {
     }
   }
 
-  /** Fetches one pod, and returns empty if it does not exist or is not selected. */
+  /** Fetches one pod, whether or not it is selected. */
   public Optional<PodInfo> readPod(String name) throws KubernetesApiException {
-    return api.get(Pod.class, name)
-        .map(pod -> ResourceMapper.toPodInfo(pod, settings.container()))
-        .filter(
-            pod ->
-                settings.selections().stream()
-                    .anyMatch(selection -> selection.matches(pod.labels())));
+    return api.get(Pod.class, name).map(pod -> ResourceMapper.toPodInfo(pod, settings.container()));
+  }
+
+  /** Returns whether the pod runs a node of the Kafka cluster, according to its labels. */
+  public boolean isSelected(PodInfo pod) {
+    return settings.selections().stream().anyMatch(selection -> selection.matches(pod.labels()));
   }
 
   /** Returns when a restart annotation without a timestamp was first observed. */
