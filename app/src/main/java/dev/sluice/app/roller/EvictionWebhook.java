@@ -110,7 +110,7 @@ public final class EvictionWebhook implements AutoCloseable {
     } catch (IOException e) {
       var reason = String.valueOf(e.getMessage());
       if (!reason.equals(health.status().message())) {
-        LOG.atWarn().log("Failed to check the evictions in progress: {}", reason);
+        LOG.atWarn().log("The eviction webhook found a problem: {}", reason);
       }
       health.reportFailure(reason);
     }

@@ -16,6 +16,7 @@ import dev.sluice.kubernetes.RollControllerHealth;
 import dev.sluice.roller.CompositeRollListener;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollStatusTracker;
+import io.javalin.util.JavalinException;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
@@ -146,6 +147,13 @@ public final class RollServeCommand implements Callable<Integer> {
       return ExitStatus.SUCCESS;
     } catch (IOException e) {
       throw new CommandFailedException(String.valueOf(e.getMessage()), e);
+    } catch (JavalinException e) {
+      throw new CommandFailedException(
+          "Cannot listen on "
+              + bindAddress
+              + ". Check --bind-address, --port and --webhook-port. "
+              + e.getMessage(),
+          e);
     }
   }
 

@@ -152,7 +152,7 @@ public final class EvictionWebhookServer implements AutoCloseable {
                 "Cannot evict pod %s yet: %s. To skip the checks: kubectl annotate pod %s -n %s %s=true"
                     .formatted(
                         podName,
-                        decision.reason(),
+                        decision.reason().replaceFirst("\\.$", ""),
                         podName,
                         namespace,
                         Annotations.ALLOW_EVICTION));
@@ -216,7 +216,14 @@ public final class EvictionWebhookServer implements AutoCloseable {
                   AllowDenyList.DEFAULT))
           .jdkContext();
     } catch (TlsMaterialException e) {
-      throw new IOException("Cannot load the webhook certificate or key: " + e.message(), e);
+      throw new IOException(
+          "Cannot load the webhook certificate or key: "
+              + e.message()
+                  .replace("tls.key.keyPassword", "A password, which the webhook does not support,")
+                  .replace("tls.key.certificateFile", "--webhook-cert-file")
+                  .replace("tls.key.privateKeyFile", "--webhook-key-file")
+                  .replaceFirst("^tls.key: ", ""),
+          e);
     }
   }
 

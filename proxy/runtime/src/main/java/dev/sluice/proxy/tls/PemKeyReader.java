@@ -30,7 +30,8 @@ final class PemKeyReader {
 
   private static final int DER_SEQUENCE = 0x30;
   private static final int DER_OCTET_STRING = 0x04;
-  private static final String CONVERT_TO_PKCS8_COMMAND = "openssl pkcs8 -topk8 -in OLD -out NEW";
+  private static final String CONVERT_TO_PKCS8_COMMAND =
+      "openssl pkcs8 -topk8 -nocrypt -in OLD -out NEW";
 
   private static final String CONVERT_TO_AES_COMMAND =
       "openssl pkcs8 -topk8 -v2 aes-256-cbc -in OLD -out NEW";
