@@ -34,6 +34,12 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- if $kubernetes.context -}}
   {{- fail "Remove config.platform.kubernetes.context. In a pod, the roller uses its service account." -}}
 {{- end -}}
+{{- if and (not .Values.clusterName) (contains ".Values.clusterName" (toJson (list .Values.config .Values.secretMounts .Values.env .Values.webhook))) -}}
+  {{- fail "Set clusterName, to which your values refer." -}}
+{{- end -}}
+{{- if regexMatch "^(localhost|127[.].*|::1)$" .Values.management.bindAddress -}}
+  {{- fail "The kubelet cannot probe a loopback address. Set management.bindAddress to 0.0.0.0." -}}
+{{- end -}}
 {{- if not (dig "kafka" "bootstrapServers" "" .Values.config) -}}
   {{- fail "Set config.kafka.bootstrapServers." -}}
 {{- end -}}

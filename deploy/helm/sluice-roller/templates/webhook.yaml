@@ -1,6 +1,9 @@
 {{- if .Values.webhook.enabled }}
 {{- $name := include "sluice-roller.fullname" . }}
 {{- $pattern := tpl .Values.webhook.podNamePattern . | required "Set webhook.podNamePattern to a regular expression for the names of the Kafka pods, such as kafka-[0-9]+." }}
+{{- if contains "-*" $pattern }}{{ fail "webhook.podNamePattern is a regular expression, not a wildcard pattern. Use kafka-.+ instead of kafka-*." }}{{ end }}
+{{- if eq (int .Values.webhook.port) (int .Values.management.port) }}{{ fail "webhook.port must differ from management.port." }}{{ end }}
+{{- if not (int .Values.replicaCount) }}{{ fail "Without a replica, no Kafka pod could be evicted. Raise replicaCount, or set webhook.enabled=false." }}{{ end }}
 {{- /* Fails if the expression is invalid. The API server would notice only at the first eviction. */}}
 {{- $_ := mustRegexMatch $pattern "" -}}
 apiVersion: v1

@@ -189,6 +189,8 @@ class HelmChartsIT {
           roll.enabled=false                                     | Set roll.enabled, webhook.enabled or both
           config.platform.kubernetes.strimzi=a                   | exactly one of
           config.kafka.bootstrapServers=                         | Set config.kafka.bootstrapServers
+          management.bindAddress=127.0.0.1                       | cannot probe a loopback address
+          config.kafka.bootstrapServers=k{{ .Values.clusterName }} | Set clusterName
           networkPolicy.enabled=true                             | only for Strimzi
           webhook.enabled=true,webhook.certManager.enabled=true  | Set webhook.podNamePattern
           config.platform.kubernetes.configuration.secret=k-{id} | rbac.extraRules
@@ -206,6 +208,9 @@ class HelmChartsIT {
           replicaCount=2                                              | needs a certificate
           webhook.tls.secretName=a                                    | caBundle must be the PEM certificate
           webhook.tls.secretName=a,webhook.certManager.enabled=true   | only one of webhook.tls
+          webhook.podNamePattern=k-*,webhook.certManager.enabled=true | not a wildcard pattern
+          webhook.port=9191,webhook.certManager.enabled=true          | must differ from management.port
+          replicaCount=0,webhook.certManager.enabled=true             | Raise replicaCount
           webhook.podNamePattern=(,webhook.certManager.enabled=true   | missing closing )
           """)
   void shouldRejectInvalidWebhookValue(String setting, String message) {
