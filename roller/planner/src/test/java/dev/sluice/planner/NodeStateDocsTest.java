@@ -145,7 +145,7 @@ class NodeStateDocsTest {
     lines.add("");
     for (SafetyRule rule : SafetyRule.values()) {
       if (rule != SafetyRule.SKIPPED && rule != SafetyRule.PLATFORM) {
-        lines.add("* `" + rule.name().toLowerCase(Locale.ROOT) + "`");
+        lines.add("* `" + rule.name().toLowerCase(Locale.ROOT).replace('_', '-') + "`");
       }
     }
     return lines;
