@@ -217,6 +217,7 @@ class RollStatusServerTest {
   @Test
   void shouldRegisterExactlyTheDefinedMetrics() {
     simulateFailedRestart();
+    metrics.onEvictionReviewed(true);
 
     assertThat(registry.getMeters())
         .extracting(meter -> meter.getId().getName())
