@@ -58,7 +58,13 @@ class ExampleConfigsTest {
   @MethodSource("rollExamples")
   void shouldAcceptRollExample(Example example) throws IOException {
     for (String name :
-        List.of("client.properties", "jmx.password", "ca.crt", "client.crt", "client.key")) {
+        List.of(
+            "client.properties",
+            "jmx.password",
+            "kafka.password",
+            "ca.crt",
+            "client.crt",
+            "client.key")) {
       Files.writeString(directory.resolve(name), "");
     }
     var loader = new RollConfigLoader(ConfigSchema.loadRoll(), _ -> Optional.of("1"));
