@@ -56,6 +56,7 @@
     <snakeyaml.version>2.5</snakeyaml.version>
     <re2j.version>1.8</re2j.version>
     <slf4j.version>2.0.20</slf4j.version>
+    <uplot.version>1.6.30</uplot.version>
 
     <!-- Test dependencies -->
     <archunit.version>1.5.1</archunit.version>
@@ -171,6 +172,11 @@
         <groupId>io.javalin</groupId>
         <artifactId>javalin</artifactId>
         <version>${javalin.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>uplot</artifactId>
+        <version>${uplot.version}</version>
       </dependency>
       <dependency>
         <groupId>org.eclipse.jetty</groupId>
