@@ -15,18 +15,21 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** Implements {@code sluice up}. */
 @Command(
     name = "up",
     description = {
       "Start a local three-node Kafka cluster and a proxy with two virtual clusters.",
-      "Both run until you press Ctrl-C, which stops them and deletes their data."
+      "A few sample producers and consumers send light traffic through the proxy.",
+      "All run until you press Ctrl-C, which stops them and deletes their data."
     },
     footer = {
       "",
       "Examples:",
       "  sluice up",
+      "  sluice up --no-traffic",
       "  sluice up --base-port 19192 --management-port 19190"
     })
 public final class UpCommand implements Callable<Integer> {
@@ -35,6 +38,9 @@ public final class UpCommand implements Callable<Integer> {
   private final ProxyConfigOption.LoaderFactory loaderFactory;
 
   @Mixin private final PlaygroundMixin playground = new PlaygroundMixin();
+
+  @Option(names = "--no-traffic", description = "Do not run the sample producers and consumers.")
+  private boolean noTraffic;
 
   public UpCommand(Terminal terminal, ProxyConfigOption.LoaderFactory loaderFactory) {
     this.terminal = terminal;
@@ -49,9 +55,13 @@ public final class UpCommand implements Callable<Integer> {
   private int run(LocalCluster kafka, ProxyServerConfig config) throws InterruptedException {
     var file = writeConfig(kafka, config);
     try (var server =
-        ProxyServer.start(
-            config, new ReloadableConfigFile(loaderFactory.create(), Optional.of(file)))) {
+            ProxyServer.start(
+                config, new ReloadableConfigFile(loaderFactory.create(), Optional.of(file)));
+        var traffic = new SampleTraffic(server.proxy()::isStopping)) {
       server.installSignalHandlers();
+      if (!noTraffic) {
+        traffic.start(kafka.bootstrapServers(), config.proxy().virtualClusters());
+      }
       terminal.out().println(welcomeMessage(kafka, config, file, server.managementPort()));
       var status = ProxyCommand.awaitExitStatus(server);
       terminal.err().println("Stopping the Kafka cluster ...");
@@ -71,6 +81,7 @@ public final class UpCommand implements Callable<Integer> {
         payments     %s
         management   %s   (API and dashboard)
         config       %s   (edit it, then run sluice reload)
+        traffic      %s
 
         Try in another terminal:
           %s status --watch%s
@@ -88,6 +99,7 @@ public final class UpCommand implements Callable<Integer> {
             payments,
             managementUrl,
             file,
+            noTraffic ? "none" : "sample producers and consumers   (--no-traffic turns them off)",
             System.getProperty("sluice.command", "sluice"),
             managementOption,
             orders,

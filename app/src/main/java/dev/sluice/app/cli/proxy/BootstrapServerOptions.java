@@ -94,7 +94,6 @@ final class BootstrapServerOptions {
     return """
         management:
           port: %d
-          endpoints: { prometheus: {} }
         virtualClusters:
           - name: kafka
             targetCluster:

@@ -48,6 +48,14 @@ class ProxyConfigLoaderTest {
   @TempDir private Path directory;
 
   @Test
+  void shouldEnableMetricsUnlessEndpointsOmitThem() {
+    assertThat(loadValid(MINIMAL_CONFIG).management().prometheus()).isTrue();
+    assertThat(
+            loadValid("management: { endpoints: {} }\n" + MINIMAL_CONFIG).management().prometheus())
+        .isFalse();
+  }
+
+  @Test
   void shouldApplyDocumentedDefaults() {
     var config = loadValid(MINIMAL_CONFIG);
 

@@ -31,12 +31,14 @@ class UpCommandIT {
           .contains("orders    serving", "payments  serving");
       assertThat(runSluice("reload", "--management-url", managementUrl))
           .contains("Reload unchanged");
+      awaitSampleTraffic(port);
       produceAndConsume(port);
 
       var children = up.descendants();
       assertThat(children).isNotEmpty();
       up.signal("INT");
       assertThat(up.awaitExit()).as(up.output()).isZero();
+      assertThat(up.output()).doesNotContain("clientId=", "\tat ");
       await("all child processes have exited")
           .atMost(JavaClients.TIMEOUT)
           .until(() -> children.stream().noneMatch(ProcessHandle::isAlive));
@@ -52,6 +54,20 @@ class UpCommandIT {
       assertThat(up.output())
           .contains((port + 2) + " (virtual cluster orders, node 2)")
           .doesNotContain("Starting", "\tat ");
+    }
+  }
+
+  /** A committed offset above zero shows that records have been produced and consumed. */
+  private static void awaitSampleTraffic(int port) {
+    try (var admin = new JavaClients("localhost:" + port).admin()) {
+      for (var group : List.of("fulfillment", "fraud-detector")) {
+        await("the sample consumer " + group + " has committed an offset")
+            .atMost(JavaClients.TIMEOUT)
+            .ignoreExceptions()
+            .until(
+                () -> admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get(),
+                offsets -> offsets.values().stream().anyMatch(offset -> offset.offset() > 0));
+      }
     }
   }
 

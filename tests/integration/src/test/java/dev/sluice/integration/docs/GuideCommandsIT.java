@@ -70,7 +70,10 @@ class GuideCommandsIT {
     assumeTrue(available, "kcat or curl is not installed");
     port = FreePorts.allocateRange(UP_PORTS + TUTORIAL_PROXY_PORTS);
     var shell = GuideShell.create(dir);
-    try (var up = SluiceProcess.start("up", "--base-port", "" + port, "--management-port", "0")) {
+    // The sample clients would make the outcomes in the drain reports vary.
+    try (var up =
+        SluiceProcess.start(
+            "up", "--no-traffic", "--base-port", "" + port, "--management-port", "0")) {
       up.awaitOutput("Press Ctrl-C to stop.");
       bootstrapServers = up.output().replaceFirst("(?s).*\\nKafka +(\\S+)\n.*", "$1");
       var localShell =
@@ -83,6 +86,9 @@ class GuideCommandsIT {
               .withReplacement("-port 9290", "-port " + (port + UP_PORTS))
               .withReplacement("9392", port + UP_PORTS + 1);
       verifyPage(localShell, "README.md");
+      assertThat(localShell.run("kcat -b localhost:9192 -L"))
+          .contains("greetings")
+          .doesNotContain("sample-");
       try (var _ = new KcatConsumers()) {
         verifyPage(localShell, "docs/proxy/getting-started.md");
         verifyPage(localShell, "docs/proxy/operations.md");
