@@ -1,6 +1,7 @@
 package dev.sluice.app.config;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.sluice.protocol.Endpoint;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -165,6 +166,28 @@ public final class ConfigTreeNode {
 
   public void warning(String key, String message) {
     document.issues().warning(path(key), message);
+  }
+
+  /** Returns a copy of this node with placeholders instead of values from the environment. */
+  public JsonNode unexpanded() {
+    if (value.isObject()) {
+      var copy = JsonNodeFactory.instance.objectNode();
+      keys().forEach(key -> copy.set(key, child(key).unexpanded()));
+      return copy;
+    }
+    if (value.isArray()) {
+      var copy = JsonNodeFactory.instance.arrayNode();
+      for (var item : value) {
+        copy.add(
+            new ConfigTreeNode(document, ConfigKeyPaths.child(path, copy.size()), item)
+                .unexpanded());
+      }
+      return copy;
+    }
+    return document
+        .unexpandedText(path)
+        .<JsonNode>map(JsonNodeFactory.instance::textNode)
+        .orElse(value);
   }
 
   /** Formats the value under the key for a message, without revealing secrets. */

@@ -98,8 +98,14 @@ public final class YamlDocument {
     if (ConfigKeyPaths.isSecret(path)) {
       return "[hidden]";
     }
-    return Optional.ofNullable(unexpandedValues.get(path))
+    return unexpandedText(path)
+        .map(text -> "'" + text + "'")
         .orElseGet(() -> ConfigValueFormatter.format(value));
+  }
+
+  /** Returns a scalar as it was written, if it refers to an environment variable. */
+  Optional<String> unexpandedText(String path) {
+    return Optional.ofNullable(unexpandedValues.get(path));
   }
 
   private JsonNode parse(String text) {
@@ -192,7 +198,7 @@ public final class YamlDocument {
       issues.error(path, "environment variable " + name + " is not set");
     }
     if (substitution.replaced()) {
-      unexpandedValues.put(path, "'" + scalar.getValue() + "'");
+      unexpandedValues.put(path, scalar.getValue());
     }
     if (!scalar.isPlain() && EnvSubstitution.isVariable(scalar.getValue())) {
       unquotedValues.put(path, parsePlainScalar(substitution.text()));

@@ -16,6 +16,7 @@ import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.listener.ListenerRegistries;
 import dev.sluice.proxy.memory.MemoryManager;
 import dev.sluice.proxy.metrics.ProxyMetrics;
+import dev.sluice.proxy.metrics.TrafficTotals;
 import dev.sluice.proxy.net.ControlExecutor;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.Transport;
@@ -28,8 +29,10 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
@@ -168,6 +171,13 @@ public final class Proxy {
   /** Returns the status of a virtual cluster, or empty if it does not exist. */
   public Optional<VirtualClusterStatus> virtualCluster(String name) {
     return clusterManager.cluster(name).map(VirtualCluster::status);
+  }
+
+  /** Reads the traffic meters of all virtual clusters, by name and in configuration order. */
+  public SequencedMap<String, TrafficTotals> traffic() {
+    var traffic = new LinkedHashMap<String, TrafficTotals>();
+    clusterManager.clusters().forEach((name, cluster) -> traffic.put(name, cluster.traffic()));
+    return traffic;
   }
 
   /** Returns the lifecycle snapshots of all virtual clusters. */

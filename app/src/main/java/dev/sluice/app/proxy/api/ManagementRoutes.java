@@ -46,6 +46,7 @@ final class ManagementRoutes {
   private final ManagementAuthorizer authorizer;
   private final EventBroadcaster events;
   private final ConfigReloader reloader;
+  private final TrafficHistory traffic;
   private final Clock clock;
 
   ManagementRoutes(
@@ -53,7 +54,8 @@ final class ManagementRoutes {
       Duration shutdownTimeout,
       Proxy proxy,
       ConfigReloader reloader,
-      EventBroadcaster events) {
+      EventBroadcaster events,
+      TrafficHistory traffic) {
     this.proxy = proxy;
     this.readinessPolicy = config.readiness();
     this.readinessRequiresUpstream = config.readinessRequiresUpstream();
@@ -61,6 +63,7 @@ final class ManagementRoutes {
     this.authorizer = new ManagementAuthorizer(config.tokenFile());
     this.events = events;
     this.reloader = reloader;
+    this.traffic = traffic;
     this.clock = Clock.systemUTC();
   }
 
@@ -74,7 +77,20 @@ final class ManagementRoutes {
         Probes.READINESS + "/{name}",
         ctx -> respondToProbe(ctx, readiness(ctx.pathParam("name"))));
     routes.get(CLUSTERS_PATH, ctx -> respond(ctx, snapshot()));
+    routes.get("/api/v1/traffic", ctx -> respond(ctx, traffic.overview()));
     var clusterRoutes = new VirtualClusterRoutes(proxy);
+    routes.get(
+        CLUSTER_PATH + "/traffic",
+        ctx ->
+            respond(
+                ctx,
+                traffic.cluster(
+                    clusterRoutes.requireCluster(ctx.pathParam("name")).lifecycle().name())));
+    routes.get(
+        CLUSTER_PATH + "/config",
+        ctx ->
+            respond(
+                ctx, ConfigJson.of(clusterRoutes.requireCluster(ctx.pathParam("name")).config())));
     routes.get(
         CLUSTER_PATH,
         ctx ->

@@ -25,16 +25,19 @@ public final class ManagementServer implements AutoCloseable {
   private final ManagementRoutes routes;
   private final EventBroadcaster events;
   private final DrainEventPublisher drainEvents;
+  private final TrafficSampler traffic;
 
   private ManagementServer(
       Javalin javalin,
       ManagementRoutes routes,
       EventBroadcaster events,
-      DrainEventPublisher drainEvents) {
+      DrainEventPublisher drainEvents,
+      TrafficSampler traffic) {
     this.javalin = javalin;
     this.routes = routes;
     this.events = events;
     this.drainEvents = drainEvents;
+    this.traffic = traffic;
   }
 
   /**
@@ -52,7 +55,9 @@ public final class ManagementServer implements AutoCloseable {
       Supplier<String> scrape) {
     var config = connector.config();
     var events = new EventBroadcaster();
-    var routes = new ManagementRoutes(config, shutdownTimeout, proxy, reloader, events);
+    var traffic = new TrafficSampler(proxy);
+    var routes =
+        new ManagementRoutes(config, shutdownTimeout, proxy, reloader, events, traffic.history());
     var javalin =
         Javalin.create(
             javalinConfig -> {
@@ -83,12 +88,18 @@ public final class ManagementServer implements AutoCloseable {
     reloader.addListener(publisher);
     var drainEvents = new DrainEventPublisher(proxy, events::publish);
     drainEvents.start();
-    return new ManagementServer(javalin, routes, events, drainEvents);
+    traffic.start();
+    return new ManagementServer(javalin, routes, events, drainEvents, traffic);
   }
 
   /** Returns the bound port. */
   public int port() {
     return javalin.port();
+  }
+
+  /** Adds a point to the traffic history without waiting for the next interval. For tests. */
+  public void sampleTraffic() {
+    traffic.sample();
   }
 
   /** Returns what {@code /readyz} reports. */
@@ -133,6 +144,7 @@ public final class ManagementServer implements AutoCloseable {
   /** Closes the event streams and stops the server. Call when the proxy shuts down. */
   @Override
   public void close() {
+    traffic.close();
     drainEvents.close();
     events.close();
     javalin.stop();

@@ -105,7 +105,9 @@ public final class ProxyConfigLoader {
     var targets = new TargetClusterConfigParser(root, tls);
     var filters = new FilterConfigParser(root);
     var clusters =
-        new VirtualClusterConfigParser(targets, network, ports, filters, tls).parse(root);
+        new VirtualClusterConfigParser(
+                targets, network, ports, filters, tls, new ConfigRedactor(root, directory))
+            .parse(root);
     targets.warnAboutUnused();
     filters.warnAboutUnused();
     var shutdownNode = root.child("shutdown");

@@ -25,13 +25,16 @@ final class VirtualClusterConfigParser {
   private final PortConflictDetector ports;
   private final FilterConfigParser filterParser;
   private final TlsConfigParser tlsParser;
+  private final ConfigRedactor redactor;
 
   VirtualClusterConfigParser(
       TargetClusterConfigParser targetParser,
       NetworkConfig network,
       PortConflictDetector ports,
       FilterConfigParser filterParser,
-      TlsConfigParser tlsParser) {
+      TlsConfigParser tlsParser,
+      ConfigRedactor redactor) {
+    this.redactor = redactor;
     this.tlsParser = tlsParser;
     this.targetParser = targetParser;
     this.network = network;
@@ -65,15 +68,17 @@ final class VirtualClusterConfigParser {
 
   private VirtualClusterConfig parse(ConfigTreeNode section, String name) {
     var target = parseTarget(section);
+    var filters = filterParser.filtersFor(section);
     return new VirtualClusterConfig(
         name,
         new DrainConfigParser(network).parse(section),
         target.bootstrapServers(),
         parseGateways(section, name),
         parseLimits(section.child("limits")),
-        filterParser.filtersFor(section),
+        filters,
         target.tls(),
-        target.discoveryProperties());
+        target.discoveryProperties(),
+        redactor.redact(section, filters));
   }
 
   private TargetClusterConfig parseTarget(ConfigTreeNode section) {

@@ -20,6 +20,7 @@ import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Serve;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.Proxy;
+import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
@@ -27,6 +28,7 @@ import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.ProxyConfig;
+import dev.sluice.proxy.config.RedactedSource;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.reload.ReloadRequest;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -234,6 +236,31 @@ class ManagementServerTest {
         .contains("sluice_virtual_cluster_transitions_total")
         .contains("sluice_virtual_cluster_generation")
         .contains("sluice_proxy_state{state=\"partial\"} 1.0");
+  }
+
+  @Test
+  void shouldShowConfigThatClusterFailedWith() throws Exception {
+    var payments = proxy.virtualCluster("payments").orElseThrow().config();
+    var changed =
+        new VirtualClusterConfig(
+            payments.name(),
+            DrainConfig.ofTimeout(Duration.ofSeconds(8)),
+            payments.bootstrapServers(),
+            payments.gateways(),
+            payments.limits(),
+            List.of(),
+            Optional.empty(),
+            Optional.empty(),
+            new RedactedSource(Map.of("drainTimeout", "8s")));
+
+    proxy
+        .reload(new ReloadRequest(List.of(changed), ReloadPolicy.DEFAULT))
+        .toCompletableFuture()
+        .get(60, TimeUnit.SECONDS);
+
+    assertThat(states()).containsExactly("failed");
+    assertThat(json(get("/api/v1/virtual-clusters/payments/config")).at("/yaml").asText())
+        .isEqualTo("drainTimeout: 8s\n");
   }
 
   @Test

@@ -16,7 +16,9 @@ import dev.sluice.proxy.Proxy;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -27,6 +29,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -115,6 +118,49 @@ class ReloadRoutesTest {
     assertThat(states()).isEqualTo("serving serving");
     assertThat(generation("orders")).isEqualTo(1);
     assertThat(get("/api/v1/reloads/last").statusCode()).isEqualTo(404);
+  }
+
+  @Test
+  void shouldShowRunningConfigInsteadOfFileAfterPartialReload() throws Exception {
+    try (var _ = LoopbackPorts.occupy(basePort + 4)) {
+      writeConfig(cluster("orders", basePort, "7s") + cluster("payments", basePort + 4, "8s"));
+      post("");
+    }
+
+    assertThat(runningConfig("orders")).contains("drainTimeout: 7s").doesNotContain("payments");
+    assertThat(runningConfig("payments")).contains("drainTimeout: 10s", ":" + (basePort + 2));
+    assertThat(get("/api/v1/virtual-clusters/refunds/config").statusCode()).isEqualTo(404);
+  }
+
+  @Test
+  void shouldKeepTrafficHistoryOfRemainingClustersAcrossReload() throws Exception {
+    var path = "/api/v1/virtual-clusters/orders/traffic";
+    try (var _ = new Socket(InetAddress.getLoopbackAddress(), basePort)) {
+      await()
+          .atMost(TIMEOUT)
+          .until(
+              () -> {
+                server.sampleTraffic();
+                return json(get(path)).at("/connections").toString().endsWith(",1]");
+              });
+    }
+    var before = json(get(path));
+
+    writeConfig(cluster("orders", basePort, "7s") + cluster("refunds", basePort + 4, "10s"));
+    post("");
+    server.sampleTraffic();
+
+    var after = json(get(path));
+    assertThat(after.at("/intervalMs").asInt()).isEqualTo(5_000);
+    for (var series : List.of("timestamps", "requestsPerSecond", "latencyP99Ms", "connections")) {
+      assertThat(after.get(series))
+          .hasSameSizeAs(after.get("timestamps"))
+          .hasSizeGreaterThan(before.get(series).size())
+          .containsSequence(before.get(series));
+    }
+    assertThat(json(get("/api/v1/traffic")).findValuesAsText("name"))
+        .containsExactly("orders", "refunds");
+    assertThat(get("/api/v1/virtual-clusters/payments/traffic").statusCode()).isEqualTo(404);
   }
 
   @Test
@@ -297,6 +343,10 @@ class ReloadRoutesTest {
   private String states() {
     return String.join(
         " ", proxy.lifecycles().stream().map(snapshot -> snapshot.state().kind().label()).toList());
+  }
+
+  private String runningConfig(String name) throws Exception {
+    return json(get("/api/v1/virtual-clusters/" + name + "/config")).at("/yaml").asText();
   }
 
   private int generation(String name) {

@@ -24,6 +24,7 @@ import dev.sluice.proxy.metrics.BrokerPortMetrics;
 import dev.sluice.proxy.metrics.CertificateMetrics;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.metrics.LogRateLimiter;
+import dev.sluice.proxy.metrics.TrafficTotals;
 import dev.sluice.proxy.metrics.VirtualClusterMetrics;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.VirtualClusterTimers;
@@ -152,6 +153,11 @@ public final class VirtualCluster {
 
   int connectionCount() {
     return generations.connectionCount();
+  }
+
+  /** Reads the traffic meters. Thread-safe. */
+  public TrafficTotals traffic() {
+    return metrics.traffic(connectionCount());
   }
 
   private LimitsConfig limits() {

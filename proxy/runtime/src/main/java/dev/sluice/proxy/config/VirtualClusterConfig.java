@@ -18,6 +18,7 @@ import java.util.Optional;
  * @param filters the filters in request order
  * @param upstreamTls the TLS settings for broker connections, or empty for plaintext
  * @param discoveryProperties the Kafka client properties with which the proxy discovers the brokers
+ * @param source the configuration as the operator wrote it, without secrets
  */
 public record VirtualClusterConfig(
     String name,
@@ -27,7 +28,8 @@ public record VirtualClusterConfig(
     LimitsConfig limits,
     List<FilterConfig> filters,
     Optional<TlsConfig> upstreamTls,
-    Optional<FileReference> discoveryProperties) {
+    Optional<FileReference> discoveryProperties,
+    RedactedSource source) {
 
   /** Creates a configuration without discovery credentials. */
   public VirtualClusterConfig(
@@ -38,7 +40,16 @@ public record VirtualClusterConfig(
       LimitsConfig limits,
       List<FilterConfig> filters,
       Optional<TlsConfig> upstreamTls) {
-    this(name, drain, bootstrapServers, gateways, limits, filters, upstreamTls, Optional.empty());
+    this(
+        name,
+        drain,
+        bootstrapServers,
+        gateways,
+        limits,
+        filters,
+        upstreamTls,
+        Optional.empty(),
+        RedactedSource.NONE);
   }
 
   /** Creates a configuration with a plaintext upstream. */
@@ -88,7 +99,8 @@ public record VirtualClusterConfig(
         limits,
         filters,
         upstreamTls,
-        discoveryProperties);
+        discoveryProperties,
+        source);
   }
 
   /** Returns the maximum duration of a drain. */

@@ -11,6 +11,7 @@ import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
@@ -22,6 +23,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
+import org.apache.kafka.common.protocol.ApiKeys;
 
 /** Records the data path metrics of one virtual cluster. Thread-safe. */
 public final class VirtualClusterMetrics {
@@ -29,20 +31,13 @@ public final class VirtualClusterMetrics {
   /** Higher API keys share the last slot. Kafka 4.4 has fewer than 100. */
   private static final int MAX_API_KEYS = 256;
 
-  private static final Duration[] LATENCY_BUCKETS = {
-    Duration.ofMillis(1),
-    Duration.ofMillis(2),
-    Duration.ofMillis(5),
-    Duration.ofMillis(10),
-    Duration.ofMillis(25),
-    Duration.ofMillis(50),
-    Duration.ofMillis(100),
-    Duration.ofMillis(250),
-    Duration.ofMillis(500),
-    Duration.ofSeconds(1),
-    Duration.ofSeconds(5),
-    Duration.ofSeconds(30),
-  };
+  /** A broker delays these responses until there are records, or until all members have joined. */
+  private static final Set<Integer> DELAYED_APIS =
+      Set.of(
+          (int) ApiKeys.FETCH.id,
+          (int) ApiKeys.SHARE_FETCH.id,
+          (int) ApiKeys.JOIN_GROUP.id,
+          (int) ApiKeys.SYNC_GROUP.id);
 
   private final MeterRegistry registry;
   private final String virtualCluster;
@@ -217,6 +212,33 @@ public final class VirtualClusterMetrics {
     return (int) (requestsStarted.sum() - completed);
   }
 
+  /**
+   * Reads the traffic meters. The latencies are cumulative only in a registry whose histograms are,
+   * such as the Prometheus registry.
+   */
+  public TrafficTotals traffic(int connections) {
+    var latencyCounts = new long[TrafficTotals.LATENCY_BUCKETS.size() + 1];
+    double maxLatencyMs = 0;
+    for (int apiKey = 0; apiKey < MAX_API_KEYS; apiKey++) {
+      var metrics = byApi.get(apiKey);
+      if (metrics != null && !DELAYED_APIS.contains(apiKey)) {
+        var snapshot = metrics.latency.takeSnapshot();
+        var buckets = snapshot.histogramCounts();
+        for (int i = 0; i < latencyCounts.length; i++) {
+          latencyCounts[i] += i < buckets.length ? (long) buckets[i].count() : snapshot.count();
+        }
+        maxLatencyMs = Math.max(maxLatencyMs, snapshot.max(TimeUnit.MILLISECONDS));
+      }
+    }
+    return new TrafficTotals(
+        requestBytes.sum(),
+        responseBytes.sum(),
+        requestsStarted.sum(),
+        Arrays.stream(latencyCounts).boxed().toList(),
+        maxLatencyMs,
+        connections);
+  }
+
   /** Removes all of the virtual cluster's meters from the registry. */
   public void remove() {
     removed = true;
@@ -240,7 +262,7 @@ public final class VirtualClusterMetrics {
         track(
             ProxyMetricDefinitions.LATENCY
                 .newTimer(virtualCluster, api)
-                .serviceLevelObjectives(LATENCY_BUCKETS)
+                .serviceLevelObjectives(TrafficTotals.LATENCY_BUCKETS.toArray(Duration[]::new))
                 .register(registry)));
   }
 

@@ -20,6 +20,7 @@ import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.config.RedactedSource;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.reload.ReloadReport;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
@@ -230,7 +231,8 @@ class AuthenticatedDiscoveryTest {
         new LimitsConfig(LimitsConfig.DEFAULT_MAX_FRAME_SIZE, maxConnections, 100),
         List.of(),
         Optional.empty(),
-        Optional.of(FileReference.read(file)));
+        Optional.of(FileReference.read(file)),
+        RedactedSource.NONE);
   }
 
   private static ProxyFixture start(VirtualClusterConfig config) {
