@@ -6,11 +6,11 @@ import java.util.HexFormat;
  * Escapes the characters with which text could start a new line, control a terminal or change the
  * direction of what follows. The escapes are those of JSON.
  */
-final class LogEscaper {
+public final class LogEscaper {
 
   private LogEscaper() {}
 
-  static String escape(String text) {
+  public static String escape(String text) {
     if (text.codePoints().noneMatch(LogEscaper::isUnsafe)) {
       return text;
     }

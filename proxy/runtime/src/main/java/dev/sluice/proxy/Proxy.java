@@ -5,6 +5,8 @@ import dev.sluice.lifecycle.ProxyState;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.proxy.cluster.CommandRejections;
+import dev.sluice.proxy.cluster.DryRun;
+import dev.sluice.proxy.cluster.DryRunResult;
 import dev.sluice.proxy.cluster.LifecycleListener;
 import dev.sluice.proxy.cluster.RestartMode;
 import dev.sluice.proxy.cluster.RestartOperation;
@@ -250,9 +252,34 @@ public final class Proxy {
                 () -> new RestartOperation(cluster, mode, network.clock()).start()));
   }
 
-  /** Runs an operator command, or rejects it during a take-over or a reload of the cluster. */
+  /** Returns what {@link #drain} would do, or empty if the cluster does not exist. */
+  public Optional<CompletionStage<DryRunResult>> planDrain(String name) {
+    return submitDryRun(name, DryRun::drain);
+  }
+
+  /** Returns what {@link #restart} would do, or empty if the cluster does not exist. */
+  public Optional<CompletionStage<DryRunResult>> planRestart(String name, RestartMode mode) {
+    return submitDryRun(name, dryRun -> dryRun.restart(mode));
+  }
+
+  private Optional<CompletionStage<DryRunResult>> submitDryRun(
+      String name, Function<DryRun, CompletionStage<DryRunResult>> operation) {
+    return submit(
+        name,
+        cluster -> operation.apply(new DryRun(cluster, network)),
+        rejection -> new DryRunResult.Rejected(rejection.reason().message()));
+  }
+
   private Optional<CompletionStage<TransitionResult>> submitCommand(
       String name, Function<VirtualCluster, CompletionStage<TransitionResult>> command) {
+    return submit(name, command, rejection -> rejection);
+  }
+
+  /** Runs an operator command, or rejects it during a take-over or a reload of the cluster. */
+  private <T> Optional<CompletionStage<T>> submit(
+      String name,
+      Function<VirtualCluster, CompletionStage<T>> command,
+      Function<TransitionResult.Rejected, T> onRejected) {
     return clusterManager
         .cluster(name)
         .map(
@@ -261,10 +288,11 @@ public final class Proxy {
                     () -> {
                       if (reloadCoordinator.isSuspended()) {
                         return CompletableFuture.completedFuture(
-                            CommandRejections.takeOverInProgress());
+                            onRejected.apply(CommandRejections.takeOverInProgress()));
                       }
                       return reloadCoordinator.isReloading(name)
-                          ? CompletableFuture.completedFuture(CommandRejections.reloadInProgress())
+                          ? CompletableFuture.completedFuture(
+                              onRejected.apply(CommandRejections.reloadInProgress()))
                           : command.apply(cluster);
                     }));
   }
@@ -281,8 +309,7 @@ public final class Proxy {
 
   /** Returns what {@link #reload} would do, without making changes. */
   public CompletionStage<ReloadReport> planReload(ReloadRequest request) {
-    return controlExecutor.supply(
-        () -> ReloadReport.planned(reloadCoordinator.plan(request), request.policy().strategy()));
+    return controlExecutor.compose(() -> reloadCoordinator.dryRun(request));
   }
 
   /**

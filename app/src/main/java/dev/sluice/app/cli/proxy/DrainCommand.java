@@ -5,6 +5,7 @@ import dev.sluice.app.proxy.api.VirtualClusterJson;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** Implements {@code sluice drain}. */
 @Command(
@@ -13,11 +14,22 @@ import picocli.CommandLine.Mixin;
       "Gracefully close all connections of a virtual cluster and wait for it to stop.",
       "Connections still open after drainTimeout are force-closed, and the exit status is then 1. The virtual cluster stays stopped until you run 'sluice start', change its configuration or restart the proxy."
     },
-    footer = {"", "Examples:", "  sluice drain orders", "  sluice drain orders -o json"})
+    footer = {
+      "",
+      "Examples:",
+      "  sluice drain orders --dry-run",
+      "  sluice drain orders",
+      "  sluice drain orders -o json"
+    })
 public final class DrainCommand implements Callable<Integer> {
 
   private final Terminal terminal;
   @Mixin private final VirtualClusterCommandMixin cluster = new VirtualClusterCommandMixin();
+
+  @Option(
+      names = "--dry-run",
+      description = "Show which clients would be disconnected, without draining.")
+  private boolean dryRun;
 
   public DrainCommand(Terminal terminal) {
     this.terminal = terminal;
@@ -25,6 +37,9 @@ public final class DrainCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
+    if (dryRun) {
+      return cluster.dryRun("drain?dryRun=true", terminal);
+    }
     return cluster.execute(
         new VirtualClusterCommandMixin.Operation(
             "drain", "stopped", DrainCommand::isInProgress, true),

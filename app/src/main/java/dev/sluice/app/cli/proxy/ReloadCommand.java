@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
     description = {
       "Reload the configuration of a running proxy and wait for the result.",
       "With -c, the given file is sent to the proxy and stays in effect until the proxy next reloads its own file. Add --dry-run to preview a file before you install it. Relative paths are resolved against the directory of the proxy's own file. Sending a file requires --token-file, and the file cannot refer to environment variables.",
-      "The exit status is 1 if the configuration was rejected or could not be applied to every virtual cluster."
+      "The exit status is 1 if the configuration was rejected or could not be applied to every virtual cluster, or if a dry run predicts that."
     },
     footer = {
       "",
@@ -45,7 +45,10 @@ public final class ReloadCommand implements Callable<Integer> {
   @Mixin private final ManagementClientOptions management = new ManagementClientOptions();
   @Mixin private final OutputOption output = new OutputOption();
 
-  @Option(names = "--dry-run", description = "Show the planned changes without applying them.")
+  @Option(
+      names = "--dry-run",
+      description =
+          "Show the planned changes and which clients would keep their connections, without applying anything.")
   private boolean dryRun;
 
   @Option(
@@ -73,9 +76,16 @@ public final class ReloadCommand implements Callable<Integer> {
       terminal.out().println(output.serialize(result));
     }
     return switch (result.path("outcome").asText()) {
-      case "applied", "unchanged", "planned" -> ExitStatus.SUCCESS;
+      case "applied", "unchanged" -> ExitStatus.SUCCESS;
+      case "planned" -> wouldFail(result) ? ExitStatus.FAILURE : ExitStatus.SUCCESS;
       default -> ExitStatus.FAILURE;
     };
+  }
+
+  private static boolean wouldFail(JsonNode plan) {
+    return plan.path("virtualClusters")
+        .valueStream()
+        .anyMatch(cluster -> !cluster.path("succeeded").asBoolean(true));
   }
 
   private JsonNode reload(ManagementClient client) throws InterruptedException {

@@ -14,6 +14,8 @@ public final class ReloadTable {
 
   private static final List<String> HEADERS =
       List.of("VIRTUAL CLUSTER", "CHANGE", "OUTCOME", "MODE", "DURATION", "REASON");
+  private static final List<String> PLAN_HEADERS =
+      List.of("VIRTUAL CLUSTER", "CHANGE", "MODE", "REASON");
   private static final String EMPTY_CELL = "-";
 
   private ReloadTable() {}
@@ -33,9 +35,19 @@ public final class ReloadTable {
     var affected =
         clusters.stream().filter(cluster -> !cluster.change().equals("unchanged")).toList();
     if (!affected.isEmpty()) {
-      var rows = new ArrayList<>(List.of(HEADERS));
-      affected.forEach(cluster -> rows.add(row(cluster)));
+      boolean dryRun = result.outcome().equals("planned");
+      var rows = new ArrayList<>(List.of(dryRun ? PLAN_HEADERS : HEADERS));
+      affected.forEach(cluster -> rows.add(dryRun ? planRow(cluster) : row(cluster)));
       lines.addAll(TableFormatter.format(rows));
+    }
+    for (var cluster : affected) {
+      if (cluster.impact() != null) {
+        lines.add("");
+        lines.addAll(ImpactTable.format(cluster.name(), cluster.impact()));
+      }
+    }
+    if (affected.stream().anyMatch(cluster -> cluster.impact() != null)) {
+      lines.add("");
     }
     lines.add(summary(result, affected.size(), clusters.size()));
     return lines;
@@ -71,13 +83,16 @@ public final class ReloadTable {
     return cluster.succeeded() != null && !cluster.succeeded();
   }
 
-  private static List<String> row(ReloadJson.Cluster cluster) {
+  private static List<String> planRow(ReloadJson.Cluster cluster) {
+    return List.of(cluster.name(), cluster.change(), cell(cluster.mode()), cluster.reason());
+  }
 
+  private static List<String> row(ReloadJson.Cluster cluster) {
     return List.of(
         cluster.name(),
         cluster.change(),
         cell(cluster.outcome()),
-        cluster.modes().isEmpty() ? cell(cluster.mode()) : String.join(" or ", cluster.modes()),
+        cell(cluster.mode()),
         cluster.durationMs() == null ? EMPTY_CELL : cluster.durationMs() + "ms",
         hasFailed(cluster) ? cell(cluster.message()) : cluster.reason());
   }

@@ -31,12 +31,20 @@ public final class RestartCommand implements Callable<Integer> {
           "Also close client connections gracefully, one node at a time for each client. Clients can reconnect immediately.")
   private boolean closeConnections;
 
+  @Option(
+      names = "--dry-run",
+      description = "Show which clients would keep their connections, without restarting.")
+  private boolean dryRun;
+
   public RestartCommand(Terminal terminal) {
     this.terminal = terminal;
   }
 
   @Override
   public Integer call() throws InterruptedException {
+    if (dryRun) {
+      return cluster.dryRun("restart?dryRun=true&closeConnections=" + closeConnections, terminal);
+    }
     var path = closeConnections ? "restart?closeConnections=true" : "restart";
     return cluster.execute(
         new VirtualClusterCommandMixin.Operation(

@@ -12,6 +12,7 @@ import dev.sluice.app.console.ProgressLine;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.api.DrainJson;
+import dev.sluice.app.proxy.api.ImpactJson;
 import dev.sluice.app.proxy.api.VirtualClusterJson;
 import java.time.Duration;
 import java.time.Instant;
@@ -57,7 +58,7 @@ final class VirtualClusterCommandMixin {
 
   /** Submits the operation, waits for it, prints the result and returns the exit status. */
   int execute(Operation operation, Terminal terminal) throws InterruptedException {
-    var path = "/api/v1/virtual-clusters/" + PathEncoder.encode(name);
+    var path = clusterPath();
     JsonNode before;
     JsonNode status;
     try (var client = management.createClient(terminal)) {
@@ -72,6 +73,30 @@ final class VirtualClusterCommandMixin {
       failIfForceClosed(parse(before).lastDrain(), parse(status).lastDrain());
     }
     return ExitStatus.SUCCESS;
+  }
+
+  /**
+   * Prints what an operation would do to the clients.
+   *
+   * @param operation the last path segment, including a query that requests a dry run
+   */
+  int dryRun(String operation, Terminal terminal) throws InterruptedException {
+    JsonNode impact;
+    try (var client = management.createClient(terminal)) {
+      impact = client.post(clusterPath() + "/" + operation);
+    }
+    if (output.format() == OutputOption.Format.table) {
+      ImpactTable.format(name, Json.fromTree(impact, ImpactJson.class))
+          .forEach(terminal.out()::println);
+      terminal.out().println("Dry run; nothing was changed.");
+    } else {
+      terminal.out().println(output.serialize(impact));
+    }
+    return ExitStatus.SUCCESS;
+  }
+
+  private String clusterPath() {
+    return "/api/v1/virtual-clusters/" + PathEncoder.encode(name);
   }
 
   private void failIfForceClosed(

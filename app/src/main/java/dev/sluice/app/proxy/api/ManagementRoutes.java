@@ -5,6 +5,7 @@ import dev.sluice.app.http.Json;
 import dev.sluice.app.http.ManagementAuthorizer;
 import dev.sluice.app.http.Probes;
 import dev.sluice.app.http.ProblemException;
+import dev.sluice.app.http.QueryFlags;
 import dev.sluice.app.proxy.config.ManagementConfig;
 import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.lifecycle.Readiness;
@@ -211,6 +212,7 @@ final class ManagementRoutes {
   }
 
   private void stop(Context ctx) {
+    QueryFlags.parse(ctx); // There is no dry run, so a request for one must not stop the proxy.
     proxy.stop("requested through the management API");
     ctx.status(202);
     respond(ctx, new ShutdownJson(shutdownTimeout.toString()));

@@ -15,6 +15,7 @@ import dev.sluice.lifecycle.reload.ClusterOutcome;
 import dev.sluice.lifecycle.reload.ClusterOutcome.RolledBack;
 import dev.sluice.lifecycle.reload.ClusterOutcome.Switched;
 import dev.sluice.lifecycle.reload.ConfigSection;
+import dev.sluice.proxy.cluster.DryRunResult;
 import dev.sluice.proxy.drain.DrainReport;
 import dev.sluice.proxy.reload.ReloadReport.ClusterReport;
 import java.time.Instant;
@@ -62,25 +63,32 @@ public record ReloadJson(
   /**
    * The change to one virtual cluster and, unless this is a dry run, its outcome.
    *
-   * @param modes the possible switch modes in a dry run
+   * @param succeeded in a dry run, false if the change would fail and absent otherwise
    * @param connections the previous generation's connections, by outcome
+   * @param impact in a dry run, what would happen to the open connections
    */
   public record Cluster(
       String name,
       String change,
       @JsonInclude(Include.NON_EMPTY) List<String> changedSections,
       String reason,
-      @JsonInclude(Include.NON_EMPTY) List<String> modes,
       @Nullable String outcome,
       @Nullable Boolean succeeded,
       @Nullable String mode,
       @Nullable String message,
       @Nullable Long durationMs,
-      @JsonInclude(Include.NON_EMPTY) Map<String, Integer> connections) {
+      @JsonInclude(Include.NON_EMPTY) Map<String, Integer> connections,
+      @Nullable ImpactJson impact) {
 
     static Cluster of(ClusterReport cluster) {
       var change = cluster.change();
       var outcome = cluster.outcome();
+      var dryRun = cluster.dryRun().orElse(null);
+      var planned =
+          Optional.ofNullable(dryRun instanceof DryRunResult.Planned value ? value : null);
+      var failure =
+          Optional.ofNullable(
+              dryRun instanceof DryRunResult.Rejected(var message) ? message : null);
       return new Cluster(
           change.name(),
           change.kind(),
@@ -88,13 +96,17 @@ public record ReloadJson(
               ? changed.changedSections().stream().map(ConfigSection::label).toList()
               : List.of(),
           change.message(),
-          cluster.modes().stream().map(SwitchMode::label).toList(),
           outcome.map(ClusterOutcome::label).orElse(null),
-          outcome.map(ClusterOutcome::succeeded).orElse(null),
-          outcome.flatMap(Cluster::switchMode).map(SwitchMode::label).orElse(null),
-          outcome.map(ClusterOutcome::message).orElse(null),
+          outcome.map(ClusterOutcome::succeeded).or(() -> failure.map(_ -> false)).orElse(null),
+          outcome
+              .flatMap(Cluster::switchMode)
+              .or(() -> planned.flatMap(DryRunResult.Planned::mode))
+              .map(SwitchMode::label)
+              .orElse(null),
+          outcome.map(ClusterOutcome::message).or(() -> failure).orElse(null),
           outcome.isPresent() ? cluster.duration().toMillis() : null,
-          cluster.drain().map(Cluster::countConnections).orElse(Map.of()));
+          cluster.drain().map(Cluster::countConnections).orElse(Map.of()),
+          planned.map(DryRunResult.Planned::impact).map(ImpactJson::of).orElse(null));
     }
 
     private static Optional<SwitchMode> switchMode(ClusterOutcome outcome) {

@@ -4,7 +4,7 @@ import dev.sluice.app.config.FileReadResult;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.http.ManagementAuthorizer;
 import dev.sluice.app.http.ProblemException;
-import dev.sluice.app.http.QueryFlag;
+import dev.sluice.app.http.QueryFlags;
 import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.app.proxy.reload.ReloadResult;
 import io.javalin.config.RoutesConfig;
@@ -34,7 +34,7 @@ final class ReloadRoutes {
   /** A slower reload gets a 202 response with a location to poll. */
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(20);
 
-  private static final QueryFlag DRY_RUN = new QueryFlag("dryRun");
+  static final String DRY_RUN = "dryRun";
   private static final String TRIGGER = "management API";
   private static final String JSON = "application/json";
   private static final String YAML = "application/yaml";
@@ -67,7 +67,12 @@ final class ReloadRoutes {
   private void reload(Context ctx) {
     var submission = submit(ctx);
     var result = await(submission.result());
-    if (result.isEmpty()) {
+    if (result.isEmpty() && submission.number() == 0) {
+      throw new ProblemException(
+          504,
+          "Gateway Timeout",
+          "The dry run timed out. Check that the bootstrap servers' host names can be resolved.");
+    } else if (result.isEmpty()) {
       ctx.status(202).header("Location", RELOADS_PATH + submission.number());
       respond(ctx, new RunningReload(submission.number()));
     } else if (result.get().succeeded()) {
@@ -84,7 +89,7 @@ final class ReloadRoutes {
   }
 
   private ConfigReloader.Submission submit(Context ctx) {
-    boolean dryRun = DRY_RUN.isSet(ctx);
+    boolean dryRun = QueryFlags.parse(ctx, DRY_RUN).contains(DRY_RUN);
     if (ctx.contentLength() <= 0) {
       return dryRun ? reloader.planFile(TRIGGER) : reloader.reloadFile(TRIGGER);
     }

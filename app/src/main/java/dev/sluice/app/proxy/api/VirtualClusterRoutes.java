@@ -1,11 +1,14 @@
 package dev.sluice.app.proxy.api;
 
+import static dev.sluice.app.proxy.api.ReloadRoutes.DRY_RUN;
+
 import dev.sluice.app.http.ProblemException;
-import dev.sluice.app.http.QueryFlag;
+import dev.sluice.app.http.QueryFlags;
 import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.lifecycle.TransitionReason;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.proxy.Proxy;
+import dev.sluice.proxy.cluster.DryRunResult;
 import dev.sluice.proxy.cluster.RestartMode;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import io.javalin.config.RoutesConfig;
@@ -24,9 +27,9 @@ import java.util.concurrent.TimeoutException;
 final class VirtualClusterRoutes {
 
   /** Maximum wait for the first transition. A restart prepares a new generation before it. */
-  private static final Duration TRANSITION_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration TRANSITION_TIMEOUT = Duration.ofSeconds(15);
 
-  private static final QueryFlag CLOSE_CONNECTIONS = new QueryFlag("closeConnections");
+  private static final String CLOSE_CONNECTIONS = "closeConnections";
 
   private final Proxy proxy;
 
@@ -35,8 +38,8 @@ final class VirtualClusterRoutes {
   }
 
   /** Submits an operation, returning empty if the virtual cluster does not exist. */
-  private interface Operation {
-    Optional<CompletionStage<TransitionResult>> submit(String name);
+  private interface Operation<T> {
+    Optional<CompletionStage<T>> submit(String name);
   }
 
   /**
@@ -45,19 +48,50 @@ final class VirtualClusterRoutes {
    * @param clusterPath the path template of a virtual cluster, containing {@code {name}}
    */
   void register(RoutesConfig routes, String clusterPath) {
-    routes.post(clusterPath + "/retry", ctx -> execute(ctx, proxy::retry));
-    routes.post(clusterPath + "/drain", ctx -> execute(ctx, proxy::drain));
-    routes.post(clusterPath + "/start", ctx -> execute(ctx, proxy::start));
+    routes.post(clusterPath + "/retry", ctx -> executeWithoutFlags(ctx, proxy::retry));
+    routes.post(clusterPath + "/drain", this::drain);
+    routes.post(clusterPath + "/start", ctx -> executeWithoutFlags(ctx, proxy::start));
     routes.post(clusterPath + "/restart", this::restart);
   }
 
-  private void restart(Context ctx) {
-    var mode =
-        CLOSE_CONNECTIONS.isSet(ctx) ? RestartMode.CLOSE_CONNECTIONS : RestartMode.KEEP_CONNECTIONS;
-    execute(ctx, name -> proxy.restart(name, mode));
+  private void drain(Context ctx) {
+    if (QueryFlags.parse(ctx, DRY_RUN).contains(DRY_RUN)) {
+      dryRun(ctx, proxy::planDrain);
+    } else {
+      execute(ctx, proxy::drain);
+    }
   }
 
-  private void execute(Context ctx, Operation operation) {
+  private void restart(Context ctx) {
+    var flags = QueryFlags.parse(ctx, CLOSE_CONNECTIONS, DRY_RUN);
+    var mode =
+        flags.contains(CLOSE_CONNECTIONS)
+            ? RestartMode.CLOSE_CONNECTIONS
+            : RestartMode.KEEP_CONNECTIONS;
+    if (flags.contains(DRY_RUN)) {
+      dryRun(ctx, name -> proxy.planRestart(name, mode));
+    } else {
+      execute(ctx, name -> proxy.restart(name, mode));
+    }
+  }
+
+  private void dryRun(Context ctx, Operation<DryRunResult> operation) {
+    var name = ctx.pathParam("name");
+    switch (await(operation.submit(name).orElseThrow(() -> notFound(name)))) {
+      case DryRunResult.Planned(_, var impact) ->
+          ManagementRoutes.respond(ctx, ImpactJson.of(impact));
+      case DryRunResult.Rejected(var message) ->
+          throw new ProblemException(409, "Conflict", name + ": " + message);
+    }
+  }
+
+  /** A caller that expects a dry run here must not start the real operation. */
+  private void executeWithoutFlags(Context ctx, Operation<TransitionResult> operation) {
+    QueryFlags.parse(ctx);
+    execute(ctx, operation);
+  }
+
+  private void execute(Context ctx, Operation<TransitionResult> operation) {
     var name = ctx.pathParam("name");
     var result = await(operation.submit(name).orElseThrow(() -> notFound(name)));
     if (result.reason().code() == TransitionReason.Code.PREPARE_FAILED_NEXT_GENERATION) {
@@ -95,7 +129,7 @@ final class VirtualClusterRoutes {
             + ".");
   }
 
-  private static TransitionResult await(CompletionStage<TransitionResult> future) {
+  private static <T> T await(CompletionStage<T> future) {
     try {
       return future.toCompletableFuture().get(TRANSITION_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException e) {

@@ -42,15 +42,28 @@ class ReloadTableTest {
   }
 
   @Test
-  void shouldPrintPlannedModesAndRejectionDetail() throws IOException {
+  void shouldPrintPlannedImpactAndRejectionDetail() throws IOException {
     assertThat(
             format(
                 """
                 {"outcome":"planned","durationMs":1,"source":"next.yaml","virtualClusters":[
                  {"name":"orders","change":"changed","reason":"Changed upstream addresses.",
-                  "modes":["in_place","drain"]}]}
+                  "mode":"in_place",
+                  "impact":{"connections":{"keep":4,"reconnect":2,"disconnect":0},"omittedClients":1,"clients":[
+                   {"clientId":"a\\u001b[2J","principal":"alice","connections":2,"effect":"reconnect","reason":"r"}]}}]}
                 """))
-        .contains("in_place or drain");
+        .isEqualTo(
+            """
+            VIRTUAL CLUSTER  CHANGE   MODE      REASON
+            orders           changed  in_place  Changed upstream addresses.
+
+            Of 6 connections to orders, 4 would stay open, 2 would reconnect and 0 would be disconnected:
+            CLIENT ID   PRINCIPAL  SOFTWARE  CONNECTIONS  EFFECT     REASON
+            a\\u001b[2J  alice      -         2            reconnect  r
+            ... and 1 more client. Run 'sluice connections orders' to list all connections.
+
+            Reload planned: 1 of 1 virtual cluster affected, 1ms, from next.yaml.\
+            """);
     assertThat(format("{\"outcome\":\"invalid\",\"detail\":\"No changes were made.\"}"))
         .isEqualTo("No changes were made.");
   }

@@ -180,6 +180,29 @@ class ManagementServerTest {
   }
 
   @Test
+  void shouldChangeNothingWhenDryRunIsRequested() throws Exception {
+    var orders = "/api/v1/virtual-clusters/orders/";
+    for (var operation :
+        List.of("drain?dryRun=true", "restart?closeConnections=true&dryRun=true")) {
+      assertThat(json(post(orders + operation)).at("/connections/disconnect").isInt()).isTrue();
+    }
+    for (var path :
+        List.of(
+            orders + "drain?dryrun=true",
+            orders + "drain?dryRun",
+            orders + "drain?dryRun=false&dryRun=true",
+            "/api/v1/virtual-clusters/payments/retry?dryRun=true",
+            "/api/v1/stop?dryRun=true")) {
+      assertThat(post(path).statusCode()).as(path).isEqualTo(400);
+    }
+    assertThat(post("/api/v1/virtual-clusters/payments/drain?dryRun=true").statusCode())
+        .isEqualTo(409);
+
+    assertThat(clusterStatus("orders").at("/state").asText()).isEqualTo("serving");
+    assertThat(clusterStatus("orders").at("/generation").asInt()).isEqualTo(1);
+  }
+
+  @Test
   void shouldReturnConflictWhenStateIsInvalid() throws Exception {
     for (var operation : List.of("payments/drain", "payments/restart", "orders/start")) {
       var response = post("/api/v1/virtual-clusters/" + operation);

@@ -113,7 +113,8 @@ class ReloadRoutesTest {
     var result = json(post("?dryRun=true"));
 
     assertThat(result.at("/outcome").asText()).isEqualTo("planned");
-    assertThat(result.at("/virtualClusters/0/modes/0").asText()).isEqualTo("in_place");
+    assertThat(result.at("/virtualClusters/0/mode").asText()).isEqualTo("in_place");
+    assertThat(result.findValues("impact")).hasSize(2);
     assertThat(result.findValuesAsText("change")).containsExactly("changed", "removed", "added");
     assertThat(states()).isEqualTo("serving serving");
     assertThat(generation("orders")).isEqualTo(1);

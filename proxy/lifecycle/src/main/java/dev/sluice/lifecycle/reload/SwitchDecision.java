@@ -2,11 +2,9 @@ package dev.sluice.lifecycle.reload;
 
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import java.util.Collections;
-import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The switch mode chosen for a cluster and the reason for it.
@@ -61,15 +59,6 @@ public record SwitchDecision(SwitchMode mode, Reason reason, Set<ConfigSection> 
             .filter(section -> section.minimumMode() == mode)
             .collect(Collectors.toSet());
     return new SwitchDecision(mode, Reason.CHANGED_SECTIONS, decidingSections);
-  }
-
-  /** Returns the modes that are possible before the upstream cluster ID is known. */
-  public static List<SwitchMode> possibleModes(
-      Set<ConfigSection> changed, ReloadStrategy strategy) {
-    return Stream.of(UpstreamClusterMatch.SAME, UpstreamClusterMatch.OTHER)
-        .map(upstream -> of(changed, upstream, strategy).mode())
-        .distinct()
-        .toList();
   }
 
   /** Returns a human-readable reason. */

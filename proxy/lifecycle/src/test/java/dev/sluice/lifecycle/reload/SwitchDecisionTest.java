@@ -101,19 +101,4 @@ class SwitchDecisionTest {
         upstream,
         ReloadStrategy.LEAST_DISRUPTIVE);
   }
-
-  @Test
-  void shouldListPossibleModesBeforeClusterIdIsKnown() {
-    assertThat(
-            SwitchDecision.possibleModes(
-                Set.of(ConfigSection.UPSTREAM_ADDRESSES, ConfigSection.GATEWAYS),
-                ReloadStrategy.LEAST_DISRUPTIVE))
-        .containsExactly(SwitchMode.HANDOVER, SwitchMode.DRAIN);
-    assertThat(
-            SwitchDecision.possibleModes(
-                Set.of(ConfigSection.LIMITS), ReloadStrategy.LEAST_DISRUPTIVE))
-        .containsExactly(SwitchMode.IN_PLACE);
-    assertThat(SwitchDecision.possibleModes(Set.of(ConfigSection.LIMITS), ReloadStrategy.DRAIN))
-        .containsExactly(SwitchMode.DRAIN);
-  }
 }

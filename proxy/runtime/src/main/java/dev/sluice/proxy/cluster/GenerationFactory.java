@@ -64,6 +64,7 @@ final class GenerationFactory {
   private final Optional<Generation> serving;
   private final ListenerManager listenerManager;
   private final ProxyContext network;
+  private final boolean dryRun;
   private final Promise<Generation> promise;
   private Stage stage = Stage.PREPARING;
   private boolean cancelled;
@@ -76,7 +77,8 @@ final class GenerationFactory {
       ClusterResources cluster,
       Optional<Generation> serving,
       ListenerManager listenerManager,
-      ProxyContext network) {
+      ProxyContext network,
+      boolean dryRun) {
     this.number = number;
     this.config = config;
     this.gateways = gateways;
@@ -84,6 +86,7 @@ final class GenerationFactory {
     this.serving = serving;
     this.listenerManager = listenerManager;
     this.network = network;
+    this.dryRun = dryRun;
     this.promise = network.controlExecutor().newPromise();
   }
 
@@ -104,13 +107,43 @@ final class GenerationFactory {
       ListenerManager listenerManager,
       ProxyContext network) {
     var factory =
-        new GenerationFactory(number, config, gateways, cluster, serving, listenerManager, network);
-    var timeout =
-        config.discoveryProperties().isPresent()
-            ? AUTHENTICATED_DISCOVERY_TIMEOUT
-            : DISCOVERY_TIMEOUT;
-    factory.resolveBootstrapServers(serving.isPresent() || takingOver ? timeout : Duration.ZERO);
+        new GenerationFactory(
+            number, config, gateways, cluster, serving, listenerManager, network, false);
+    factory.resolveBootstrapServers(
+        serving.isPresent() || takingOver ? discoveryTimeout(config) : Duration.ZERO);
     return factory;
+  }
+
+  /**
+   * Initializes a generation that has no filters and holds no ports. It must never accept clients,
+   * and the caller must release it.
+   */
+  static Future<Generation> dryRun(
+      int number,
+      VirtualClusterConfig config,
+      ClusterResources cluster,
+      Generation serving,
+      ListenerManager listenerManager,
+      ProxyContext network) {
+    var gateways = config.gateways().stream().map(NodeAddressMapping::new).toList();
+    var factory =
+        new GenerationFactory(
+            number,
+            config,
+            gateways,
+            cluster,
+            Optional.of(serving),
+            listenerManager,
+            network,
+            true);
+    factory.resolveBootstrapServers(discoveryTimeout(config));
+    return factory.future();
+  }
+
+  private static Duration discoveryTimeout(VirtualClusterConfig config) {
+    return config.discoveryProperties().isPresent()
+        ? AUTHENTICATED_DISCOVERY_TIMEOUT
+        : DISCOVERY_TIMEOUT;
   }
 
   /** Returns the result. A failed initialization releases what it had acquired. */
@@ -187,33 +220,37 @@ final class GenerationFactory {
     var upstream =
         new UpstreamCluster(
             config,
-            gateways,
+            dryRun ? List.of() : gateways, // Discovery would assign and log their ports.
             tlsContexts,
             credentials,
             network,
             cluster.metrics()::recordLimitReached);
-    FilterChainFactory.create(number, config, upstream, network)
-        .addListener(
-            (Future<FilterChain> future) -> {
-              if (continueOrFail(future)) {
-                closeOnFailure(future.getNow(), upstream);
-                var context =
-                    new SharedConnectionContext(
-                        number,
-                        config,
-                        gateways,
-                        tlsContexts,
-                        future.getNow(),
-                        upstream,
-                        network,
-                        cluster.metrics(),
-                        cluster.memory(),
-                        cluster.logLimiter());
-                resolveEndpoints(context, discoveryTimeout);
-              } else if (future.isSuccess()) {
-                future.getNow().close();
-              }
-            });
+    // Creating a filter may have side effects, such as opening a file.
+    var filters =
+        dryRun
+            ? network.controlExecutor().newSucceededFuture(FilterChain.empty())
+            : FilterChainFactory.create(number, config, upstream, network);
+    filters.addListener(
+        (Future<FilterChain> future) -> {
+          if (continueOrFail(future)) {
+            closeOnFailure(future.getNow(), upstream);
+            var context =
+                new SharedConnectionContext(
+                    number,
+                    config,
+                    gateways,
+                    tlsContexts,
+                    future.getNow(),
+                    upstream,
+                    network,
+                    cluster.metrics(),
+                    cluster.memory(),
+                    cluster.logLimiter());
+            resolveEndpoints(context, discoveryTimeout);
+          } else if (future.isSuccess()) {
+            future.getNow().close();
+          }
+        });
   }
 
   private void closeOnFailure(FilterChain filters, UpstreamCluster upstream) {
@@ -273,7 +310,7 @@ final class GenerationFactory {
       SharedConnectionContext context, GatewayEndpoints endpoints, Duration discoveryTimeout) {
     stage = Stage.BINDING;
     listenerManager
-        .acquire(endpoints.all())
+        .acquire(dryRun ? List.of() : endpoints.all())
         .addListener(
             (Future<Set<ListenerKey>> future) -> {
               if (future.isSuccess()) {

@@ -125,8 +125,6 @@ public final class GenerationManager {
    * @param serving the generation that is serving meanwhile, if any
    */
   void prepare(int generation, int attempt, Optional<Generation> serving) {
-    var cluster =
-        new GenerationFactory.ClusterResources(metrics, memory, logLimiter, connectionLimiter);
     var config = config(generation);
     var previous = Optional.ofNullable(inherited);
     var gateways =
@@ -143,7 +141,7 @@ public final class GenerationManager {
             generation,
             config,
             gateways,
-            cluster,
+            clusterResources(),
             serving,
             previous.isPresent(),
             listenerManager,
@@ -160,6 +158,17 @@ public final class GenerationManager {
               }
               cancelled.remove(factory);
             });
+  }
+
+  /** See {@link GenerationFactory#dryRun}. */
+  Future<Generation> prepareDryRun(
+      int generation, VirtualClusterConfig config, Generation serving) {
+    return GenerationFactory.dryRun(
+        generation, config, clusterResources(), serving, listenerManager, network);
+  }
+
+  private GenerationFactory.ClusterResources clusterResources() {
+    return new GenerationFactory.ClusterResources(metrics, memory, logLimiter, connectionLimiter);
   }
 
   private void onInitializationComplete(Future<Generation> future, int generation, int attempt) {

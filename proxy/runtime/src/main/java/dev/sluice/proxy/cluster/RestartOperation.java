@@ -3,13 +3,14 @@ package dev.sluice.proxy.cluster;
 import dev.sluice.lifecycle.LifecycleEvent;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterLifecycle;
+import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Fallback;
 import dev.sluice.lifecycle.VirtualClusterState.GenerationChange;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
-import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.proxy.connection.UpstreamReconnectPolicy;
 import java.time.Clock;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -32,11 +33,9 @@ public final class RestartOperation {
    * @return the result of the switch, a rejection, or the result of the failed preparation
    */
   public CompletionStage<TransitionResult> start() {
-    var state = cluster.state();
-    if (!(state instanceof Serving)) {
-      return CompletableFuture.completedFuture(
-          CommandRejections.invalidState(
-              state, "Cannot restart a virtual cluster that is " + state.kind().label() + "."));
+    var rejection = checkState(cluster.state());
+    if (rejection.isPresent()) {
+      return CompletableFuture.completedFuture(rejection.get());
     }
     var submission = cluster.submit(cluster.config());
     if (submission.result() instanceof TransitionResult.Rejected) {
@@ -49,6 +48,18 @@ public final class RestartOperation {
         .thenApply(lifecycle -> switchIfReady(lifecycle, nextGeneration));
   }
 
+  /** Returns the rejection of a restart in the given state, if it is not possible. */
+  static Optional<TransitionResult.Rejected> checkState(VirtualClusterState state) {
+    if (!(state instanceof Serving)) {
+      return Optional.of(
+          CommandRejections.invalidState(
+              state, "Cannot restart a virtual cluster that is " + state.kind().label() + "."));
+    }
+    return state.isReloading()
+        ? Optional.of(CommandRejections.reloadInProgress())
+        : Optional.empty();
+  }
+
   private TransitionResult switchIfReady(VirtualClusterLifecycle lifecycle, int nextGeneration) {
     if (!hasChange(lifecycle, new GenerationChange.Ready(nextGeneration))) {
       return new TransitionResult.Updated(lifecycle.state(), List.of(), lifecycle.reason());
@@ -57,15 +68,10 @@ public final class RestartOperation {
         .generations()
         .get(nextGeneration)
         .setReconnectPolicy(UpstreamReconnectPolicy.WHEN_POSSIBLE);
-    var switchMode =
-        switch (mode) {
-          case KEEP_CONNECTIONS -> SwitchMode.IN_PLACE;
-          case CLOSE_CONNECTIONS -> SwitchMode.HANDOVER;
-        };
     var deadline = clock.instant().plus(cluster.config().drainTimeout());
     return cluster.handle(
         new LifecycleEvent.SwitchRequested(
-            nextGeneration, switchMode, Fallback.ROLL_BACK, deadline));
+            nextGeneration, mode.switchMode(), Fallback.ROLL_BACK, deadline));
   }
 
   private static boolean hasChange(VirtualClusterLifecycle lifecycle, GenerationChange change) {

@@ -272,6 +272,30 @@ public final class ClientConnection {
   }
 
   /**
+   * Predicts whether another generation would close this connection, whatever the switch mode,
+   * because of its gateways or trust settings.
+   */
+  public Optional<ConnectionImpact> previewAccess(TrustPolicy policy) {
+    var untrusted = checkClient(policy);
+    if (untrusted.isPresent()) {
+      return Optional.of(
+          ConnectionImpact.disconnect("the client is not trusted: " + untrusted.get()));
+    }
+    if (policy.endpoints().successorOf(endpoint).isEmpty()) {
+      return Optional.of(ConnectionImpact.disconnect(endpoint.gateway() + " is removed"));
+    }
+    return checkBroker(policy)
+        .map(problem -> ConnectionImpact.disconnect("the broker is not trusted: " + problem));
+  }
+
+  /** Predicts the result of {@link #switchTo}, assuming that the brokers respond in time. */
+  public ConnectionImpact previewSwitch(SharedConnectionContext next) {
+    return generationSwitch.losesSaslSession(next)
+        ? ConnectionImpact.reconnect("the SASL session cannot move to a new broker connection")
+        : ConnectionImpact.KEPT;
+  }
+
+  /**
    * Closes the connection without waiting for in-flight requests, discarding unwritten responses
    * and canceling any generation switch. Thread-safe: the close runs later on the event loop.
    *

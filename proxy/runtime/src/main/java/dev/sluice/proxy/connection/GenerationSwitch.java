@@ -129,17 +129,24 @@ final class GenerationSwitch {
       return;
     }
     var gateway = next.context().matchingGateway(state.gateway());
-    boolean reconnects = requiresReconnect(next);
-    if (gateway == null || (reconnects && clientInfo.hasAuthenticated())) {
+    if (gateway == null || losesSaslSession(next.context())) {
       fallBackToDrain(options);
       return;
     }
+    boolean reconnects = requiresReconnect(next);
     var newPlan = new PlannedSwitch(next, gateway, reconnects, null);
     if (reconnects) {
       connect(newPlan, options);
     } else {
       quiesceForSwitch(newPlan, options);
     }
+  }
+
+  /** Returns whether a switch would replace the broker connection on which the client logged in. */
+  boolean losesSaslSession(SharedConnectionContext next) {
+    return clientInfo.hasAuthenticated()
+        && canReconnect()
+        && !next.hasSameUpstreamSettings(state.context());
   }
 
   private boolean isQuiescingToClose() {
@@ -248,12 +255,17 @@ final class GenerationSwitch {
   }
 
   /**
-   * Returns whether the switch needs a new upstream connection. A share consumer always keeps its
-   * connection, because the broker would otherwise release its acquired records. This is safe
-   * because the Kafka cluster is the same.
+   * Returns whether there is an upstream connection that may be replaced. A share consumer always
+   * keeps its connection, because the broker would otherwise release its acquired records. This is
+   * safe because the Kafka cluster is the same.
    */
+  private boolean canReconnect() {
+    return broker.isConnected() && !clientInfo.isShareConsumer();
+  }
+
+  /** Returns whether the switch needs a new upstream connection. */
   private boolean requiresReconnect(Target next) {
-    if (!broker.isConnected() || clientInfo.isShareConsumer()) {
+    if (!canReconnect()) {
       return false;
     }
     if (!next.context().hasSameUpstreamSettings(state.context())) {

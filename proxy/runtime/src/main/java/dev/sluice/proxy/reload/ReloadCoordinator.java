@@ -3,6 +3,8 @@ package dev.sluice.proxy.reload;
 import dev.sluice.lifecycle.LifecycleEvent;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterLifecycle;
+import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.lifecycle.reload.ClusterChange;
 import dev.sluice.lifecycle.reload.ConfigFingerprint;
 import dev.sluice.lifecycle.reload.ReloadEvent;
 import dev.sluice.lifecycle.reload.ReloadEventMapper;
@@ -10,16 +12,21 @@ import dev.sluice.lifecycle.reload.ReloadPlan;
 import dev.sluice.lifecycle.reload.ReloadPlanner;
 import dev.sluice.lifecycle.reload.ReloadQueue;
 import dev.sluice.lifecycle.reload.RunningCluster;
+import dev.sluice.proxy.cluster.DryRun;
+import dev.sluice.proxy.cluster.DryRunResult;
 import dev.sluice.proxy.cluster.ReloadHooks;
 import dev.sluice.proxy.cluster.VirtualCluster;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.config.ConfigFingerprinter;
+import dev.sluice.proxy.connection.ConnectionImpact;
 import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.proxy.reload.ReloadReport.ClusterReport;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -90,8 +97,58 @@ public final class ReloadCoordinator implements ReloadHooks {
     return suspended || aborting;
   }
 
+  /** Returns the plan for a request and its impact on clients, without making changes. */
+  public CompletionStage<ReloadReport> dryRun(ReloadRequest request) {
+    var plan = plan(request);
+    var reports = plan.changes().stream().map(change -> dryRun(request, plan, change)).toList();
+    return CompletableFuture.allOf(reports.toArray(CompletableFuture<?>[]::new))
+        .thenApply(
+            _ ->
+                ReloadReport.planned(
+                    plan, reports.stream().map(CompletableFuture::resultNow).toList()));
+  }
+
+  private CompletableFuture<ClusterReport> dryRun(
+      ReloadRequest request, ReloadPlan plan, ClusterChange change) {
+    var cluster = clusterManager.cluster(change.name()).orElse(null);
+    CompletionStage<DryRunResult> result = null;
+    if (plan.rejectionReason().isPresent() && !(change instanceof ClusterChange.Unchanged)) {
+      result =
+          CompletableFuture.completedFuture(
+              new DryRunResult.Rejected(plan.rejectionReason().get()));
+    } else if (cluster != null && change instanceof ClusterChange.Removed) {
+      result = new DryRun(cluster, network).stop(impactOfRemoval(change.name(), plan));
+    } else if (cluster != null
+        && change instanceof ClusterChange.Changed changed
+        && cluster.state() instanceof VirtualClusterState.Serving) {
+      var config =
+          request.virtualClusters().stream()
+              .filter(candidate -> candidate.name().equals(change.name()))
+              .findFirst()
+              .orElseThrow();
+      result =
+          new DryRun(cluster, network)
+              .reload(config, changed.changedSections(), request.policy().strategy());
+    }
+    return result == null
+        ? CompletableFuture.completedFuture(ClusterReport.planned(change, Optional.empty()))
+        : result
+            .thenApply(value -> ClusterReport.planned(change, Optional.of(value)))
+            .toCompletableFuture();
+  }
+
+  private static ConnectionImpact impactOfRemoval(String name, ReloadPlan plan) {
+    for (var change : plan.changes()) {
+      if (change instanceof ClusterChange.Added added
+          && added.renamedFrom().equals(Optional.of(name))) {
+        return ConnectionImpact.reconnect("the virtual cluster is renamed to " + added.name());
+      }
+    }
+    return ConnectionImpact.disconnect("the virtual cluster is removed");
+  }
+
   /** Compares the request with the running virtual clusters. */
-  public ReloadPlan plan(ReloadRequest request) {
+  private ReloadPlan plan(ReloadRequest request) {
     SortedMap<String, ConfigFingerprint> fingerprints = new TreeMap<>();
     request
         .virtualClusters()

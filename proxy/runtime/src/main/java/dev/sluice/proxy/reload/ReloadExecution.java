@@ -263,7 +263,7 @@ final class ReloadExecution {
   private ClusterReport report(ClusterChange change) {
     var name = change.name();
     return new ClusterReport(
-        change, state.outcome(name), duration(name), drainReport(name), List.of());
+        change, state.outcome(name), duration(name), drainReport(name), Optional.empty());
   }
 
   /** Returns the last drain report if that drain started during this reload. */

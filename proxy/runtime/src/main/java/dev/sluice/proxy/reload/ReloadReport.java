@@ -1,12 +1,9 @@
 package dev.sluice.proxy.reload;
 
-import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.lifecycle.reload.ClusterChange;
-import dev.sluice.lifecycle.reload.ClusterChange.Changed;
 import dev.sluice.lifecycle.reload.ClusterOutcome;
 import dev.sluice.lifecycle.reload.ReloadPlan;
-import dev.sluice.lifecycle.reload.ReloadStrategy;
-import dev.sluice.lifecycle.reload.SwitchDecision;
+import dev.sluice.proxy.cluster.DryRunResult;
 import dev.sluice.proxy.drain.DrainReport;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -53,34 +50,30 @@ public record ReloadReport(
    * @param outcome the outcome, or empty if nothing was done
    * @param duration the time from the first action to the outcome
    * @param drain the result for the previous generation's connections
-   * @param modes in a dry run, the possible switch modes, most likely first
+   * @param dryRun in a dry run, the prediction for a removed cluster or a changed one that is
+   *     serving
    */
   public record ClusterReport(
       ClusterChange change,
       Optional<ClusterOutcome> outcome,
       Duration duration,
       Optional<DrainReport> drain,
-      List<SwitchMode> modes) {
+      Optional<DryRunResult> dryRun) {
 
-    public ClusterReport {
-      modes = List.copyOf(modes);
-    }
-
-    private static ClusterReport planned(ClusterChange change, ReloadStrategy strategy) {
-      List<SwitchMode> modes =
-          change instanceof Changed changed && changed.serving()
-              ? SwitchDecision.possibleModes(changed.changedSections(), strategy)
-              : List.of();
-      return new ClusterReport(change, Optional.empty(), Duration.ZERO, Optional.empty(), modes);
+    static ClusterReport planned(ClusterChange change, Optional<DryRunResult> dryRun) {
+      return new ClusterReport(change, Optional.empty(), Duration.ZERO, Optional.empty(), dryRun);
     }
   }
 
   /** Creates the report of a dry run. */
-  public static ReloadReport planned(ReloadPlan plan, ReloadStrategy strategy) {
-    var clusters =
-        plan.changes().stream().map(change -> ClusterReport.planned(change, strategy)).toList();
+  static ReloadReport planned(ReloadPlan plan, List<ClusterReport> clusters) {
     var warnings = new ArrayList<>(plan.warnings());
-    plan.rejectionReason().ifPresent(warnings::add);
+    for (var cluster : clusters) {
+      if (cluster.dryRun().orElse(null) instanceof DryRunResult.Rejected(var message)) {
+        warnings.add(
+            "The reload of virtual cluster " + cluster.change().name() + " would fail: " + message);
+      }
+    }
     return new ReloadReport(Outcome.PLANNED, Duration.ZERO, clusters, warnings);
   }
 

@@ -21,6 +21,7 @@ import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.ProxyTlsFixture;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.cluster.DryRunResult;
 import dev.sluice.proxy.cluster.RestartMode;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
@@ -178,7 +179,20 @@ class TrustReloadTest {
       assertServed(untrusted);
       assertServed(trusted);
 
-      reload(proxy, cluster(trusting(after)));
+      var next = cluster(trusting(after));
+      var request = new ReloadRequest(List.of(next), ReloadPolicy.DEFAULT);
+      var plan =
+          ProxyOperations.awaitResult(proxy.proxy().planReload(request)).clusters().getFirst();
+      assertThat(((DryRunResult.Planned) plan.dryRun().orElseThrow()).impact().clients())
+          .map(
+              group ->
+                  group.client().principal().orElseThrow() + " " + group.client().impact().effect())
+          .containsExactly(
+              change.equals("CA removed") ? "CN=carol DISCONNECT" : "CN=alice DISCONNECT",
+              "CN=bob KEEP");
+      assertServed(untrusted);
+
+      reload(proxy, next);
 
       assertClosed(untrusted);
       assertServed(trusted);

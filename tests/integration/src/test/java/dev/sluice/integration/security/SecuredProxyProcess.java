@@ -2,6 +2,8 @@ package dev.sluice.integration.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SecuredCluster;
 import dev.sluice.integration.fixture.SluiceProcess;
@@ -68,7 +70,26 @@ final class SecuredProxyProcess implements AutoCloseable {
           upstream = String.join(",", brokers.reversed()).replace("127.0.0.1", "localhost");
     }
     writeConfig(change == Change.LIMITS_BY_DRAIN);
-    assertThat(command("reload")).contains("Reload applied");
+    var plan = commandAsJson("reload", "--dry-run").at("/virtualClusters/0");
+    var result = commandAsJson("reload");
+    assertThat(result.path("outcome").asText()).isEqualTo("applied");
+    assertPredicted(plan, result.at("/virtualClusters/0"));
+  }
+
+  /** Compares majorities, because clients open and close connections in the meantime. */
+  private static void assertPredicted(JsonNode plan, JsonNode result) {
+    assertThat(plan.path("mode")).isEqualTo(result.path("mode"));
+    assertThat(plan.findValuesAsText("principal")).contains("app");
+    var predicted = plan.at("/impact/connections");
+    var actual = result.path("connections");
+    assertThat(predicted.path("keep").asInt() > predicted.path("reconnect").asInt())
+        .as("most connections are kept: predicted %s, actual %s", predicted, actual)
+        .isEqualTo(2 * actual.path("switched").asInt() > actual.path("before").asInt());
+  }
+
+  private JsonNode commandAsJson(String... args) throws Exception {
+    var all = Stream.concat(Stream.of(args), Stream.of("-o", "json")).toArray(String[]::new);
+    return new ObjectMapper().readTree(command(all));
   }
 
   /** Runs a management command and returns its output. */

@@ -1,0 +1,160 @@
+package dev.sluice.proxy.cluster;
+
+import dev.sluice.lifecycle.LifecycleEvent;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.lifecycle.reload.ConfigSection;
+import dev.sluice.lifecycle.reload.ReloadStrategy;
+import dev.sluice.lifecycle.reload.SwitchDecision;
+import dev.sluice.lifecycle.reload.UpstreamClusterMatch;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.connection.ClientConnection;
+import dev.sluice.proxy.connection.ConnectionImpact;
+import dev.sluice.proxy.net.ProxyContext;
+import io.netty.util.concurrent.Future;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/**
+ * Predicts what an operation would do to the connections of a virtual cluster, without changing it.
+ *
+ * <p>A reload or restart is predicted with a temporary generation, so that the decisions are those
+ * of the real operation. That generation loads the TLS files and asks the brokers for the cluster
+ * ID, but it creates no filters and binds no ports.
+ *
+ * <p>Use only on the control thread, where the returned stages also complete.
+ */
+public final class DryRun {
+
+  /** A switch mode and the reason why it closes connections, if it does. */
+  private record Switch(SwitchMode mode, String reason) {}
+
+  private final VirtualCluster cluster;
+  private final ProxyContext network;
+
+  public DryRun(VirtualCluster cluster, ProxyContext network) {
+    this.cluster = cluster;
+    this.network = network;
+  }
+
+  /** Predicts a drain that an operator requests. */
+  public CompletionStage<DryRunResult> drain() {
+    var now = network.clock().instant();
+    var request = new LifecycleEvent.DrainRequested(now.plus(cluster.config().drainTimeout()));
+    return cluster.lifecycle().handle(request, now).result()
+            instanceof TransitionResult.Rejected rejected
+        ? reject(rejected.reason().message())
+        : stop(ConnectionImpact.disconnect("the virtual cluster stops"));
+  }
+
+  /** Predicts an operation that stops the virtual cluster, with one impact on all connections. */
+  public CompletionStage<DryRunResult> stop(ConnectionImpact impact) {
+    return predict(Optional.empty(), _ -> impact);
+  }
+
+  /** Predicts a {@link RestartOperation}. */
+  public CompletionStage<DryRunResult> restart(RestartMode mode) {
+    var rejection = RestartOperation.checkState(cluster.state());
+    if (rejection.isPresent()) {
+      return reject(rejection.get().reason().message());
+    }
+    return replaceGeneration(
+        cluster.config(), _ -> new Switch(mode.switchMode(), "the restart closes all connections"));
+  }
+
+  /** Predicts a reload that changes the given sections. The virtual cluster must be serving. */
+  public CompletionStage<DryRunResult> reload(
+      VirtualClusterConfig config, Set<ConfigSection> changedSections, ReloadStrategy strategy) {
+    return replaceGeneration(
+        config,
+        upstream -> {
+          var decision = SwitchDecision.of(changedSections, upstream, strategy);
+          return new Switch(decision.mode(), decision.message());
+        });
+  }
+
+  private CompletionStage<DryRunResult> replaceGeneration(
+      VirtualClusterConfig config, Function<UpstreamClusterMatch, Switch> chooseSwitch) {
+    var current = cluster.generations().get(cluster.lifecycle().generation());
+    var prepared = new CompletableFuture<Generation>();
+    cluster
+        .generations()
+        .prepareDryRun(cluster.lifecycle().nextGeneration(), config, current)
+        .addListener(
+            (Future<Generation> future) -> {
+              if (future.isSuccess()) {
+                prepared.complete(future.getNow());
+              } else {
+                prepared.completeExceptionally(future.cause());
+              }
+            });
+    return prepared
+        .handle(
+            (next, failure) ->
+                failure != null
+                    ? reject(String.valueOf(failure.getMessage()))
+                    : predictSwitch(
+                        next,
+                        chooseSwitch.apply(
+                            UpstreamClusterMatch.of(current.clusterId(), next.clusterId()))))
+        .thenCompose(Function.identity());
+  }
+
+  private CompletionStage<DryRunResult> predictSwitch(Generation next, Switch planned) {
+    var policy = next.trustPolicy();
+    return predict(
+            Optional.of(planned.mode()),
+            connection ->
+                connection
+                    .previewAccess(policy)
+                    .orElseGet(
+                        () ->
+                            planned.mode() == SwitchMode.IN_PLACE
+                                ? connection.previewSwitch(policy.context())
+                                : ConnectionImpact.reconnect(planned.reason())))
+        .whenComplete((_, _) -> next.release());
+  }
+
+  /** Evaluates the function on each connection's event loop. */
+  private CompletionStage<DryRunResult> predict(
+      Optional<SwitchMode> mode, Function<ClientConnection, ConnectionImpact> impact) {
+    var clients =
+        cluster.generations().active().stream()
+            .flatMap(generation -> generation.connections().stream())
+            .distinct() // A connection is briefly in two generations while it is switched.
+            .map(
+                connection ->
+                    CompletableFuture.supplyAsync(
+                        () -> describe(connection, impact.apply(connection)),
+                        connection.eventLoop()))
+            .toList();
+    return CompletableFuture.allOf(clients.toArray(CompletableFuture<?>[]::new))
+        .handleAsync(
+            (_, failure) -> {
+              if (failure != null) {
+                throw new IllegalStateException("Cannot inspect the connections", failure);
+              }
+              var impacts = clients.stream().map(CompletableFuture::resultNow);
+              return new DryRunResult.Planned(mode, ImpactPreview.of(impacts));
+            },
+            network.controlExecutor());
+  }
+
+  private static ImpactPreview.Client describe(
+      ClientConnection connection, ConnectionImpact impact) {
+    var identity = connection.identity();
+    var version = identity.softwareVersion().map(text -> " " + text).orElse("");
+    return new ImpactPreview.Client(
+        connection.key(0).client().clientId(),
+        identity.principal(),
+        identity.softwareName().map(name -> name + version),
+        impact);
+  }
+
+  private static CompletionStage<DryRunResult> reject(String message) {
+    return CompletableFuture.completedFuture(new DryRunResult.Rejected(message));
+  }
+}

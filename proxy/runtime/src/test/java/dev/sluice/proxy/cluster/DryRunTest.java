@@ -1,0 +1,222 @@
+package dev.sluice.proxy.cluster;
+
+import static dev.sluice.proxy.ProxyOperations.awaitResult;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import dev.sluice.lifecycle.VirtualClusterState.Stopped;
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.lifecycle.reload.ClusterOutcome;
+import dev.sluice.lifecycle.reload.ReloadPolicy;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.protocol.MetadataProbeCodec;
+import dev.sluice.proxy.ConfigOverrides;
+import dev.sluice.proxy.KafkaFrames;
+import dev.sluice.proxy.ProxyFixture;
+import dev.sluice.proxy.ProxyOperations;
+import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.config.GatewayConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.connection.ConnectionImpact;
+import dev.sluice.proxy.connection.ConnectionImpact.Effect;
+import dev.sluice.proxy.reload.ReloadRequest;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Compares the predictions of dry runs with what the operations then do. */
+class DryRunTest {
+
+  private final StubBroker broker = brokerOf("cluster-a");
+  private final ProxyFixture proxy = ProxyFixture.serving(broker);
+  private final VirtualClusterConfig config = proxy.status().config();
+
+  @AfterEach
+  void tearDown() throws IOException {
+    proxy.close();
+    broker.close();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "drainTimeout, IN_PLACE, KEEP, KEEP",
+    "same Kafka cluster, IN_PLACE, KEEP, RECONNECT",
+    "other Kafka cluster, DRAIN, RECONNECT, RECONNECT",
+    "ports, HANDOVER, RECONNECT, RECONNECT",
+    "gateway removed, HANDOVER, DISCONNECT, DISCONNECT",
+    "renamed, , RECONNECT, RECONNECT",
+    "removed, , DISCONNECT, DISCONNECT"
+  })
+  void shouldPredictWhichConnectionsSurviveReload(
+      String change, SwitchMode mode, Effect anonymousEffect, Effect saslEffect) throws Exception {
+    try (var other = brokerOf(change.startsWith("same") ? "cluster-a" : "cluster-b");
+        var anonymous = connect(false);
+        var sasl = connect(true)) {
+      var request = new ReloadRequest(List.of(changed(change, other)), ReloadPolicy.DEFAULT);
+      var before = proxy.status().lifecycle();
+
+      var plan = planReload(request);
+
+      assertThat(plan.mode()).isEqualTo(Optional.ofNullable(mode));
+      for (var effect : Effect.values()) {
+        assertThat(plan.impact().count(effect))
+            .as("%s", effect)
+            .isEqualTo(Stream.of(anonymousEffect, saslEffect).filter(effect::equals).count());
+      }
+      assertThat(proxy.status().lifecycle()).isEqualTo(before);
+      InPlaceSwitchTest.assertRoundTrip(anonymous, 3);
+      InPlaceSwitchTest.assertRoundTrip(sasl, 3);
+
+      var reload = proxy.proxy().reload(request);
+      awaitCloseUnlessKept(anonymous, anonymousEffect);
+      awaitCloseUnlessKept(sasl, saslEffect);
+      var outcome = awaitResult(reload).clusters().getFirst().outcome().orElseThrow();
+      assertThat(outcome instanceof ClusterOutcome.Switched(var decision) ? decision.mode() : null)
+          .isEqualTo(mode);
+      assertServedIfKept(anonymous, anonymousEffect);
+      assertServedIfKept(sasl, saslEffect);
+    }
+  }
+
+  private VirtualClusterConfig changed(String change, StubBroker other) {
+    var gateway =
+        ProxyFixture.gatewayConfig("127.0.0.1", FreePorts.allocateRange(ProxyFixture.NODES + 1));
+    return switch (change) {
+      case "drainTimeout" -> copy(config.name(), config.gateways());
+      case "ports" -> copy(config.name(), List.of(gateway));
+      case "gateway removed" ->
+          copy(
+              config.name(),
+              List.of(
+                  new GatewayConfig(
+                      "other",
+                      gateway.bindAddress(),
+                      gateway.bootstrapAddress(),
+                      gateway.nodeRouting(),
+                      gateway.advertisedBrokerAddressPattern())));
+      case "renamed" -> copy("two", config.gateways());
+      case "removed" -> copy("two", List.of(gateway));
+      default -> ConfigOverrides.withUpstream(config, List.of(other.endpoint()), Optional.empty());
+    };
+  }
+
+  @Test
+  void shouldNotBindPortsOfNewConfiguration() throws Exception {
+    var next = changed("ports", broker);
+
+    planReload(new ReloadRequest(List.of(next), ReloadPolicy.DEFAULT));
+
+    ProxyFixture.assertRefusedAt(next.gateways().getFirst().bootstrapAddress());
+  }
+
+  @Test
+  void shouldWarnThatReloadWouldFail() {
+    var servers = List.of(new Endpoint("missing.invalid", 9092));
+    var next = ConfigOverrides.withUpstream(config, servers, Optional.empty());
+
+    var report =
+        awaitResult(
+            proxy.proxy().planReload(new ReloadRequest(List.of(next), ReloadPolicy.DEFAULT)));
+
+    assertThat(report.clusters().getFirst().dryRun())
+        .containsInstanceOf(DryRunResult.Rejected.class);
+    assertThat(report.warnings())
+        .singleElement()
+        .asString()
+        .contains("one would fail: Cannot resolve bootstrap server missing.invalid:9092");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"KEEP_CONNECTIONS, KEEP", "CLOSE_CONNECTIONS, RECONNECT"})
+  void shouldPredictWhichConnectionsSurviveRestart(RestartMode mode, Effect effect)
+      throws Exception {
+    try (var sasl = connect(true)) {
+      var plan = (DryRunResult.Planned) awaitResult(proxy.proxy().planRestart(config.name(), mode));
+      assertThat(plan.impact().count(effect)).isOne();
+
+      awaitResult(proxy.proxy().restart(config.name(), mode));
+      awaitCloseUnlessKept(sasl, effect);
+      ProxyOperations.awaitReloadComplete(proxy);
+      assertServedIfKept(sasl, effect);
+    }
+  }
+
+  @Test
+  void shouldGroupConnectionsOfClientWhenPreviewingDrain() throws Exception {
+    try (var first = connect(false);
+        var _ = connect(false)) {
+      var plan = (DryRunResult.Planned) awaitResult(proxy.proxy().planDrain(config.name()));
+
+      assertThat(plan.impact().clients())
+          .extracting(group -> group.client().impact(), ImpactPreview.ClientGroup::connections)
+          .containsExactly(tuple(ConnectionImpact.disconnect("the virtual cluster stops"), 2));
+      InPlaceSwitchTest.assertRoundTrip(first, 3);
+    }
+  }
+
+  @Test
+  void shouldRejectRestartOfStoppedCluster() {
+    awaitResult(proxy.proxy().drain(config.name()));
+    proxy.awaitState(config.name(), Stopped.class);
+
+    assertThat(awaitResult(proxy.proxy().planRestart(config.name(), RestartMode.KEEP_CONNECTIONS)))
+        .isEqualTo(new DryRunResult.Rejected("Cannot restart a virtual cluster that is stopped."));
+  }
+
+  private DryRunResult.Planned planReload(ReloadRequest request) {
+    var report = awaitResult(proxy.proxy().planReload(request));
+    return (DryRunResult.Planned) report.clusters().getFirst().dryRun().orElseThrow();
+  }
+
+  private VirtualClusterConfig copy(String name, List<GatewayConfig> gateways) {
+    return new VirtualClusterConfig(
+        name, Duration.ofSeconds(77), config.bootstrapServers(), gateways, config.limits());
+  }
+
+  private TestSocket connect(boolean sasl) throws IOException {
+    var client = proxy.connect();
+    if (sasl) {
+      client.write(
+          KafkaFrames.request(ApiKeys.SASL_HANDSHAKE, 1, 1, new SaslHandshakeRequestData()));
+      client.readFrame();
+    }
+    InPlaceSwitchTest.assertRoundTrip(client, 2);
+    return client;
+  }
+
+  private static void awaitCloseUnlessKept(TestSocket client, Effect effect) throws IOException {
+    if (effect != Effect.KEEP) {
+      assertThat(client.readToEnd()).isEmpty();
+      client.disconnect();
+    }
+  }
+
+  private static void assertServedIfKept(TestSocket client, Effect effect) throws IOException {
+    if (effect == Effect.KEEP) {
+      InPlaceSwitchTest.assertRoundTrip(client, 4);
+    }
+  }
+
+  private static StubBroker brokerOf(String clusterId) {
+    return new StubBroker(
+        StubBroker::echo,
+        peer ->
+            peer.write(
+                KafkaFrames.response(
+                    ApiKeys.METADATA,
+                    MetadataProbeCodec.VERSION,
+                    0,
+                    new MetadataResponseData().setClusterId(clusterId))));
+  }
+}
