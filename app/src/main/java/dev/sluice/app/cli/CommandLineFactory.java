@@ -1,6 +1,7 @@
 package dev.sluice.app.cli;
 
 import dev.sluice.app.cli.audit.AuditCommand;
+import dev.sluice.app.cli.proxy.ConnectionsCommand;
 import dev.sluice.app.cli.proxy.DrainCommand;
 import dev.sluice.app.cli.proxy.ProxyCommand;
 import dev.sluice.app.cli.proxy.ProxyConfigOption;
@@ -49,6 +50,7 @@ public final class CommandLineFactory {
         .addSubcommand(new ValidateCommand(terminal, loaderFactory))
         .addSubcommand(new SchemaCommand(terminal))
         .addSubcommand(new StatusCommand(terminal))
+        .addSubcommand(new ConnectionsCommand(terminal))
         .addSubcommand(new ReloadCommand(terminal))
         .addSubcommand(new DemoCommand(terminal, loaderFactory, CommandLineFactory::execute))
         .addSubcommand(new RetryCommand(terminal))

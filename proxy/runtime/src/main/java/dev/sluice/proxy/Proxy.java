@@ -15,6 +15,7 @@ import dev.sluice.proxy.cluster.VirtualCluster;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.config.ProxyConfig;
+import dev.sluice.proxy.connection.ConnectionInfo;
 import dev.sluice.proxy.listener.ListenerRegistries;
 import dev.sluice.proxy.memory.MemoryManager;
 import dev.sluice.proxy.metrics.ProxyMetrics;
@@ -40,6 +41,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -180,6 +182,32 @@ public final class Proxy {
     var traffic = new LinkedHashMap<String, TrafficTotals>();
     clusterManager.clusters().forEach((name, cluster) -> traffic.put(name, cluster.traffic()));
     return traffic;
+  }
+
+  /**
+   * Returns a virtual cluster's client connections in no particular order, or empty if it does not
+   * exist. Includes those of a previous generation. Runs entirely on the calling thread.
+   */
+  public Optional<List<ConnectionInfo>> connections(String name) {
+    return clusterManager.cluster(name).map(VirtualCluster::connections);
+  }
+
+  /**
+   * Starts to close connections gracefully, within the virtual cluster's drain timeout. Their
+   * clients can reconnect. Allowed during a drain, reload or take-over.
+   *
+   * @param selector selects the connections, on the control thread
+   * @param description what the selected connections have in common, for the log
+   * @return the number of selected connections, including those that were already closing; empty if
+   *     the cluster does not exist. The stage fails if the proxy has shut down.
+   */
+  public Optional<CompletionStage<Integer>> closeConnections(
+      String name, Predicate<ConnectionInfo> selector, String description) {
+    return clusterManager
+        .cluster(name)
+        .map(
+            cluster ->
+                controlExecutor.supply(() -> cluster.closeConnections(selector, description)));
   }
 
   /** Returns the lifecycle snapshots of all virtual clusters. */

@@ -162,7 +162,7 @@ final class StatusTable {
     return Ansi.ON.string("@|" + style + " " + padded + "|@");
   }
 
-  private static String formatAge(Duration age) {
+  static String formatAge(Duration age) {
     var precision = age.toHours() > 0 ? ChronoUnit.MINUTES : ChronoUnit.SECONDS;
     return DurationFormat.format(age.isNegative() ? Duration.ZERO : age.truncatedTo(precision));
   }

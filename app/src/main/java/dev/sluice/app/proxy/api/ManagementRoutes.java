@@ -100,6 +100,7 @@ final class ManagementRoutes {
                 VirtualClusterJson.withHistory(
                     clusterRoutes.requireCluster(ctx.pathParam("name")))));
     clusterRoutes.register(routes, CLUSTER_PATH);
+    new ConnectionRoutes(proxy, clusterRoutes, clock).register(routes, CLUSTER_PATH);
     routes.post("/api/v1/stop", this::stop);
     new ReloadRoutes(reloader, authorizer).register(routes);
     routes.get("/api/v1/events", ctx -> events.serve(ctx, this::snapshot));

@@ -116,7 +116,7 @@ final class VirtualClusterRoutes {
     return proxy.virtualCluster(name).orElseThrow(() -> notFound(name));
   }
 
-  private ProblemException notFound(String name) {
+  ProblemException notFound(String name) {
     var knownNames =
         proxy.virtualClusters().stream().map(status -> status.lifecycle().name()).toList();
     return new ProblemException(
@@ -129,7 +129,7 @@ final class VirtualClusterRoutes {
             + ".");
   }
 
-  private static <T> T await(CompletionStage<T> future) {
+  static <T> T await(CompletionStage<T> future) {
     try {
       return future.toCompletableFuture().get(TRANSITION_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException e) {

@@ -500,6 +500,38 @@ class ManagementServerTest {
   }
 
   @Test
+  void shouldListAndCloseConnection() throws Exception {
+    var path = "/api/v1/virtual-clusters/orders/connections";
+    var gateway = proxy.virtualCluster("orders").orElseThrow().config().gateways().getFirst();
+    try (var client = new Socket("127.0.0.1", gateway.bootstrapAddress().port())) {
+      var connection =
+          await()
+              .until(() -> json(get(path)), page -> page.get("total").asInt() == 1)
+              .at("/connections/0");
+      assertThat(connection.get("address").asText())
+          .isEqualTo("127.0.0.1:" + client.getLocalPort());
+      assertThat(connection.get("gateway").asText()).isEqualTo("local");
+      var close = path + "/" + connection.get("id") + "/close";
+
+      for (var query : List.of("", "?principal=", "?principal=a&clientId=b")) {
+        assertThat(post(path + "/close" + query).statusCode()).as(query).isEqualTo(400);
+      }
+      assertThat(post(close + "?dryRun=true").statusCode()).isEqualTo(400);
+      assertThat(post(close.replace("orders", "payments")).statusCode()).isEqualTo(404);
+      assertThat(get(path.replace("orders", "unknown")).statusCode()).isEqualTo(404);
+      assertThat(post(path + "/close?principal=alice").body()).isEqualTo("{\"connections\":0}");
+      assertThat(json(get(path)).at("/connections/0/closing").asBoolean(true)).isFalse();
+
+      var response = post(close);
+
+      assertThat(response.statusCode()).isEqualTo(202);
+      assertThat(response.body()).isEqualTo("{\"connections\":1}");
+      client.setSoTimeout((int) TIMEOUT.toMillis());
+      assertThat(client.getInputStream().read()).isEqualTo(-1);
+    }
+  }
+
+  @Test
   void shouldMatchOpenApiDocument() throws Exception {
     var documented = json(get("/openapi.json")).get("paths");
     for (var path : documented.properties()) {

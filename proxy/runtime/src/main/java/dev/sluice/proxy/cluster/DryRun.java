@@ -122,9 +122,9 @@ public final class DryRun {
   private CompletionStage<DryRunResult> predict(
       Optional<SwitchMode> mode, Function<ClientConnection, ConnectionImpact> impact) {
     var clients =
-        cluster.generations().active().stream()
-            .flatMap(generation -> generation.connections().stream())
-            .distinct() // A connection is briefly in two generations while it is switched.
+        cluster
+            .generations()
+            .connections()
             .map(
                 connection ->
                     CompletableFuture.supplyAsync(

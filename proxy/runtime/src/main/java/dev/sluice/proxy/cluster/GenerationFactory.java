@@ -15,6 +15,7 @@ import dev.sluice.proxy.listener.PortBindException;
 import dev.sluice.proxy.memory.MemoryBudget;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.metrics.LogRateLimiter;
+import dev.sluice.proxy.metrics.RemovedApiVersionLogger;
 import dev.sluice.proxy.metrics.VirtualClusterMetrics;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.TlsContexts;
@@ -55,6 +56,7 @@ final class GenerationFactory {
       VirtualClusterMetrics metrics,
       MemoryBudget memory,
       LogRateLimiter<DisconnectCause> logLimiter,
+      RemovedApiVersionLogger removedApiLogger,
       ConnectionLimiter connectionLimiter) {}
 
   private final int number;
@@ -245,7 +247,8 @@ final class GenerationFactory {
                     network,
                     cluster.metrics(),
                     cluster.memory(),
-                    cluster.logLimiter());
+                    cluster.logLimiter(),
+                    cluster.removedApiLogger());
             resolveEndpoints(context, discoveryTimeout);
           } else if (future.isSuccess()) {
             future.getNow().close();

@@ -4,12 +4,14 @@ import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.connection.ClientConnection;
 import dev.sluice.proxy.connection.ConnectionLimiter;
 import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.listener.ListenerManager;
 import dev.sluice.proxy.memory.MemoryBudget;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.metrics.LogRateLimiter;
+import dev.sluice.proxy.metrics.RemovedApiVersionLogger;
 import dev.sluice.proxy.metrics.VirtualClusterMetrics;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.tls.ServerTlsContext;
@@ -30,6 +32,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +57,8 @@ public final class GenerationManager {
   private final ListenerManager listenerManager;
   private final Callbacks callbacks;
   private final ConnectionLimiter connectionLimiter = new ConnectionLimiter();
+  private final RemovedApiVersionLogger removedApiLogger =
+      new RemovedApiVersionLogger(System::nanoTime);
   private final Map<Integer, VirtualClusterConfig> configs = new HashMap<>();
   private final Map<Integer, GenerationFactory> initializing = new HashMap<>();
 
@@ -168,7 +173,8 @@ public final class GenerationManager {
   }
 
   private GenerationFactory.ClusterResources clusterResources() {
-    return new GenerationFactory.ClusterResources(metrics, memory, logLimiter, connectionLimiter);
+    return new GenerationFactory.ClusterResources(
+        metrics, memory, logLimiter, removedApiLogger, connectionLimiter);
   }
 
   private void onInitializationComplete(Future<Generation> future, int generation, int attempt) {
@@ -287,6 +293,16 @@ public final class GenerationManager {
   /** Returns the number of connections of all active generations. Thread-safe. */
   int connectionCount() {
     return active.values().stream().mapToInt(generation -> generation.connections().size()).sum();
+  }
+
+  /**
+   * Returns the connections of all active generations, each once. Thread-safe. A switching
+   * connection joins the newer generation before it leaves the older one, so it is not missed.
+   */
+  Stream<ClientConnection> connections() {
+    return active.values().stream()
+        .flatMap(generation -> generation.connections().stream())
+        .distinct();
   }
 
   /** Returns the ID of a generation's upstream cluster, if known. Thread-safe. */

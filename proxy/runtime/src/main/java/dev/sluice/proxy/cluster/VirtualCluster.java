@@ -15,6 +15,9 @@ import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.connection.ClientConnection;
+import dev.sluice.proxy.connection.ConnectionInfo;
+import dev.sluice.proxy.drain.CloseOperation;
 import dev.sluice.proxy.drain.DrainManager;
 import dev.sluice.proxy.drain.DrainOperation;
 import dev.sluice.proxy.listener.ListenerManager;
@@ -158,6 +161,28 @@ public final class VirtualCluster {
   /** Reads the traffic meters. Thread-safe. */
   public TrafficTotals traffic() {
     return metrics.traffic(connectionCount());
+  }
+
+  /** Returns a snapshot of each client connection. Thread-safe. */
+  public List<ConnectionInfo> connections() {
+    return generations.connections().map(ClientConnection::info).toList();
+  }
+
+  /** Starts to close the selected connections gracefully, and returns their number. */
+  public int closeConnections(Predicate<ConnectionInfo> selector, String description) {
+    var selected =
+        generations.connections().filter(connection -> selector.test(connection.info())).toList();
+    if (!selected.isEmpty()) {
+      LOG.atInfo()
+          .addKeyValue("virtualCluster", lifecycle().name())
+          .addKeyValue("connections", selected.size())
+          .log(
+              "Closing {} with {} at an operator's request",
+              selected.size() == 1 ? "the connection" : selected.size() + " connections",
+              description);
+      CloseOperation.start(selected, config().drain(), network.controlExecutor());
+    }
+    return selected.size();
   }
 
   private LimitsConfig limits() {

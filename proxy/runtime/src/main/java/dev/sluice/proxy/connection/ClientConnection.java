@@ -4,9 +4,11 @@ import dev.sluice.filter.ClientIdentity;
 import dev.sluice.lifecycle.quiesce.ConnectionDrainKey;
 import dev.sluice.lifecycle.quiesce.QuiesceOptions;
 import dev.sluice.lifecycle.quiesce.QuiesceOptions.QuiesceMode;
+import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.lifecycle.quiesce.QuiesceReport;
 import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.connection.UndrainedConnectionInfo.BlockedBy;
 import dev.sluice.proxy.listener.GatewayEndpoint;
 import dev.sluice.proxy.metrics.DisconnectCause;
@@ -19,10 +21,15 @@ import io.netty.channel.socket.SocketChannel;
 import io.netty.util.concurrent.Future;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A client connection together with the broker connection that serves it.
@@ -43,6 +50,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClientConnection {
 
+  private static final Logger LOG = LoggerFactory.getLogger(ClientConnection.class);
+
+  private static final AtomicLong LAST_ID = new AtomicLong();
+
+  private final long id = LAST_ID.incrementAndGet();
+  private final long connectedAtMs;
   private final Events events = new Events();
   private final InFlightRequests inFlight = new InFlightRequests();
   private final GatewayEndpoint endpoint;
@@ -72,6 +85,12 @@ public final class ClientConnection {
   /** The policy against which the connection was last checked. */
   private @Nullable TrustPolicy checkedPolicy;
 
+  /** Whether a drain or an operator has decided to close the connection. */
+  private volatile boolean markedClosing;
+
+  /** Whether an operator's request, and not a drain, started the quiescing. */
+  private boolean quiescingOnRequest;
+
   ClientConnection(
       ConnectionRegistry registry,
       ConnectionLimiter limiter,
@@ -79,6 +98,7 @@ public final class ClientConnection {
       AcceptedConnection accepted) {
     this.registry = registry;
     this.endpoint = endpoint;
+    connectedAtMs = registry.context().network().clock().millis();
     state = new ConnectionState(registry.context(), endpoint, accepted);
     clientInfo = new ClientInfo();
     permit = new ConnectionPermit(state, limiter, events);
@@ -224,6 +244,42 @@ public final class ClientConnection {
     return clientInfo.identity();
   }
 
+  /**
+   * Returns a snapshot of the connection. Thread-safe. The counters are read without
+   * synchronization, so that the data path pays nothing for it, and may be slightly out of date.
+   */
+  public ConnectionInfo info() {
+    var nodeId = state.nodeId();
+    return new ConnectionInfo(
+        id,
+        state.remoteAddress(),
+        clientInfo.identity(),
+        clientInfo.clientId(),
+        endpoint.gateway().name(),
+        nodeId.orElse(0) == NodeAddressMapping.UNASSIGNED ? OptionalInt.empty() : nodeId,
+        Instant.ofEpochMilli(connectedAtMs),
+        Math.max(0, closer.inFlightCount()),
+        state.requestBytes(),
+        state.responseBytes(),
+        isClosing(),
+        clientInfo.removedApiVersions());
+  }
+
+  /** Returns whether the connection is being closed or waits for its turn. Thread-safe. */
+  public boolean isClosing() {
+    return markedClosing || state.isClosing();
+  }
+
+  /** Records that the caller is going to close the connection. Thread-safe. */
+  public void markClosing() {
+    markedClosing = true;
+  }
+
+  /** Returns a future that completes when the client channel has closed. Thread-safe. */
+  public Future<?> closeFuture() {
+    return state.clientChannel().closeFuture();
+  }
+
   /** Counts the connection toward the limits, and returns false if it was closed instead. */
   boolean acquirePermit() {
     return permit.acquire();
@@ -238,12 +294,43 @@ public final class ClientConnection {
    * Quiesces and closes the connection, or tightens the deadline if already quiescing. Thread-safe.
    */
   public void quiesce(QuiesceOptions options) {
+    markClosing();
     eventLoop()
         .execute(
             () -> {
               generationSwitch.cancelSwitch();
               quiescer.quiesce(options);
             });
+  }
+
+  /**
+   * Quiesces and closes the connection for an operator, unless that has already begun. The result
+   * is left out of drain reports and drain metrics. Thread-safe.
+   */
+  public void quiesceOnRequest(QuiesceOptions options) {
+    eventLoop()
+        .execute(
+            () -> {
+              if (!state.isClosing() && !generationSwitch.isQuiescingToClose()) {
+                quiescingOnRequest = true;
+                generationSwitch.cancelSwitch();
+                quiescer.quiesce(options);
+              }
+            });
+  }
+
+  private void maybeLogIncompleteClose(QuiesceReport report) {
+    if (report.count(QuiesceOutcome.FORCED) > 0 || report.lostRequests() > 0) {
+      LOG.atWarn()
+          .addKeyValue("virtualCluster", state.context().name())
+          .addKeyValue("client", state.remoteAddress())
+          .addKeyValue("clientId", clientInfo.clientId())
+          .addKeyValue("outcome", report.outcomes().keySet())
+          .addKeyValue("notForwarded", report.notForwarded())
+          .addKeyValue("unanswered", report.unanswered())
+          .addKeyValue("acksZeroRequestsLost", report.acksZeroRequestsLost())
+          .log("Connection {} closed before its requests completed", id);
+    }
   }
 
   /** Moves the deadline earlier if the connection is quiescing. Thread-safe. */
@@ -564,7 +651,11 @@ public final class ClientConnection {
     @Override
     public void onDrained(QuiesceReport report) {
       generationSwitch.cancelSwitch();
-      registry.onQuiesced(report);
+      if (quiescingOnRequest) {
+        maybeLogIncompleteClose(report);
+      } else {
+        registry.onQuiesced(report);
+      }
     }
 
     @Override

@@ -6,6 +6,7 @@ import dev.sluice.lifecycle.quiesce.ClientTraits.ThrottleBehavior;
 import dev.sluice.lifecycle.quiesce.CommitHistory;
 import dev.sluice.lifecycle.quiesce.ConnectionDrainKey;
 import dev.sluice.protocol.ApiRegistry;
+import dev.sluice.protocol.RemovedApiVersion;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.SocketChannel;
 import java.net.InetSocketAddress;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +30,7 @@ final class ClientInfo {
 
   private volatile String clientId = "";
   private volatile ClientIdentity identity = ClientIdentity.ANONYMOUS;
+  private volatile List<RemovedApiVersion> removedApiVersions = List.of();
   private ThrottleBehavior throttleSupport = ThrottleBehavior.UNKNOWN;
   private volatile boolean shareConsumer;
   private boolean authenticated;
@@ -71,6 +74,20 @@ final class ClientInfo {
     } else if (apiKey == QuiesceRequestClassifier.OFFSET_COMMIT) {
       commits = commits.withCommitAt(System.nanoTime());
     }
+  }
+
+  /** Records the use of a version, and returns whether it is the first. */
+  boolean addRemovedApiVersion(RemovedApiVersion removed) {
+    if (removedApiVersions.contains(removed)) {
+      return false;
+    }
+    removedApiVersions = Stream.concat(removedApiVersions.stream(), Stream.of(removed)).toList();
+    return true;
+  }
+
+  /** Thread-safe. */
+  List<RemovedApiVersion> removedApiVersions() {
+    return removedApiVersions;
   }
 
   void onAcksZeroRequest() {

@@ -29,6 +29,8 @@ final class ConnectionState {
   private volatile boolean clientInputClosed;
   private boolean closing;
   private boolean deregistered;
+  private long requestBytes;
+  private long responseBytes;
 
   ConnectionState(
       SharedConnectionContext context, GatewayEndpoint endpoint, AcceptedConnection accepted) {
@@ -140,6 +142,22 @@ final class ConnectionState {
 
   void markClosing() {
     closing = true;
+  }
+
+  long requestBytes() {
+    return requestBytes;
+  }
+
+  void addRequestBytes(long bytes) {
+    requestBytes += bytes;
+  }
+
+  long responseBytes() {
+    return responseBytes;
+  }
+
+  void addResponseBytes(long bytes) {
+    responseBytes += bytes;
   }
 
   /** Returns whether the connection has left its registry and must no longer update metrics. */

@@ -149,7 +149,7 @@ final class GenerationSwitch {
         && !next.hasSameUpstreamSettings(state.context());
   }
 
-  private boolean isQuiescingToClose() {
+  boolean isQuiescingToClose() {
     return plan == null && quiescer.isQuiescing();
   }
 

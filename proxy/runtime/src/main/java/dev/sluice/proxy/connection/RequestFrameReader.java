@@ -5,6 +5,7 @@ import dev.sluice.protocol.ClientIdentityParser;
 import dev.sluice.protocol.FetchRequestParser;
 import dev.sluice.protocol.FrameValidator;
 import dev.sluice.protocol.LegacySaslCodec;
+import dev.sluice.protocol.RemovedApiVersion;
 import dev.sluice.protocol.RequestHeaderParser;
 import dev.sluice.protocol.rewrite.ApiVersionsRewriter;
 import dev.sluice.proxy.connection.TrafficInterceptor.RequestAction;
@@ -222,6 +223,11 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
     reads.setWithinRequest(true);
     short apiKey = headerParser.apiKey();
     state.metrics().recordRequest(apiKey, remainingBytes);
+    state.addRequestBytes(remainingBytes);
+    var removed = RemovedApiVersion.find(apiKey, headerParser.apiVersion());
+    if (removed != null) {
+      recordRemovedApiVersion(removed);
+    }
     boolean localResponse = needsLocalResponse();
     boolean toBroker = !localResponse && action == RequestAction.FORWARD;
     boolean filterable = !localResponse && action != RequestAction.DISCARD;
@@ -267,6 +273,21 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
       LegacySaslCodec.writeRequestHeader(buffer, headerParser);
     }
     memory.onFrameStarted(buffer != null);
+  }
+
+  private void recordRemovedApiVersion(RemovedApiVersion removed) {
+    state.metrics().recordRemovedApiRequest(removed);
+    if (clientInfo.addRemovedApiVersion(removed)) {
+      var context = state.context();
+      context
+          .removedApiLogger()
+          .maybeLog(
+              context.name(),
+              state.remoteAddress(),
+              clientInfo.clientId(),
+              clientInfo.identity(),
+              removed);
+    }
   }
 
   /** Consumes the next bytes, and completes the frame if they are its last. */

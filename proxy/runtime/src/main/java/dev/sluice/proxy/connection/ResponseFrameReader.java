@@ -382,6 +382,7 @@ final class ResponseFrameReader {
     int completed = completedResponses;
     completedResponses = 0;
     state.metrics().recordResponseBytes(bytes.readableBytes());
+    state.addResponseBytes(bytes.readableBytes());
     responseWriter.write(bytes, completed);
   }
 

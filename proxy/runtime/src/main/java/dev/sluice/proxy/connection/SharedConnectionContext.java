@@ -13,6 +13,7 @@ import dev.sluice.proxy.filter.FilterChain;
 import dev.sluice.proxy.memory.MemoryBudget;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.metrics.LogRateLimiter;
+import dev.sluice.proxy.metrics.RemovedApiVersionLogger;
 import dev.sluice.proxy.metrics.VirtualClusterMetrics;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.TlsContexts;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param generation the generation number
  * @param memory the virtual cluster's budget, which is the same in every generation
  * @param logLimiter the virtual cluster's rate limiter for disconnect messages
+ * @param removedApiLogger the same in every generation, so that a reload repeats no message
  */
 public record SharedConnectionContext(
     int generation,
@@ -41,7 +43,8 @@ public record SharedConnectionContext(
     ProxyContext network,
     VirtualClusterMetrics metrics,
     MemoryBudget memory,
-    LogRateLimiter<DisconnectCause> logLimiter) {
+    LogRateLimiter<DisconnectCause> logLimiter,
+    RemovedApiVersionLogger removedApiLogger) {
 
   public SharedConnectionContext {
     gateways = List.copyOf(gateways);

@@ -54,7 +54,9 @@ public final class DrainOperation
     this.onDrained = callbacks.onDrained();
     this.config = scope.registries().getLast().context().config().drain();
     this.options = createOptions(window.timeout());
-    this.scheduler = new DrainScheduler(options, config.reconnectWait(), controlExecutor);
+    this.scheduler =
+        new DrainScheduler(
+            options, config.reconnectWait(), controlExecutor, ClientConnection::quiesce);
     this.slowDrainMonitor =
         new SlowDrainMonitor(this::connections, controlExecutor, callbacks.onSlow());
     scope.registries().forEach(registry -> registry.setDrainListener(this));

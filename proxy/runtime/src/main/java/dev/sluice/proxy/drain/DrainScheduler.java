@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +36,7 @@ final class DrainScheduler {
 
   private final EventExecutor controlExecutor;
   private final Duration reconnectWait;
+  private final BiConsumer<ClientConnection, QuiesceOptions> quiesce;
   private QuiesceOptions options;
   private long nextConnectionId;
   private final Map<Long, ClientConnection> connections = new HashMap<>();
@@ -44,7 +46,12 @@ final class DrainScheduler {
   private final Set<ClientConnection> pendingBatch = new LinkedHashSet<>();
   private @Nullable Future<?> batchTimer;
 
-  DrainScheduler(QuiesceOptions options, Duration reconnectWait, EventExecutor controlExecutor) {
+  DrainScheduler(
+      QuiesceOptions options,
+      Duration reconnectWait,
+      EventExecutor controlExecutor,
+      BiConsumer<ClientConnection, QuiesceOptions> quiesce) {
+    this.quiesce = quiesce;
     this.options = options;
     this.reconnectWait = reconnectWait;
     this.controlExecutor = controlExecutor;
@@ -163,7 +170,7 @@ final class DrainScheduler {
     for (long id : result.toQuiesce()) {
       var connection = connections.get(id);
       if (connection != null) {
-        connection.quiesce(options);
+        quiesce.accept(connection, options);
       }
     }
     var previousTimer = timers.remove(client);

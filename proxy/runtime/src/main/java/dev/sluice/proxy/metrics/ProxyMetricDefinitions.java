@@ -15,6 +15,8 @@ public final class ProxyMetricDefinitions {
       Label.dynamic("virtual_cluster", "the virtual cluster name");
 
   private static final Label API_LABEL = Label.dynamic("api", "the Kafka API, such as `Produce`");
+  private static final Label API_VERSION_LABEL =
+      Label.dynamic("api_version", "the version of the Kafka API, such as `2`");
   private static final Label NODE_ID_LABEL =
       Label.dynamic(
           "node_id", "the broker's node ID; empty for a bootstrap server whose ID is unknown");
@@ -147,6 +149,14 @@ public final class ProxyMetricDefinitions {
           "Checking the request rate and which APIs clients use.",
           CLUSTER_LABEL,
           API_LABEL);
+  static final MetricDefinition REMOVED_API_REQUESTS =
+      MetricDefinition.counter(
+          "sluice.removed.api.requests",
+          "Requests in an API version that Kafka 4.0 removed (KIP-896).",
+          "Before upgrading the brokers to Kafka 4. `sluice connections NAME --removed-api-versions` and the log name the clients.",
+          CLUSTER_LABEL,
+          API_LABEL,
+          API_VERSION_LABEL);
   static final MetricDefinition LATENCY =
       MetricDefinition.histogram(
           "sluice.request.latency",
@@ -250,6 +260,7 @@ public final class ProxyMetricDefinitions {
           LIMIT_REACHED,
           MEMORY_USED,
           REQUESTS,
+          REMOVED_API_REQUESTS,
           LATENCY,
           DRAIN_CONNECTIONS,
           DRAIN_LATE_CONNECTIONS,

@@ -3,6 +3,7 @@ package dev.sluice.proxy.metrics;
 import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.lifecycle.quiesce.QuiesceReport;
 import dev.sluice.protocol.ApiRegistry;
+import dev.sluice.protocol.RemovedApiVersion;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.memory.MemoryBudget;
@@ -49,6 +50,8 @@ public final class VirtualClusterMetrics {
   private final AtomicReferenceArray<ApiMetrics> byApi = new AtomicReferenceArray<>(MAX_API_KEYS);
   private final Map<DisconnectCause, Counter> disconnects = new EnumMap<>(DisconnectCause.class);
   private final Map<LimitType, Counter> limitsReached = new EnumMap<>(LimitType.class);
+
+  private final Map<RemovedApiVersion, Counter> removedApiRequests = new ConcurrentHashMap<>();
 
   private volatile boolean removed;
 
@@ -132,6 +135,22 @@ public final class VirtualClusterMetrics {
     requestsStarted.increment();
     requestBytes.add(bytes);
     apiMetrics(apiKey).requests.increment();
+  }
+
+  /**
+   * Records a request in a version that Kafka 4.0 removed, in addition to {@link #recordRequest}.
+   */
+  public void recordRemovedApiRequest(RemovedApiVersion version) {
+    var counter = removedApiRequests.get(version);
+    if (counter == null) {
+      counter =
+          track(
+              ProxyMetricDefinitions.REMOVED_API_REQUESTS
+                  .newCounter(virtualCluster, version.api(), Integer.toString(version.version()))
+                  .register(registry));
+      removedApiRequests.put(version, counter);
+    }
+    counter.increment();
   }
 
   /** Records the time from reading a request to passing its response to the client channel. */

@@ -3,7 +3,9 @@ package dev.sluice.proxy.connection;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Level;
 import dev.sluice.filter.ApiSelector;
+import dev.sluice.protocol.RemovedApiVersion;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
@@ -73,6 +75,31 @@ class LegacyApiVersionsTest {
               ByteBuffer.allocate(8 + responseBytes).putInt(4 + responseBytes).putInt(2).array());
       client.disconnect();
       proxy.awaitDisconnect(DisconnectCause.DRAINED);
+    }
+  }
+
+  @Test
+  void shouldReportClientsThatUseRemovedVersions() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy = ProxyFixture.serving(broker);
+        var first = proxy.connect();
+        var second = proxy.connect();
+        var current = proxy.connect()) {
+      for (var client : List.of(first, first, second)) {
+        client.write(OFFSET_COMMIT_V1).readFrame();
+      }
+      current.write(request(ApiKeys.OFFSET_COMMIT, 2, 7, "0000")).readFrame();
+
+      var removed = List.of(new RemovedApiVersion("OffsetCommit", 1, 2));
+      assertThat(proxy.proxy().connections(ProxyFixture.NAME).orElseThrow())
+          .extracting(ConnectionInfo::removedApiVersions)
+          .containsExactlyInAnyOrder(removed, removed, List.of());
+      var counter = proxy.registry().get("sluice.removed.api.requests");
+      assertThat(counter.tags("api", "OffsetCommit", "api_version", "1").counter().count())
+          .isEqualTo(3);
+      assertThat(proxy.log().atLeast(Level.INFO))
+          .filteredOn(line -> line.contains("Client uses OffsetCommit v1"))
+          .hasSize(1);
     }
   }
 

@@ -1,0 +1,127 @@
+package dev.sluice.app.cli.proxy;
+
+import dev.sluice.app.console.Plurals;
+import dev.sluice.app.console.TableFormatter;
+import dev.sluice.app.logging.LogEscaper;
+import dev.sluice.app.proxy.api.ConnectionJson;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Formats a page of connections for a terminal. */
+final class ConnectionTable {
+
+  private static final int MAX_CELL_LENGTH = 64;
+
+  private static final List<String> HEADER =
+      List.of(
+          "ID",
+          "ADDRESS",
+          "PRINCIPAL",
+          "CLIENT ID",
+          "SOFTWARE",
+          "BROKER",
+          "AGE",
+          "IN FLIGHT",
+          "REQUESTS",
+          "RESPONSES",
+          "NOTES");
+
+  private ConnectionTable() {}
+
+  static List<String> format(ConnectionJson.Page page) {
+    var lines = new ArrayList<String>();
+    if (!page.connections().isEmpty()) {
+      var rows = new ArrayList<>(List.of(HEADER));
+      page.connections().forEach(connection -> rows.add(row(connection)));
+      lines.addAll(TableFormatter.format(rows));
+    }
+    lines.add(summary(page));
+    if (page.usingRemovedApiVersions() > 0) {
+      lines.add(
+          "%s used API versions that Kafka 4.0 removed (KIP-896). List them with --removed-api-versions."
+              .formatted(Plurals.count(page.usingRemovedApiVersions(), "connection")));
+    }
+    return lines;
+  }
+
+  private static String summary(ConnectionJson.Page page) {
+    var total = Plurals.count(page.total(), "connection");
+    var summary =
+        page.matched() == page.total()
+            ? total + "."
+            : page.matched() + " of " + total + " matched.";
+    int shown = page.connections().size();
+    if (shown == page.matched()) {
+      return summary;
+    }
+    if (shown == 0) {
+      return summary + " None is left after --offset " + page.offset() + ".";
+    }
+    int end = page.offset() + shown;
+    return "%s Showing %d to %d%s."
+        .formatted(
+            summary,
+            page.offset() + 1,
+            end,
+            end < page.matched() ? "; use --offset " + end + " for more" : "");
+  }
+
+  private static List<String> row(ConnectionJson connection) {
+    var software =
+        Objects.requireNonNullElse(connection.softwareName(), "")
+            + " "
+            + Objects.requireNonNullElse(connection.softwareVersion(), "");
+    return List.of(
+        Long.toString(connection.id()),
+        connection.address(),
+        untrusted(connection.principal()),
+        untrusted(connection.clientId()),
+        untrusted(software.strip()),
+        Objects.toString(connection.nodeId(), "bootstrap"),
+        StatusTable.formatAge(Duration.ofMillis(connection.ageMs())),
+        Integer.toString(connection.requestsInFlight()),
+        formatBytes(connection.requestBytes()),
+        formatBytes(connection.responseBytes()),
+        notes(connection));
+  }
+
+  private static String notes(ConnectionJson connection) {
+    var notes = new ArrayList<String>();
+    if (connection.closing()) {
+      notes.add("closing");
+    }
+    var removed = connection.removedApiVersions();
+    if (removed != null && !removed.isEmpty()) {
+      notes.add(
+          removed.stream()
+              .map(Object::toString)
+              .collect(Collectors.joining(", ", "removed in Kafka 4.0: ", "")));
+    }
+    return String.join("; ", notes);
+  }
+
+  /** Escapes and shortens text that a client chose. */
+  private static String untrusted(@Nullable String text) {
+    if (text == null || text.isEmpty()) {
+      return "-";
+    }
+    var escaped = LogEscaper.escape(text);
+    return escaped.codePointCount(0, escaped.length()) <= MAX_CELL_LENGTH
+        ? escaped
+        : escaped.substring(0, escaped.offsetByCodePoints(0, MAX_CELL_LENGTH - 3)) + "...";
+  }
+
+  private static String formatBytes(long bytes) {
+    if (bytes < 1024) {
+      return bytes + " B";
+    }
+    int exponent = (63 - Long.numberOfLeadingZeros(bytes)) / 10;
+    return String.format(
+        Locale.ROOT, "%.1f %ciB", bytes / Math.pow(1024, exponent), "KMGTPE".charAt(exponent - 1));
+  }
+}

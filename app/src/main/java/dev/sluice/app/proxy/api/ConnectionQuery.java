@@ -1,0 +1,190 @@
+package dev.sluice.app.proxy.api;
+
+import dev.sluice.app.http.ProblemException;
+import dev.sluice.proxy.connection.ConnectionInfo;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/** Filters, sorts and pages connections as the query parameters of a request specify. */
+record ConnectionQuery(
+    Predicate<ConnectionInfo> filter, Comparator<ConnectionInfo> order, int offset, int limit) {
+
+  private static final int DEFAULT_LIMIT = 100;
+  private static final int MAX_LIMIT = 1000;
+
+  private static final List<String> PARAMETERS =
+      List.of(
+          "search",
+          "principal",
+          "clientId",
+          "nodeId",
+          "removedApiVersions",
+          "sort",
+          "order",
+          "offset",
+          "limit");
+
+  private static final Map<String, Comparator<ConnectionInfo>> SORT_KEYS =
+      Map.of(
+          "id", Comparator.comparingLong(ConnectionInfo::id),
+          "address",
+              Comparator.comparing(ConnectionQuery::ipAddress, Arrays::compareUnsigned)
+                  .thenComparingInt(connection -> connection.address().getPort()),
+          "principal", ignoringCase(ConnectionQuery::principal),
+          "clientId", ignoringCase(ConnectionInfo::clientId),
+          "software",
+              ignoringCase(connection -> connection.identity().softwareName().orElse(""))
+                  .thenComparing(connection -> connection.identity().softwareVersion().orElse("")),
+          "nodeId", Comparator.comparingInt(connection -> connection.nodeId().orElse(-1)),
+          "age", Comparator.comparing(ConnectionInfo::connectedAt).reversed(),
+          "requestsInFlight", Comparator.comparingInt(ConnectionInfo::requestsInFlight),
+          "requestBytes", Comparator.comparingLong(ConnectionInfo::requestBytes),
+          "responseBytes", Comparator.comparingLong(ConnectionInfo::responseBytes));
+
+  /** Parses the query parameters, or fails with 400. An empty value counts as absent. */
+  static ConnectionQuery parse(Map<String, List<String>> query) {
+    var parameters = new Parameters(query, PARAMETERS);
+    var sort = parameters.oneOf("sort", new TreeSet<>(SORT_KEYS.keySet()), "id");
+    var order = Objects.requireNonNull(SORT_KEYS.get(sort)).thenComparingLong(ConnectionInfo::id);
+    boolean descending = parameters.oneOf("order", List.of("asc", "desc"), "asc").equals("desc");
+    return new ConnectionQuery(
+        parseFilter(parameters),
+        descending ? order.reversed() : order,
+        parameters.integer("offset", 0, Integer.MAX_VALUE).orElse(0),
+        parameters.integer("limit", 1, MAX_LIMIT).orElse(DEFAULT_LIMIT));
+  }
+
+  private static Predicate<ConnectionInfo> parseFilter(Parameters parameters) {
+    var search = parameters.get("search").map(text -> text.toLowerCase(Locale.ROOT));
+    var principal = parameters.get("principal");
+    var clientId = parameters.get("clientId");
+    var nodeId = parameters.get("nodeId");
+    var node =
+        nodeId.equals(Optional.of("bootstrap"))
+            ? OptionalInt.empty()
+            : parameters.integer("nodeId", 0, Integer.MAX_VALUE);
+    boolean removedOnly =
+        parameters.oneOf("removedApiVersions", List.of("true", "false"), "false").equals("true");
+    return connection ->
+        (!removedOnly || !connection.removedApiVersions().isEmpty())
+            && (nodeId.isEmpty() || node.equals(connection.nodeId()))
+            && (clientId.isEmpty() || clientId.get().equals(connection.clientId()))
+            && (principal.isEmpty() || principal.get().equals(principal(connection)))
+            && (search.isEmpty() || contains(connection, search.get()));
+  }
+
+  ConnectionJson.Page apply(List<ConnectionInfo> connections, Instant now) {
+    var matched = connections.stream().filter(filter).sorted(order).toList();
+    return new ConnectionJson.Page(
+        connections.size(),
+        matched.size(),
+        offset,
+        limit,
+        (int) connections.stream().filter(each -> !each.removedApiVersions().isEmpty()).count(),
+        matched.stream()
+            .skip(offset)
+            .limit(limit)
+            .map(connection -> ConnectionJson.of(connection, now))
+            .toList());
+  }
+
+  private static boolean contains(ConnectionInfo connection, String lowerCaseText) {
+    var identity = connection.identity();
+    return String.join(
+            "\n",
+            ConnectionJson.formatAddress(connection),
+            principal(connection),
+            connection.clientId(),
+            identity.softwareName().orElse("") + " " + identity.softwareVersion().orElse(""))
+        .toLowerCase(Locale.ROOT)
+        .contains(lowerCaseText);
+  }
+
+  private static String principal(ConnectionInfo connection) {
+    return connection.identity().principal().orElse("");
+  }
+
+  private static byte[] ipAddress(ConnectionInfo connection) {
+    return connection.address().getAddress().getAddress();
+  }
+
+  private static Comparator<ConnectionInfo> ignoringCase(Function<ConnectionInfo, String> key) {
+    return Comparator.comparing(key, String.CASE_INSENSITIVE_ORDER);
+  }
+
+  /**
+   * The query parameters of a request. Unknown and repeated ones are rejected, because ignoring one
+   * would select other connections than the caller meant.
+   */
+  static final class Parameters {
+
+    private final Map<String, List<String>> values;
+
+    Parameters(Map<String, List<String>> values, List<String> supported) {
+      this.values = values;
+      values.forEach(
+          (name, list) -> {
+            if (!supported.contains(name)) {
+              throw badRequest(
+                  "Unknown query parameter '%s'. Supported parameters: %s."
+                      .formatted(
+                          name, supported.isEmpty() ? "none" : String.join(", ", supported)));
+            }
+            if (list.size() > 1) {
+              throw badRequest("Query parameter " + name + " must not be repeated.");
+            }
+          });
+    }
+
+    Optional<String> get(String name) {
+      return values.getOrDefault(name, List.of()).stream()
+          .filter(value -> !value.isEmpty())
+          .findFirst();
+    }
+
+    String require(String name) {
+      return get(name)
+          .orElseThrow(() -> badRequest("Query parameter " + name + " is missing or empty."));
+    }
+
+    private String oneOf(String name, Collection<String> allowed, String defaultValue) {
+      var value = get(name).orElse(defaultValue);
+      if (!allowed.contains(value)) {
+        throw invalid(name, "one of " + String.join(", ", allowed), value);
+      }
+      return value;
+    }
+
+    private OptionalInt integer(String name, int min, int max) {
+      var text = get(name);
+      if (text.isEmpty()) {
+        return OptionalInt.empty();
+      }
+      long value = text.get().matches("[0-9]{1,10}") ? Long.parseLong(text.get()) : -1;
+      if (value < min || value > max) {
+        throw invalid(name, "a number from " + min + " to " + max, text.get());
+      }
+      return OptionalInt.of((int) value);
+    }
+
+    private static ProblemException invalid(String name, String expected, String value) {
+      return badRequest(
+          "Query parameter %s must be %s, but is '%s'.".formatted(name, expected, value));
+    }
+
+    private static ProblemException badRequest(String message) {
+      return new ProblemException(400, "Bad Request", message);
+    }
+  }
+}
