@@ -4,7 +4,10 @@ import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Properties;
+import java.io.ByteArrayInputStream;
 import java.util.Map;
 import java.util.Objects;
 
@@ -12,10 +15,17 @@ import java.util.Objects;
 public final class Dashboard {
 
   private static final String RESOURCE_DIR = "/dev/sluice/app/dashboard/";
-  private static final String JAVASCRIPT = "text/javascript; charset=utf-8";
+  private static final String UPLOT_POM = "/META-INF/maven/org.webjars.npm/uplot/pom.properties";
 
-  /** The content type of every file, by name. */
-  private static final Map<String, String> CONTENT_TYPES = contentTypes();
+  private static final List<String> FILES =
+      List.of("index.html", "icon.svg", "dashboard.css", "actions.js", "api.js", "charts.js", "clients.js", "cluster.js",
+          "diagram.js", "dialog.js", "history.js", "impact.js", "live.js", "main.js", "overview.js", "page.js", "patch.js", "path.js", "reload.js", "roll.js", "status.js", "table.js", "traffic.js");
+
+  private static final Map<String, String> CONTENT_TYPES_BY_EXTENSION =
+      Map.of("html", "text/html; charset=utf-8", "css", "text/css; charset=utf-8", "js", "text/javascript; charset=utf-8", "svg", "image/svg+xml");
+
+  /** The class path resource of every file, by request path. */
+  private static final Map<String, String> RESOURCES = resources();
 
   /** Allows only same-origin resources and requests, and forbids framing. */
   private static final String CONTENT_SECURITY_POLICY =
@@ -24,35 +34,38 @@ public final class Dashboard {
 
   private Dashboard() {}
 
-  private static Map<String, String> contentTypes() {
-    var files = new LinkedHashMap<String, String>();
-    files.put("index.html", "text/html; charset=utf-8");
-    files.put("dashboard.css", "text/css; charset=utf-8");
-    files.put("icon.svg", "image/svg+xml");
-    for (var script :
-        new String[] {
-          "main", "api", "cluster", "diagram", "dialog", "live", "page", "reload", "roll"
-        }) {
-      files.put(script + ".js", JAVASCRIPT);
+  private static Map<String, String> resources() {
+    var resources = new HashMap<String, String>();
+    FILES.forEach(name -> resources.put(name.equals("index.html") ? "/" : "/" + name, RESOURCE_DIR + name));
+    var uplotDir = "/META-INF/resources/webjars/uplot/" + uplotVersion() + "/dist/";
+    resources.put("/uplot.js", uplotDir + "uPlot.esm.js");
+    resources.put("/uplot.css", uplotDir + "uPlot.min.css");
+    return Map.copyOf(resources);
+  }
+
+  private static String uplotVersion() {
+    var pom = new Properties();
+    try {
+      pom.load(new ByteArrayInputStream(readResource(UPLOT_POM)));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
-    return Map.copyOf(files);
+    return Objects.requireNonNull(pom.getProperty("version"), UPLOT_POM);
   }
 
   public static void register(RoutesConfig routes) {
-    CONTENT_TYPES.forEach(
-        (name, type) -> {
-          var content = readResource(name);
-          routes.get(path(name), ctx -> respond(ctx, type, content));
+    RESOURCES.forEach(
+        (path, resource) -> {
+          var extension = resource.substring(resource.lastIndexOf('.') + 1);
+          var type = Objects.requireNonNull(CONTENT_TYPES_BY_EXTENSION.get(extension), resource);
+          var content = readResource(resource);
+          routes.get(path, ctx -> respond(ctx, type, content));
         });
   }
 
   /** Returns whether the path is one of the dashboard's files. */
   public static boolean serves(String path) {
-    return CONTENT_TYPES.keySet().stream().anyMatch(name -> path(name).equals(path));
-  }
-
-  private static String path(String name) {
-    return name.equals("index.html") ? "/" : "/" + name;
+    return RESOURCES.containsKey(path);
   }
 
   private static void respond(Context ctx, String type, byte[] content) {
@@ -65,7 +78,7 @@ public final class Dashboard {
   }
 
   private static byte[] readResource(String name) {
-    try (var in = Dashboard.class.getResourceAsStream(RESOURCE_DIR + name)) {
+    try (var in = Dashboard.class.getResourceAsStream(name)) {
       return Objects.requireNonNull(in, name).readAllBytes();
     } catch (IOException e) {
       throw new UncheckedIOException(e);

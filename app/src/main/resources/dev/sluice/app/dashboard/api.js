@@ -113,4 +113,6 @@ export async function getOptional(path) {
   }
 }
 
-export const clusterPath = (name) => `api/v1/virtual-clusters/${encodeURIComponent(name)}`;
+export const CLUSTERS_PATH = "api/v1/virtual-clusters";
+
+export const clusterPath = (name) => `${CLUSTERS_PATH}/${encodeURIComponent(name)}`;

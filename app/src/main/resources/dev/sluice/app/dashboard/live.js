@@ -1,81 +1,68 @@
-// Keeps the page up to date. Server-sent events report transitions. Counters are polled, more
-// often while a virtual cluster is initializing or draining.
+// Decides when the page is refreshed: every five seconds, and sooner after a server-sent event.
+// Refreshes never overlap, and a hidden tab sends no requests.
 
-import { getOptional, openEventStream } from "./api.js";
+import { openEventStream } from "./api.js";
 
-const IDLE_POLL_MS = 3000;
-const BUSY_POLL_MS = 500;
-const TRANSIENT_STATES = new Set(["initializing", "draining"]);
+const POLL_INTERVAL_MS = 5000;
+const MIN_PAUSE_MS = 500;
+/** After an event, the pause is this many times the duration of a refresh, so that a busy proxy is asked less often. */
+const PAUSE_FACTOR = 10;
+const EVENT_TYPES = ["snapshot", "transition", "update", "drain", "drained", "reload", "roll"];
+
+let load;
+let timer;
+let running = false;
+let finishedAt = 0;
+let shortPauseMs = MIN_PAUSE_MS;
+/** The pause between the last refresh and the next one. */
+let pauseMs = 0;
+
+/** Starts calling an asynchronous function that refreshes the page. */
+export function startPolling(loader) {
+  load = loader;
+  document.addEventListener("visibilitychange", refreshNow);
+  refreshNow();
+}
+
+/** Refreshes in response to the user. */
+export const refreshNow = () => schedule(0);
+
+/** Refreshes in response to a change in the server. */
+export const refreshSoon = () => schedule(shortPauseMs);
+
+function schedule(maxPauseMs) {
+  pauseMs = Math.min(pauseMs, maxPauseMs);
+  clearTimeout(timer);
+  if (!running && !document.hidden) {
+    timer = setTimeout(run, finishedAt + pauseMs - performance.now());
+  }
+}
+
+async function run() {
+  const startedAt = performance.now();
+  running = true;
+  pauseMs = POLL_INTERVAL_MS;
+  try {
+    await load();
+  } finally {
+    running = false;
+    finishedAt = performance.now();
+    shortPauseMs = Math.max(MIN_PAUSE_MS, (finishedAt - startedAt) * PAUSE_FACTOR);
+    schedule(POLL_INTERVAL_MS);
+  }
+}
 
 /**
- * Starts receiving updates and returns a function that polls immediately.
+ * Opens the event stream.
  *
- * @param onUpdate called with the proxy status, or with undefined in a roller process. A roll's
- *     final status is passed as the second argument because the process may exit before the next poll.
- * @param onReload called when a reload may have completed
- * @param onConnectionChange called with whether the stream is connected and whether the roll has ended
+ * @param onEvent called with the type and data of each event
+ * @param onConnectionChange called with whether the stream is connected
  */
-export function subscribe({ onUpdate, onReload, onConnectionChange }) {
-  let timer;
-  let polling = false;
-  let pollAgain = false;
-  let rollerOnly = false;
-
-  const poll = async () => {
-    clearTimeout(timer);
-    if (polling) {
-      pollAgain = true; // The response in flight may predate the latest event.
-      return;
-    }
-    polling = true;
-    pollAgain = false;
-    const status = rollerOnly ? undefined : await getOptional("api/v1/virtual-clusters").catch(() => null);
-    polling = false;
-    rollerOnly = status === undefined;
-    const busy = status?.virtualClusters.some((cluster) => TRANSIENT_STATES.has(cluster.state) || cluster.drain);
-    if (!document.hidden) {
-      timer = setTimeout(poll, pollAgain ? 0 : busy ? BUSY_POLL_MS : IDLE_POLL_MS);
-    }
-    if (status === null) {
-      onConnectionChange(false, finished);
-      return;
-    }
-    onUpdate(status);
-    maybeOpenStream();
-  };
-
-  let finished = false;
-  let events;
-  const maybeOpenStream = () => {
-    if (events) {
-      return;
-    }
-    events = openEventStream("api/v1/events");
-    events.addEventListener("open", () => {
-      finished = false;
-      onConnectionChange(true);
-    });
-    events.addEventListener("error", () => onConnectionChange(false, finished));
-    events.addEventListener("snapshot", (event) => {
-      const data = JSON.parse(event.data);
-      onUpdate(data.virtualClusters ? data : undefined);
-      onReload();
-    });
-    events.addEventListener("reload", onReload);
-    events.addEventListener("roll", (event) => {
-      const data = JSON.parse(event.data);
-      finished = Boolean(data.result);
-      if (finished) {
-        onUpdate(undefined, data);
-      } else {
-        poll();
-      }
-    });
-    for (const kind of ["transition", "update", "drain", "drained", "reload"]) {
-      events.addEventListener(kind, poll);
-    }
-  };
-  document.addEventListener("visibilitychange", poll);
-  poll();
-  return poll;
+export function subscribe(onEvent, onConnectionChange) {
+  const events = openEventStream("api/v1/events");
+  events.addEventListener("open", () => onConnectionChange(true));
+  events.addEventListener("error", () => onConnectionChange(false));
+  for (const type of EVENT_TYPES) {
+    events.addEventListener(type, ({ data }) => onEvent(type, JSON.parse(data)));
+  }
 }

@@ -1,11 +1,15 @@
 // DOM and formatting helpers. Strings are always inserted as text, never as markup.
 
+export { updateChildren } from "./patch.js";
+
+export const byId = (id) => document.getElementById(id);
+
 /** Creates an element. Children that are undefined or false are omitted. */
 export function element(name, attributes = {}, ...children) {
   const node = document.createElement(name);
   for (const [key, value] of Object.entries(attributes)) {
     if (key.startsWith("on")) {
-      node.addEventListener(key.slice(2), value);
+      node[key] = value;
     } else if (value !== undefined && value !== false) {
       node.setAttribute(key, value === true ? "" : value);
     }
@@ -54,15 +58,56 @@ export function formatDuration(durationMs) {
     .join(" ");
 }
 
+export const formatCount = (count) => count.toLocaleString("en-US");
+
 /** Formats a count with its noun, such as "2 connections". */
-export const pluralize = (count, noun) => `${count} ${noun}${count === 1 ? "" : "s"}`;
+export const pluralize = (count, noun) => `${formatCount(count)} ${noun}${count === 1 ? "" : "s"}`;
+
+/** Formats a number with at most three significant digits. */
+export const formatNumber = (value) => String(Number(value.toPrecision(value < 1 ? 2 : 3)));
+
+/** Formats a number with the largest of the units that fits. Each unit is 1000 times the previous one. */
+export function formatScaled(value, units) {
+  const exponent = Math.min(units.length - 1, Math.floor(Math.log10(Math.max(1, Number(value.toPrecision(3)))) / 3));
+  return formatNumber(value / 1000 ** exponent) + units[exponent];
+}
+
+export const formatBytes = (bytes) => formatScaled(bytes, [" B", " kB", " MB", " GB", " TB"]);
+
+/** Makes control and formatting characters visible, so that text cannot hide or reorder what is around it. */
+export const escapeControls = (text) =>
+  text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (character) => `\\u${character.codePointAt(0).toString(16).padStart(4, "0")}`);
+
+/** Renders a string that a Kafka client chose. It is cut to one line, with the full text as a tooltip. */
+export function clientText(text, placeholder = "–") {
+  const escaped = escapeControls(text ?? "");
+  return escaped ? element("bdi", { class: "client-text", title: escaped }, escaped) : muted(placeholder);
+}
+
+export const muted = (...children) => element("span", { class: "muted" }, ...children);
+
+/** Renders a small label. The tone is "good", "warning", "error" or undefined. */
+export const tag = (label, tone, title) => element("span", { class: "tag", "data-tone": tone, title }, label);
+
+/** Renders a message in a box of the given tone. */
+export const notice = (tone, ...children) => element("div", { class: "notice", "data-tone": tone }, ...children);
+
+/** Renders what a panel shows instead of its content. */
+export const emptyState = (title, ...hint) =>
+  element("div", { class: "empty" }, element("strong", {}, title), hint.length > 0 && element("p", {}, ...hint));
 
 /** Converts the ISO 8601 timestamps in a message to local time. */
 export const localizeTimestamps = (message) =>
-  message.replace(/\d{4}-\d\d-\d\dT[\d:]+(\.\d+)?Z/g, (at) => new Date(at).toLocaleTimeString());
+  message.replace(/\d{4}-\d\d-\d\dT[\d:]+(\.\d+)?Z/g, formatTime);
 
-export const timeElement = (at) =>
-  element("time", { datetime: at, title: at }, new Date(at).toLocaleTimeString());
+export const formatTime = (at) => new Date(at).toLocaleTimeString([], { hourCycle: "h23" });
+
+/** Renders a time of day, with the date unless it is today. */
+export function timeElement(at) {
+  const date = new Date(at);
+  const day = date.toDateString() === new Date().toDateString() ? "" : `${date.toLocaleDateString([], { month: "short", day: "numeric" })} `;
+  return element("time", { datetime: at, title: at }, day + formatTime(at));
+}
 
 /** Renders [term, value] pairs, omitting undefined values. */
 export function definitionList(pairs) {
@@ -105,38 +150,6 @@ export function table(name, titles, rows) {
   );
 }
 
-const STATEFUL_SELECTOR = "[tabindex], button, summary, details";
-
-/** Identifies an element across renders. */
-const elementKey = (node) => node.dataset.action ?? node.getAttribute("aria-label") ?? node.querySelector("summary")?.textContent ?? node.textContent;
-
-/** Replaces a container's children, preserving focus, scroll positions and expanded sections. */
-export function updateChildren(container, children) {
-  const before = [...container.querySelectorAll(STATEFUL_SELECTOR)].map((node, index) => ({
-    name: elementKey(node),
-    tagName: node.tagName,
-    index,
-    focused: node === document.activeElement,
-    scrollLeft: node.scrollLeft,
-    open: node.open,
-  }));
-  container.replaceChildren(...children);
-  const after = [...container.querySelectorAll(STATEFUL_SELECTOR)];
-  for (const { name, tagName, index, focused, scrollLeft, open } of before) {
-    const same = after.find((node) => node.tagName === tagName && elementKey(node) === name);
-    const node = same ?? (after[index]?.tagName === tagName && tagName !== "DETAILS" ? after[index] : undefined);
-    if (node) {
-      node.scrollLeft = scrollLeft;
-      if (tagName === "DETAILS") {
-        node.open = open;
-      }
-    }
-    if (focused) {
-      (node ?? container.closest("dialog")?.querySelector("button"))?.focus({ preventScroll: true });
-    }
-  }
-}
-
 /**
  * Guards a repeated request against out-of-order responses.
  *
@@ -157,20 +170,17 @@ export function latestOnly() {
   };
 }
 
-/** Screen readers ignore content behind a modal dialog, so the dialog has its own live regions. */
-const liveRegion = (id) => document.querySelector(`dialog[open] .${id}`) ?? document.getElementById(id);
-
 let toastTimer;
 
 /** Shows a message for a few seconds. */
 export function showToast(message) {
-  const region = liveRegion("toast");
+  const region = byId("toast");
   if (region.textContent !== message) {
     region.replaceChildren(element("p", {}, message));
   }
   clearTimeout(toastTimer);
-  toastTimer = setTimeout(() => document.querySelectorAll("#toast, .toast").forEach((node) => node.replaceChildren()), 8000);
+  toastTimer = setTimeout(() => region.replaceChildren(), 8000);
 }
 
 /** Announces a message to screen readers without interrupting them. */
-export const announce = (message) => liveRegion("announcer").replaceChildren(element("p", {}, message));
+export const announce = (message) => byId("announcer").replaceChildren(element("p", {}, message));

@@ -1,7 +1,9 @@
 // Shows recent reloads and lets the user plan and apply a new one.
 
 import { getOptional, post } from "./api.js";
-import { element, formatDuration, latestOnly, table, timeElement, updateChildren } from "./page.js";
+import { confirm, showMessage } from "./dialog.js";
+import { renderImpact } from "./impact.js";
+import { element, emptyState, formatDuration, latestOnly, muted, table, tag, timeElement, updateChildren } from "./page.js";
 
 const RELOADS_PATH = "api/v1/reloads/";
 const HISTORY_SIZE = 5;
@@ -13,15 +15,14 @@ const completedReloads = new Map();
 const loadLatest = latestOnly();
 
 /** Shows the latest reload in full and earlier ones collapsed. */
-export async function showReloads(section, body) {
+export async function showReloads(body) {
   const children = await loadLatest(async () => {
     const last = await getOptional(`${RELOADS_PATH}last`).catch(() => undefined);
     return last
       ? [...renderReload(last), ...(await loadHistory(last.number)).map(renderCollapsed)]
-      : [element("p", {}, "No reloads since the proxy started.")];
+      : [emptyState("No reloads since the proxy started.", "Edit the configuration file, then plan a reload to see its effect on clients.")];
   });
   if (children) {
-    section.hidden = false;
     updateChildren(body, children);
   }
 }
@@ -40,16 +41,14 @@ async function loadHistory(last) {
 }
 
 const renderCollapsed = (reload) =>
-  element("details", {}, element("summary", {}, ...renderHeadline(reload)), element("div", {}, ...renderChanges(reload)));
+  element("details", { "data-key": reload.number }, element("summary", {}, ...renderHeadline(reload)), element("div", {}, ...renderChanges(reload)));
 
 /**
  * Shows the reload plan and applies it if the user confirms.
  *
- * @param confirm shows a confirmation dialog
- * @param showMessage shows an informational dialog
  * @returns a result message, or undefined if the plan was rejected or the user canceled
  */
-export async function planAndReload(confirm, showMessage) {
+export async function planAndReload() {
   let plan;
   try {
     plan = await post("api/v1/reload?dryRun=true");
@@ -65,7 +64,8 @@ export async function planAndReload(confirm, showMessage) {
     return "The configuration file matches the running configuration.";
   }
   const intent = element("p", {}, `Reloading ${plan.source} would make these changes. Nothing has been applied yet.`);
-  if (!(await confirm("Reload the configuration?", "Reload", intent, ...renderChanges(plan)))) {
+  const impacts = changed.filter(({ impact }) => impact).map(({ name, impact }) => renderImpact(impact, `Clients of ${name}`));
+  if (!(await confirm("Reload the configuration?", "Reload", intent, ...renderChanges(plan), ...impacts))) {
     return undefined;
   }
   const result = await post("api/v1/reload");
@@ -75,10 +75,10 @@ export async function planAndReload(confirm, showMessage) {
 const renderReload = (reload) => [element("p", {}, ...renderHeadline(reload)), ...renderChanges(reload)];
 
 const renderHeadline = ({ outcome, at, trigger, source, durationMs }) => [
-  element("strong", { "data-outcome": outcome, class: SUCCESS_OUTCOMES.has(outcome) ? "success" : "failure" }, outcome),
-  " · ",
+  element("strong", { "data-outcome": outcome }, tag(outcome, SUCCESS_OUTCOMES.has(outcome) ? "good" : "error")),
+  " ",
   timeElement(at),
-  ` · triggered by ${trigger} · from ${source} · ${formatDuration(durationMs)}`,
+  muted(` · triggered by ${trigger} · from ${source} · ${formatDuration(durationMs)}`),
 ];
 
 function renderChanges(reload) {
@@ -105,7 +105,7 @@ function renderChanges(reload) {
         ["virtual cluster", "change", "reason", "mode", "outcome", "duration", "connections"],
         changed.map(clusterRow),
       ),
-    unchangedCount > 0 && element("p", {}, unchangedCount === 1 ? "1 virtual cluster is unchanged." : `${unchangedCount} virtual clusters are unchanged.`),
+    unchangedCount > 0 && element("p", { class: "muted" }, unchangedCount === 1 ? "1 virtual cluster is unchanged." : `${unchangedCount} virtual clusters are unchanged.`),
   ].filter(Boolean);
 }
 

@@ -1,4 +1,5 @@
 package dev.sluice.app.proxy.api;
+import dev.sluice.proxy.config.FilterConfig;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
@@ -27,7 +28,9 @@ public record VirtualClusterJson(
     @Nullable Long configHash,
     List<String> bootstrapAddresses,
     List<GatewayJson> gateways,
+    List<Filter> filters,
     List<String> targetBootstrapServers,
+    boolean targetTls,
     @Nullable UpstreamJson upstream,
     long connections,
     long requestsInFlight,
@@ -53,6 +56,13 @@ public record VirtualClusterJson(
 
     static Reason of(TransitionReason reason) {
       return new Reason(reason.code().label(), reason.message());
+    }
+  }
+
+  /** A filter, without its settings, which may be secret. */
+  public record Filter(String name, String type) {
+    static Filter of(FilterConfig filter) {
+      return new Filter(filter.name(), filter.factory().type());
     }
   }
 
@@ -135,7 +145,9 @@ public record VirtualClusterJson(
         status.configHash().isPresent() ? status.configHash().getAsLong() : null,
         gateways.stream().map(GatewayJson::bootstrapAddress).toList(),
         gateways,
+        status.config().filters().stream().map(Filter::of).toList(),
         status.config().bootstrapServers().stream().map(Object::toString).toList(),
+        status.config().upstreamTls().isPresent(),
         UpstreamJson.of(status.upstream(), status.discovery()),
         status.connections(),
         status.requestsInFlight(),

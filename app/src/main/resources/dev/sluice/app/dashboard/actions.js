@@ -1,0 +1,57 @@
+// The buttons that restart, drain, retry and start a virtual cluster.
+
+import { clusterPath, post } from "./api.js";
+import { confirm } from "./dialog.js";
+import { renderImpact } from "./impact.js";
+import { refreshNow } from "./live.js";
+import { element, notice, showToast } from "./page.js";
+
+const ACTIONS = [
+  {
+    action: "restart",
+    label: "Restart",
+    state: "serving",
+    hasDryRun: true,
+    description: "Recreates the virtual cluster with its current configuration. Clients stay connected where possible.",
+  },
+  {
+    action: "drain",
+    label: "Drain",
+    state: "serving",
+    hasDryRun: true,
+    description: "Waits for in-flight requests, closes client connections and stops the virtual cluster.",
+  },
+  { action: "retry", label: "Retry", state: "failed", description: "Tries to start the failed virtual cluster again now." },
+  { action: "start", label: "Start", state: "stopped", description: "Starts the virtual cluster with its last configuration." },
+];
+
+export function renderActions({ name, state }) {
+  const renderButton = (each) =>
+    element(
+      "button",
+      { type: "button", "data-action": each.action, "aria-label": `${each.label} ${name}`, title: each.description, onclick: () => confirmAndRun(each, name) },
+      each.label,
+    );
+  return element("div", { class: "actions" }, ...ACTIONS.filter((each) => each.state === state).map(renderButton));
+}
+
+async function confirmAndRun({ action, label, hasDryRun, description }, name) {
+  const path = `${clusterPath(name)}/${action}`;
+  // A failed preview must not prevent an operator from acting.
+  const impact =
+    hasDryRun &&
+    (await post(`${path}?dryRun=true`).then(
+      (result) => renderImpact(result, "Effect on connections"),
+      (error) => notice("warning", `Cannot preview the effect on clients: ${error.message}`),
+    ));
+  if (!(await confirm(`${label} ${name}?`, label, element("p", {}, description), impact))) {
+    return;
+  }
+  try {
+    await post(path);
+    showToast(`${name}: ${action} requested.`);
+  } catch (error) {
+    showToast(error.message);
+  }
+  refreshNow();
+}

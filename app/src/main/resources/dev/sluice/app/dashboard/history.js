@@ -1,0 +1,68 @@
+// Renders the transitions of virtual clusters, and picks those that the charts mark.
+
+import { renderDiagram } from "./diagram.js";
+import { element, emptyState, formatDuration, muted, pluralize, timeElement } from "./page.js";
+import { clusterLink } from "./status.js";
+
+const MAX_ACTIVITY = 6;
+
+/** A restart has the same reasons as a reload. */
+const RELOAD_REASONS = new Set(["switched_in_place", "handed_over", "reload_needs_drain", "configuration_changed"]);
+
+/** Returns the reloads, drains and failures of a virtual cluster, each with a time, a label and the state whose color it has. */
+export function findMarkers({ history, previous }) {
+  const markers = history.flatMap(({ at, to, reason }) => {
+    if (RELOAD_REASONS.has(reason.code)) {
+      return { at, label: "reload", state: "initializing" };
+    }
+    return to === "draining" || to === "failed" ? { at, label: to === "failed" ? "failure" : "drain", state: to } : [];
+  });
+  // Starting a stopped virtual cluster clears its history.
+  return previous ? [{ at: previous.stoppedAt, label: "drain", state: "draining" }, ...markers] : markers;
+}
+
+/** Renders the latest transitions of all virtual clusters. */
+export function renderActivity(clusters) {
+  const latest = clusters
+    .flatMap(({ name, history }) => history.map((transition) => ({ name, ...transition })).reverse())
+    .sort((a, b) => Date.parse(b.at) - Date.parse(a.at))
+    .slice(0, MAX_ACTIVITY);
+  return latest.length > 0 ? renderTransitions(latest) : emptyState("No state changes yet.");
+}
+
+export function renderHistory({ state, history, lastDrain, lastFailure }) {
+  return [
+    lastFailure && state !== "failed" && element("p", { class: "failure" }, "Last failure at ", timeElement(lastFailure.at), `: ${lastFailure.message}`),
+    lastDrain && renderLastDrain(lastDrain),
+    history.length > 0 ? renderTransitions(history.toReversed()) : emptyState("No state changes yet."),
+    element("details", {}, element("summary", {}, "Lifecycle diagram"), element("div", {}, renderDiagram(state))),
+  ];
+}
+
+function renderLastDrain({ mode, since, durationMs, connections, outcomes }) {
+  const summary = Object.entries(outcomes)
+    .map(([outcome, count]) => `${count} ${outcome}`)
+    .join(", ");
+  return element(
+    "p",
+    { class: "last-drain" },
+    element("strong", {}, "Last drain "),
+    timeElement(since),
+    muted(` · ${mode} · ${pluralize(connections, "connection")} in ${formatDuration(durationMs)}${summary && `: ${summary}`}`),
+  );
+}
+
+const renderTransitions = (transitions) => element("ol", { class: "transitions" }, ...transitions.map(renderTransition));
+
+const renderTransition = ({ name, from, to, at, generation, reason }) =>
+  element(
+    "li",
+    { "data-key": `${name} ${at} ${reason.code}`, "data-state": to },
+    timeElement(at),
+    element(
+      "div",
+      {},
+      element("p", {}, name && clusterLink(name), " ", element("strong", {}, from === to ? to : `${from} → ${to}`), muted(` · generation ${generation} · ${reason.code}`)),
+      element("p", { class: "muted" }, reason.message),
+    ),
+  );

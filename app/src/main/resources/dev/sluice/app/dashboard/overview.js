@@ -1,0 +1,200 @@
+// The overview page: totals, one page of virtual clusters, reloads and recent transitions.
+
+import { renderActions } from "./actions.js";
+import { CLUSTERS_PATH, get } from "./api.js";
+import { renderActivity } from "./history.js";
+import { refreshNow, refreshSoon } from "./live.js";
+import { announce, badge, byId, element, emptyState, formatAge, formatCount, muted, pluralize, showToast, updateChildren } from "./page.js";
+import { planAndReload, showReloads } from "./reload.js";
+import { clusterLink, describeReachable, findProblems, isChanging, renderDrain, renderProblem, upstreamTone } from "./status.js";
+import { clampOffset, renderCells, renderHead, renderPager, renderToggle, RowHold } from "./table.js";
+import { combine, formatLatency, formatRate, formatThroughput, sparkline } from "./traffic.js";
+
+const STATES = ["failed", "draining", "initializing", "serving", "stopped"];
+const UPSTREAM_STATUSES = ["unreachable", "degraded", "unknown", "healthy"];
+const PAGE_SIZE = 25;
+const MAX_REASONS = 3;
+const MAX_BLOCKERS = 2;
+const MAX_ANNOUNCED_CHANGES = 3;
+
+const trendColumn = (name, title, format) => ({
+  name,
+  title,
+  sort: name,
+  numeric: true,
+  value: (cluster) => cluster[name].at(-1) ?? -1,
+  render: (cluster) => element("div", { class: "trend", "data-series": name }, element("span", {}, format(cluster[name].at(-1))), sparkline(cluster[name])),
+});
+
+const COLUMNS = [
+  {
+    name: "name",
+    title: "Name",
+    sort: "name",
+    value: () => 0,
+    render: ({ name, bootstrapAddresses }) => [clusterLink(name), element("small", { title: bootstrapAddresses.join(", ") }, bootstrapAddresses.join(", "))],
+  },
+  { name: "state", title: "State", sort: "state", value: urgency, render: ({ state, since }) => [badge(state), element("small", {}, `for ${formatAge(since)}`)] },
+  { name: "upstream", title: "Upstream", sort: "upstream", value: ({ upstream }) => UPSTREAM_STATUSES.indexOf(upstream?.status), render: renderUpstream },
+  {
+    name: "connections",
+    title: "Connections",
+    sort: "connections",
+    numeric: true,
+    value: ({ connections }) => connections,
+    render: ({ connections, requestsInFlight }) => [formatCount(connections), element("small", {}, `${formatCount(requestsInFlight)} in flight`)],
+  },
+  trendColumn("throughput", "Throughput", formatThroughput),
+  trendColumn("requests", "Requests", formatRate),
+  trendColumn("latency", "p99 latency", formatLatency),
+  { name: "actions", title: "Actions", render: renderActions },
+];
+
+/** Each virtual cluster's status, with its problems and traffic. */
+let clusters = [];
+let view = { filter: undefined, sort: "state", order: "asc", offset: 0 };
+let reloadsAreCurrent = false;
+const hold = new RowHold(byId("clusters"), ({ name }) => name, showClusters);
+
+export function invalidateReloads() {
+  reloadsAreCurrent = false;
+}
+
+export async function refreshOverview() {
+  const [status, traffic] = await Promise.all([get(CLUSTERS_PATH), get("api/v1/traffic")]);
+  const series = new Map(traffic.virtualClusters.map((each) => [each.name, each]));
+  announceChanges(status.virtualClusters);
+  clusters = status.virtualClusters.map((cluster) => withTraffic(cluster, series.get(cluster.name)));
+  showProxy(status);
+  updateChildren(byId("totals"), renderTotals());
+  showClusters();
+  updateChildren(byId("activity"), [renderActivity(clusters)]);
+  if (clusters.some(isChanging)) {
+    refreshSoon();
+  }
+  if (!reloadsAreCurrent) {
+    reloadsAreCurrent = true;
+    await showReloads(byId("reload-body"));
+  }
+}
+
+const withTraffic = (cluster, series = {}) => ({
+  ...cluster,
+  problems: findProblems(cluster),
+  throughput: combine([series.requestBytesPerSecond ?? [], series.responseBytesPerSecond ?? []]),
+  requests: series.requestsPerSecond ?? [],
+  latency: series.latencyP99Ms ?? [],
+  connectionCounts: series.connections ?? [],
+});
+
+/** Orders by state, and within a state puts errors before warnings before healthy clusters. */
+function urgency({ state, problems }) {
+  const severity = problems.some(({ tone }) => tone === "error") ? 0 : problems.length > 0 ? 1 : 2;
+  return STATES.indexOf(state) * 3 + severity;
+}
+
+function showProxy({ state, ready, reasons }) {
+  byId("proxy").dataset.state = state;
+  updateChildren(byId("proxy"), [state]);
+  // The table shows the details that follow the colon.
+  const summary = reasons.length > MAX_REASONS ? `${reasons.length} reasons` : reasons.map((reason) => reason.split(":")[0]).join(", ");
+  updateChildren(byId("readiness"), [ready ? "Ready" : `Not ready: ${summary}`]);
+  document.title = `${state} · Sluice`;
+}
+
+/** Announces state changes to screen readers. */
+function announceChanges(latest) {
+  const previous = new Map(clusters.map(({ name, state }) => [name, state]));
+  const changed = latest.filter(({ name, state }) => previous.has(name) && previous.get(name) !== state);
+  if (changed.length > MAX_ANNOUNCED_CHANGES) {
+    announce(`${changed.length} virtual clusters have changed their state.`);
+  } else if (changed.length > 0) {
+    announce(changed.map(({ name, state }) => `${name} is ${state}.`).join(" "));
+  }
+}
+
+function renderTotals() {
+  const total = (name, reducer) => combine(clusters.map((cluster) => cluster[name]), reducer);
+  const sum = (name) => clusters.reduce((count, cluster) => count + cluster[name], 0);
+  const tile = (series, title, value, detail, values) =>
+    element(
+      "div",
+      { class: "tile panel", "data-series": series },
+      element("p", { class: "tile-title" }, title),
+      element("p", { class: "tile-value" }, element("b", {}, value), " ", muted(detail)),
+      sparkline(values),
+    );
+  const [throughput, requests, latency] = [total("throughput"), total("requests"), total("latency", Math.max)];
+  const slowest = clusters.find((cluster) => latency.at(-1) > 0 && cluster.latency.at(-1) === latency.at(-1));
+  return [
+    tile("throughput", "Throughput", formatThroughput(throughput.at(-1)), "in and out", throughput),
+    tile("requests", "Requests", formatRate(requests.at(-1)), `${formatCount(sum("requestsInFlight"))} in flight`, requests),
+    tile("latency", "Highest p99 latency", formatLatency(latency.at(-1)), slowest?.name ?? "", latency),
+    tile("connections", "Connections", formatCount(sum("connections")), `to ${pluralize(clusters.length, "virtual cluster")}`, total("connectionCounts")),
+  ];
+}
+
+const matchesFilter = (cluster, filter) => !filter || (filter === "problems" ? cluster.problems.length > 0 : cluster.state === filter);
+
+function changeView(change) {
+  view = { ...view, offset: 0, ...change };
+  hold.reset();
+  return showClusters();
+}
+
+/** Returns the number of virtual clusters that match the search and the filter. */
+function showClusters() {
+  const search = byId("filter").value.trim().toLowerCase();
+  const { value } = COLUMNS.find(({ sort }) => sort === view.sort);
+  const matching = clusters
+    .filter((cluster) => cluster.name.toLowerCase().includes(search) && matchesFilter(cluster, view.filter))
+    .sort((a, b) => (value(a) - value(b) || a.name.localeCompare(b.name)) * (view.order === "asc" ? 1 : -1));
+  view.offset = clampOffset(view.offset, PAGE_SIZE, matching.length);
+  const { held } = hold;
+  const rows = hold.rows(matching.slice(view.offset, view.offset + PAGE_SIZE), clusters);
+  updateChildren(byId("counts"), [...STATES, "problems"].map(renderFilter));
+  updateChildren(byId("clusters"), [
+    rows.length > 0
+      ? element("table", { "aria-labelledby": "clusters-title" }, renderHead(COLUMNS, view, changeView), ...rows.map(renderCluster))
+      : clusters.length > 0
+        ? emptyState("No virtual cluster matches.", "Change the search or the filter.")
+        : emptyState("No virtual cluster is configured.", "Add one to the configuration file, then reload."),
+  ]);
+  updateChildren(byId("clusters-pager"), renderPager({ ...view, limit: PAGE_SIZE, matched: matching.length, held }, (offset) => changeView({ offset })));
+  return matching.length;
+}
+
+function renderFilter(filter) {
+  const count = clusters.filter((cluster) => matchesFilter(cluster, filter)).length;
+  const pressed = view.filter === filter;
+  const label = `${count} ${filter === "problems" ? "with problems" : filter}`;
+  const attributes = filter === "problems" ? { "data-tone": "warning" } : { "data-state": filter };
+  return (count > 0 || pressed) && renderToggle(filter, label, pressed, () => changeView({ filter: pressed ? undefined : filter }), attributes);
+}
+
+function renderCluster(cluster) {
+  const notices = [cluster.drain && renderDrain(cluster, MAX_BLOCKERS), ...cluster.problems.map(renderProblem)].filter(Boolean);
+  return element(
+    "tbody",
+    { "data-key": cluster.name, "data-cluster": cluster.name, "data-stale": cluster.stale },
+    element("tr", {}, ...renderCells(COLUMNS, cluster)),
+    notices.length > 0 && element("tr", { class: "notices" }, element("td", { colspan: COLUMNS.length }, ...notices)),
+  );
+}
+
+function renderUpstream({ upstream }) {
+  return upstream?.brokers.length > 0
+    ? [element("span", { class: "dot", "data-tone": upstreamTone(upstream) }, upstream.status), element("small", {}, describeReachable(upstream))]
+    : muted("not monitored");
+}
+
+byId("filter").addEventListener("input", () => announce(`${changeView({})} found.`));
+
+byId("reload-plan").addEventListener("click", async () => {
+  const message = await planAndReload().catch((error) => error.message);
+  if (message) {
+    showToast(message);
+  }
+  invalidateReloads();
+  refreshNow();
+});

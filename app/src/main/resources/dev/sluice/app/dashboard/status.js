@@ -1,0 +1,83 @@
+// Describes the health of a virtual cluster and what needs an operator's attention.
+
+import { element, escapeControls, formatDuration, formatTime, notice, pluralize } from "./page.js";
+
+/** The same period as in `sluice status`. */
+const EXPIRY_WARNING_MS = 14 * 86_400_000;
+
+const UPSTREAM_TONES = { healthy: "good", degraded: "warning", unreachable: "error" };
+
+const DRAIN_PURPOSE_LABELS = {
+  manual: "Draining on request",
+  reload: "Draining for a reload",
+  removal: "Draining for removal",
+  shutdown: "Draining for shutdown",
+};
+
+export const clusterLink = (name) => element("a", { href: `#/clusters/${name}` }, name);
+
+export const isChanging = ({ state, drain }) => state === "initializing" || drain !== undefined;
+
+export const upstreamTone = (upstream) => UPSTREAM_TONES[upstream?.status];
+
+export const describeReachable = ({ brokers }) => `${brokers.filter(({ reachable }) => reachable).length} of ${brokers.length} reachable`;
+
+/** Returns when a certificate expires, and a tone if that is soon or has happened. */
+export function certificateExpiry({ notAfter }) {
+  const remainingMs = Date.parse(notAfter) - Date.now();
+  const days = Math.floor(Math.abs(remainingMs) / 86_400_000);
+  const period = days > 0 ? pluralize(days, "day") : formatDuration(Math.abs(remainingMs));
+  return remainingMs < 0
+    ? { tone: "error", text: `expired ${period} ago` }
+    : { tone: remainingMs < EXPIRY_WARNING_MS ? "warning" : undefined, text: `expires in ${period}` };
+}
+
+/** Returns the problems of a virtual cluster, each with a tone and a message. */
+export function findProblems(cluster) {
+  const { state, upstream, gateways, unmappedNodeIds = [] } = cluster;
+  const problems = [];
+  const add = (tone, message) => problems.push({ tone, message });
+  if (state === "failed") {
+    const next = cluster.retry?.at ? `Next retry at ${formatTime(cluster.retry.at)}.` : "No automatic retry is scheduled. Fix the cause, then retry.";
+    add("error", `${cluster.lastFailure?.message ?? cluster.reason.message} Attempt ${cluster.attempts}. ${next}`);
+  }
+  const unreachable = upstream?.brokers.filter(({ reachable }) => reachable === false) ?? [];
+  if (unreachable.length > 0) {
+    const [{ nodeId, address, lastError }] = unreachable;
+    const name = nodeId === undefined ? "Bootstrap server" : `Broker ${nodeId} at`;
+    const others = unreachable.length > 1 ? ` (and ${unreachable.length - 1} more)` : "";
+    add(upstreamTone(upstream), `${name} ${address} is unreachable${others}: ${lastError}`);
+  }
+  if (upstream?.discoveryError) {
+    add("warning", `Cannot discover the brokers: ${upstream.discoveryError}`);
+  }
+  if (unmappedNodeIds.length > 0) {
+    add("warning", `Clients cannot reach these brokers: ${unmappedNodeIds.join(", ")}. Increase nodePortCount or, if the gateway already has nodeIdRanges, add the IDs at their end.`);
+  }
+  for (const { name, tls } of gateways) {
+    const expiry = tls?.certificate && certificateExpiry(tls.certificate);
+    if (expiry?.tone) {
+      add(expiry.tone, `The certificate of gateway ${name} ${expiry.text}. Renew it.`);
+    }
+  }
+  return problems;
+}
+
+export const renderProblem = ({ tone, message }) => notice(tone, message);
+
+/** Renders the progress of draining the virtual cluster or its previous generation. */
+export function renderDrain(cluster, maxBlockers = Infinity) {
+  const { purpose, mode, deadline, initialConnections = 0, lateConnections = 0, remainingConnections = cluster.connections, blockedBy = [] } =
+    cluster.drain;
+  const seconds = Math.max(0, Math.round((Date.parse(deadline) - Date.now()) / 1000));
+  const label = purpose ? DRAIN_PURPOSE_LABELS[purpose] : `Draining the previous generation (${mode})`;
+  const total = initialConnections + lateConnections;
+  const blockers = blockedBy.slice(0, maxBlockers).map(({ message }) => element("li", {}, `Waiting for ${escapeControls(message)}`));
+  return element(
+    "div",
+    { class: "drain notice", "data-tone": "warning" },
+    element("p", {}, `${label}: ${pluralize(remainingConnections, "connection")} left, timeout in ${seconds}s.`),
+    total > 0 && element("progress", { max: total, value: Math.max(0, total - remainingConnections), "aria-label": "drained connections" }),
+    blockers.length > 0 && element("ul", {}, ...blockers, blockedBy.length > maxBlockers && element("li", {}, `and ${blockedBy.length - maxBlockers} more`)),
+  );
+}
