@@ -1,4 +1,5 @@
 package dev.sluice.app;
+import java.util.ArrayList;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -153,6 +154,26 @@ public final class HeadlessBrowser implements AutoCloseable {
                 + quote(selector)
                 + "))")
         .asText();
+  }
+
+  /** Returns the text of every matching element. */
+  public List<String> texts(String selector) throws Exception {
+    var texts = new ArrayList<String>();
+    evaluate("[...document.querySelectorAll(" + quote(selector) + ")].map(each => each.innerText)")
+        .forEach(text -> texts.add(text.asText()));
+    return texts;
+  }
+
+  /** Scrolls to the first matching element and moves the mouse pointer over it. */
+  public void pointAt(String selector) throws Exception {
+    var box =
+        evaluate(
+            "(each => (each.scrollIntoView({ block: 'nearest' }), each.getBoundingClientRect().toJSON()))(document.querySelector("
+                + quote(selector)
+                + "))");
+    call(
+        "Input.dispatchMouseEvent",
+        Map.of("type", "mouseMoved", "x", box.get("x").asInt() + 2, "y", box.get("y").asInt() + 2));
   }
 
   public void click(String selector) throws Exception {

@@ -78,36 +78,35 @@ class DashboardAccessibilityTest {
             "Skip to main content",
             "2 serving",
             "orders",
-            "restart orders",
-            "drain orders",
+            "Restart orders",
+            "Drain orders",
             "payments",
-            "drain payments");
+            "Drain payments");
 
-    tabTo("drain orders");
+    tabTo("Drain orders");
     browser.press(HeadlessBrowser.Key.ENTER);
     awaitFocus("Cancel");
     browser.press(HeadlessBrowser.Key.TAB);
-    awaitFocus("drain");
+    awaitFocus("Drain");
     browser.press(HeadlessBrowser.Key.ENTER);
     browser.awaitText("[data-cluster=orders] .badge", "stopped");
     browser.awaitText("#announcer", "orders is stopped.");
     awaitFocus("orders");
 
     browser.press(HeadlessBrowser.Key.ENTER);
-    awaitFocus("Close");
-    tabTo("start orders");
+    browser.awaitText("#cluster-header:focus", "orders");
+    tabTo("Start orders");
     browser.press(HeadlessBrowser.Key.ENTER);
     awaitFocus("Cancel");
     browser.press(HeadlessBrowser.Key.ESCAPE);
-    awaitFocus("start orders");
+    awaitFocus("Start orders");
     browser.press(HeadlessBrowser.Key.ENTER);
-    tabTo("start");
+    tabTo("Start");
     browser.press(HeadlessBrowser.Key.ENTER);
-    browser.awaitText("#details-body .badge", "serving");
-    browser.awaitText("#details .announcer", "orders is serving.");
-    assertThat(browser.evaluate("document.activeElement.closest('dialog').id").asText())
-        .isEqualTo("details");
-    browser.press(HeadlessBrowser.Key.ESCAPE);
+    browser.awaitText("#cluster-header .badge", "serving");
+    browser.awaitText("#announcer", "orders is serving.");
+    assertThat(browser.evaluate("document.activeElement.id").asText()).isEqualTo("cluster-header");
+    browser.evaluate("history.back()");
     awaitFocus("orders");
   }
 
@@ -132,16 +131,15 @@ class DashboardAccessibilityTest {
 
   @Test
   @Tag("acceptance")
-  void shouldKeepDetailsOnRefreshErrorAndCloseWhenClusterIsRemoved() throws Exception {
-    browser.click("[data-cluster=orders] h3 button");
-    browser.awaitText("#details[open] #details-body", "History");
+  void shouldKeepClusterPageOnRefreshErrorUntilClusterIsRemoved() throws Exception {
+    browser.click("[data-cluster=orders] a");
+    browser.awaitText("#cluster:not([hidden])", "History");
     browser.evaluate(STUB_STATUS_SCRIPT.formatted(503));
-    browser.awaitText("#details[open] .toast", "Refresh failed: The proxy is busy.");
-    assertThat(browser.text("#details-body")).contains("History");
+    browser.awaitText("#error:not([hidden])", "Refresh failed: The proxy is busy.");
+    assertThat(browser.text("#cluster:not([hidden])")).contains("History");
     browser.evaluate(STUB_STATUS_SCRIPT.formatted(404));
-    browser.awaitText("#toast", "Virtual cluster orders no longer exists.");
-    assertThat(browser.evaluate("document.getElementById('details').open").asBoolean()).isFalse();
-    awaitFocus("orders");
+    browser.awaitText("#placeholder:not([hidden])", "Virtual cluster orders does not exist.");
+    assertThat(browser.text("#cluster:not([hidden])")).isEmpty();
   }
 
   @Test
@@ -151,10 +149,11 @@ class DashboardAccessibilityTest {
         .contains(
             "heading Virtual clusters",
             "heading Reloads",
-            "heading orders",
+            "link orders",
+"table Virtual clusters",
             "group Filter by state",
-            "searchbox Name contains",
-            "button restart payments",
+            "searchbox Search virtual clusters",
+            "button Restart payments",
             "list ",
             "alert ",
             "status ",
@@ -162,18 +161,19 @@ class DashboardAccessibilityTest {
         .noneMatch(node -> node.matches("(button|searchbox|link|textbox|summary) "));
 
     browser.click("[data-cluster=orders] [data-action=drain]");
-    browser.awaitText("#prompt[open] #prompt-title", "drain orders?");
+    browser.awaitText("#prompt[open] #prompt-title", "Drain orders?");
     assertThat(accessibleNodes())
-        .contains("dialog drain orders?", "button Cancel", "button drain")
+        .contains("dialog Drain orders?", "button Cancel", "button Drain")
         .as("content behind the dialog is inert")
-        .doesNotContain("button restart payments");
+        .doesNotContain("button Restart payments");
     browser.click("#prompt-cancel");
 
-    browser.click("[data-cluster=orders] h3 button");
-    browser.awaitText("#details[open] #details-title", "orders");
+    browser.click("[data-cluster=orders] a");
+    browser.awaitText("#cluster:not([hidden]) h2", "orders");
+    browser.click("#history summary");
     assertThat(accessibleNodes())
         .contains(
-            "dialog orders", "button Close", "image Lifecycle diagram. Current state: serving.");
+            "heading orders", "list Gateways", "image Chart: Throughput", "searchbox Search clients", "image Lifecycle diagram. Current state: serving.");
   }
 
   private List<String> accessibleNodes() throws Exception {

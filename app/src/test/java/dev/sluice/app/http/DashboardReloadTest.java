@@ -45,7 +45,7 @@ class DashboardReloadTest {
     browser.screenshot(SCREENSHOT_DIR.resolve("reload-plan.png"));
     browser.click("#prompt-confirm");
     browser.awaitText("#reload-body strong", "applied");
-    browser.awaitText("[data-cluster=orders] .stats dd", "2");
+    browser.awaitText("#activity li", "generation 2");
 
     fixture.writeConfig("soon", fixture.basePort());
     planReload("Cannot apply this configuration");
@@ -79,6 +79,6 @@ class DashboardReloadTest {
   }
 
   private String generation() throws Exception {
-    return browser.text("[data-cluster=orders] .stats dd");
+    return browser.evaluate("fetch('api/v1/virtual-clusters/orders').then(response => response.json())").get("generation").asText();
   }
 }

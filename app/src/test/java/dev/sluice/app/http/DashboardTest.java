@@ -32,7 +32,8 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,25 +45,27 @@ class DashboardTest {
   /** Reserved for documentation by RFC 5737. */
   private static final String UNBINDABLE_ADDRESS = "192.0.2.1";
 
-  private static final int MOBILE_WIDTH = 390;
-  private static final int MOBILE_HEIGHT = 844;
   private static final Path SCREENSHOT_DIR = Path.of("target", "screenshots");
 
-  @TempDir private Path directory;
+  private static HeadlessBrowser browser;
+
   private final List<AutoCloseable> resources = new ArrayList<>();
 
-  private HeadlessBrowser browser;
-
-  @BeforeEach
-  void startBrowser() throws Exception {
+  @BeforeAll
+  static void startBrowser(@TempDir Path directory) throws Exception {
     browser = HeadlessBrowser.startFor(DashboardTest.class, directory);
   }
 
   @AfterEach
-  void tearDown() throws Exception {
+  void stopProxy() throws Exception {
+    browser.open("about:blank");
     for (var resource : resources.reversed()) {
       resource.close();
     }
+  }
+
+  @AfterAll
+  static void stopBrowser() {
     if (browser != null) {
       browser.close();
     }
@@ -77,38 +80,34 @@ class DashboardTest {
         startProxy(List.of(cluster("orders", basePort), cluster("payments", basePort + 2))));
 
     browser.awaitText("[data-cluster=payments]", "failed");
-    browser.awaitText("[data-cluster=payments] .failure", Integer.toString(basePort + 2));
+    browser.awaitText("[data-cluster=payments] .notice", Integer.toString(basePort + 2));
     browser.awaitText("#proxy", "partial");
     browser.awaitText("#live[data-live=yes]", "live");
-    assertThat(browser.text("#cards li"))
+    assertThat(browser.text("#clusters tbody"))
         .as("failed clusters are listed first")
         .contains("payments");
-    browser.screenshot(SCREENSHOT_DIR.resolve("failed.png"));
 
     conflictingSocket.close();
     browser.click("[data-cluster=payments] [data-action=retry]");
-    browser.awaitText("#prompt-title", "retry payments?");
+    browser.awaitText("#prompt-title", "Retry payments?");
     browser.click("#prompt button[value=yes]");
 
     browser.awaitText("[data-cluster=payments] .badge", "serving");
     browser.awaitText("#proxy", "serving");
-    browser.awaitText("[data-cluster=payments] .upstream", "Upstream unreachable: 0 of 1");
-    browser.click("[data-cluster=payments] h3 button");
-    browser.awaitText("#details-body .brokers", "connection refused");
-    browser.awaitText("#details-body .timeline", "failed → initializing");
+    browser.awaitText("[data-cluster=payments] .column-upstream", "0 of 1 reachable");
+    browser.click("[data-cluster=payments] a");
+    browser.awaitText("#cluster:not([hidden]) #path", "connection refused");
+    browser.awaitText("#history", "failed → initializing");
     assertThat(browser.text(".diagram .current")).isEqualTo("serving");
     assertThat(diagramTransitions()).containsExactlyInAnyOrderElementsOf(documentedTransitions());
     assertThat(browser.text("#live")).isEqualTo("live");
-    browser.screenshot(SCREENSHOT_DIR.resolve("details.png"));
-    browser.setColorScheme("dark");
-    browser.screenshot(SCREENSHOT_DIR.resolve("details-dark.png"));
   }
 
   @Test
   void shouldLoadOnlySameOriginResourcesAndLabelAllControls() throws Exception {
     var port = LoopbackPorts.consecutive(2);
     browser.open(startProxy(List.of(cluster("orders", port))));
-    browser.awaitText("#cards", "orders");
+    browser.awaitText("#clusters", "orders");
 
     var sameOrigin =
         browser.evaluate(
@@ -119,7 +118,7 @@ class DashboardTest {
     var unlabeled =
         browser.evaluate(
             "[...document.querySelectorAll('button, input')].filter(each => !("
-                + "each.innerText || each.getAttribute('aria-label') || each.labels?.length))"
+                + "each.textContent || each.getAttribute('aria-label') || each.labels?.length))"
                 + ".length");
     assertThat(unlabeled.asInt()).isZero();
   }
@@ -134,21 +133,50 @@ class DashboardTest {
     browser.open(startProxy(clusters));
 
     browser.awaitText("#counts", "500 failed");
-    var filtered =
+    assertThat(browser.texts("#clusters a")).hasSize(25).startsWith("tenant-000");
+    browser.click("#clusters-pager [data-action=next]");
+    assertThat(browser.text("#clusters-pager")).contains("26–50 of 500");
+    assertThat(browser.texts("#clusters a")).startsWith("tenant-025");
+    browser.screenshot(SCREENSHOT_DIR.resolve("many.png"));
+
+    browser.evaluate("document.getElementById('filter').focus()");
+    browser.type("tenant-42");
+    assertThat(browser.texts("#clusters a")).hasSize(10).startsWith("tenant-420");
+    browser.type("x");
+    assertThat(browser.text("#clusters")).contains("No virtual cluster matches.");
+  }
+
+  @Test
+  void shouldRequestOnlyWhatIsVisible() throws Exception {
+    var port = LoopbackPorts.consecutive(2);
+    browser.open(startProxy(List.of(cluster("orders", port))) + "#/clusters/orders");
+    browser.awaitText("#cluster:not([hidden]) #cluster-header", "Accepting connections.");
+
+    // Timers fire in order, so a refresh of the hidden page would start before nextTask returns.
+    var requests =
         browser.evaluate(
             """
-            new Promise(done => {
-              const field = document.getElementById('filter');
-              field.value = 'tenant-42';
-              const begin = performance.now();
-              field.dispatchEvent(new Event('input'));
-              requestAnimationFrame(() => done(
-                  [document.querySelectorAll('.card').length, performance.now() - begin]));
-            })""");
-    assertThat(filtered.get(0).asInt()).isEqualTo(10);
-    browser.screenshot(SCREENSHOT_DIR.resolve("many.png"));
-    browser.resize(MOBILE_WIDTH, MOBILE_HEIGHT);
-    browser.screenshot(SCREENSHOT_DIR.resolve("many-narrow.png"));
+            (async () => {
+              const nextTask = () => new Promise(done => setTimeout(done));
+              const plainFetch = window.fetch;
+              const requests = { hidden: [], visible: [] };
+              window.fetch = (path, init) => {
+                requests[document.hidden ? 'hidden' : 'visible'].push(path);
+                return plainFetch(path, init);
+              };
+              const setHidden = value => {
+                Object.defineProperty(document, 'hidden', { value, configurable: true });
+                document.dispatchEvent(new Event('visibilitychange'));
+              };
+              setHidden(true);
+              await nextTask();
+              setHidden(false);
+              while (requests.visible.length === 0) await nextTask();
+              return requests;
+            })()""");
+
+    assertThat(requests.get("hidden")).isEmpty();
+    assertThat(requests.get("visible")).allMatch(path -> path.asText().startsWith("api/v1/virtual-clusters/orders"));
   }
 
   private List<String> diagramTransitions() throws Exception {

@@ -89,19 +89,21 @@ class DashboardIT {
       browser.awaitText("[data-cluster=orders] .drain", " left, timeout in ");
       browser.awaitText("[data-cluster=orders] .drain", "Waiting for");
       browser.screenshot(SCREENSHOTS_DIR.resolve("draining.png"));
-      browser.click("[data-cluster=orders] h3 button");
-      browser.awaitText("#details-body .diagram .current", "draining");
+      browser.click("[data-cluster=orders] a");
+      browser.awaitText("#cluster:not([hidden]) .drain", "Waiting for");
+      browser.awaitText("#markers", "drain");
       browser.screenshot(SCREENSHOTS_DIR.resolve("draining-details.png"));
-      browser.click("#details .close");
+      browser.click("#breadcrumb a");
+      browser.awaitText("[data-cluster=payments] .notice", "Broker " + pausedNodeId + " at ");
     } finally {
       node.resume();
     }
     browser.awaitText("[data-cluster=orders] .badge", "stopped");
-    browser.click("[data-cluster=orders] h3 button");
-    browser.awaitText("#details-body", "Last drain");
-    browser.awaitText("#details-body .timeline", "draining → stopped");
+    browser.click("[data-cluster=orders] a");
+    browser.awaitText("#cluster:not([hidden]) #history", "Last drain");
+    browser.awaitText("#history", "draining → stopped");
     browser.screenshot(SCREENSHOTS_DIR.resolve("stopped-details.png"));
-    browser.click("#details .close");
+    browser.click("#breadcrumb a");
   }
 
   /** Occupies the port so that the start fails, then releases it and retries. */
@@ -109,7 +111,7 @@ class DashboardIT {
     try (var _ = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
       clickAndConfirm("orders", "start");
       browser.awaitText("[data-cluster=orders] .badge", "failed");
-      browser.awaitText("[data-cluster=orders] .failure", "Cannot listen: port " + port);
+      browser.awaitText("[data-cluster=orders] .notice", "Cannot listen: port " + port);
       browser.awaitText("#proxy", "partial");
     }
     clickAndConfirm("orders", "retry");
@@ -121,7 +123,6 @@ class DashboardIT {
     writeConfig(harness, "15s", port + PAYMENTS_PORT_OFFSET);
     planAndApplyReload("drainTimeout", "applied");
     assertThat(browser.text("#reload-body tbody")).contains("in_place", "switched");
-    browser.awaitText("[data-cluster=payments] .stats dd", "1");
     try (var _ = new ServerSocket(port + 4, 1, InetAddress.getLoopbackAddress())) {
       writeConfig(harness, "15s", port + 4);
       planAndApplyReload("gateways", "failed");
@@ -188,9 +189,10 @@ class DashboardIT {
   }
 
   private void clickAndConfirm(String cluster, String action) throws Exception {
-    browser.awaitText("[data-cluster=%s] [data-action=%s]".formatted(cluster, action), action);
+    var label = Character.toUpperCase(action.charAt(0)) + action.substring(1);
+    browser.awaitText("[data-cluster=%s] [data-action=%s]".formatted(cluster, action), label);
     browser.click("[data-cluster=%s] [data-action=%s]".formatted(cluster, action));
-    browser.awaitText("#prompt[open] #prompt-title", action + " " + cluster);
+    browser.awaitText("#prompt[open] #prompt-title", label + " " + cluster);
     browser.click("#prompt-confirm");
   }
 
