@@ -68,7 +68,7 @@ class ProxyDashboardIT {
     register(new ServerSocket(gatewayPort(3), 1, InetAddress.getLoopbackAddress()));
     var authority = TestCertificateAuthority.create("ca");
     authority.root().writeCertificateChain(dir.resolve("ca.pem"));
-    authority.issue("proxy", "localhost").writeKeyStore(dir.resolve("proxy.p12"), "PKCS12", KEY_PASSWORD);
+    authority.issue("proxy", "dns:localhost").writeKeyStore(dir.resolve("proxy.p12"), "PKCS12", KEY_PASSWORD);
     Files.writeString(dir.resolve("token"), TOKEN);
     configFile = dir.resolve("proxy.yaml");
     writeConfig("[]");
