@@ -4,6 +4,8 @@ import { showTokenDialog } from "./dialog.js";
 import { showToast } from "./page.js";
 
 const RECONNECT_MS = 3000;
+/** Refreshes do not overlap, so a request that never completed would stop them. */
+const GET_TIMEOUT_MS = 30_000;
 const TOKEN_KEY = "sluice-token";
 
 /** A failed request, with the response's status and body. */
@@ -34,12 +36,13 @@ async function promptForToken(reason) {
 }
 
 /** Sends a request, prompting for the token until the server accepts it or the user cancels. */
-async function send(method, path) {
+async function send(method, path, timeoutMs) {
   for (;;) {
     const token = sessionStorage.getItem(TOKEN_KEY);
     let response;
     try {
-      response = await fetch(path, { method, headers: token ? { Authorization: `Bearer ${token}` } : {} });
+      const headers = token ? { Authorization: `Bearer ${token}` } : {};
+      response = await fetch(path, { method, headers, signal: timeoutMs && AbortSignal.timeout(timeoutMs) });
     } catch {
       throw new ApiError(0, "Cannot connect to Sluice. Check that it is still running.");
     }
@@ -53,8 +56,8 @@ async function send(method, path) {
   }
 }
 
-async function request(method, path) {
-  const response = await send(method, path);
+async function request(method, path, timeoutMs) {
+  const response = await send(method, path, timeoutMs);
   const text = await response.text();
   const body = text && response.headers.get("content-type")?.includes("json") ? JSON.parse(text) : {};
   if (!response.ok) {
@@ -63,7 +66,7 @@ async function request(method, path) {
   return body;
 }
 
-export const get = (path) => request("GET", path);
+export const get = (path) => request("GET", path, GET_TIMEOUT_MS);
 
 export function post(path) {
   declined = false;

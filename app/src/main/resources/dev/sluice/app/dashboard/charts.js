@@ -61,15 +61,15 @@ function createPlot(chart) {
       width: 300,
       height: HEIGHT,
       ms: 1,
-      padding: [14, 16, 0, 0],
+      padding: [14, 24, 0, 0],
       legend: { show: false },
       cursor: { y: false, drag: { x: false, y: false }, sync: { key: "traffic" } },
       scales: { x: { range: () => timeRange }, y: { range: (_, min, max) => [0, max > 0 ? max * 1.15 : 1] } },
       axes: [
-        { ...axis, size: 26, space: 70, grid: { show: false }, values: (_, times, index, space, step) => times.map((at) => formatTick(at, step)) },
+        { ...axis, size: 28, gap: 8, space: 64, grid: { show: false }, values: (_, times, index, space, step) => times.map((at) => formatTick(at, step)) },
         { ...axis, size: 64, space: 28, incrs: increments, grid: { stroke: () => color("grid"), width: 1 }, values: (_, values) => values.map(format) },
       ],
-      series: [{}, ...series.map((each) => ({ stroke: () => color(each.color), fill: () => `${color(each.color)}1c`, width: 1.5, points: { show: false } }))],
+      series: [{}, ...series.map(seriesOptions)],
       hooks: { draw: [drawMarkers, showLegend], setCursor: [showLegend] },
     },
     [[], ...series.map(() => [])],
@@ -78,6 +78,19 @@ function createPlot(chart) {
   new ResizeObserver(() => canvas.clientWidth > 0 && plot.setSize({ width: canvas.clientWidth, height: HEIGHT })).observe(canvas);
   matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => plot.redraw());
   return plot;
+}
+
+const seriesOptions = ({ color: name }) => ({
+  stroke: () => color(name),
+  fill: () => `${color(name)}1c`,
+  width: 1.5,
+  points: { show: false, filter: isolatedPoints, size: 4, fill: () => color(name) },
+});
+
+/** Returns the indexes of the values that no line reaches, such as the latency of a rare request. */
+function isolatedPoints({ data }, seriesIndex) {
+  const hasValue = (index) => typeof data[seriesIndex][index] === "number";
+  return [...data[0].keys()].filter((index) => hasValue(index) && !hasValue(index - 1) && !hasValue(index + 1));
 }
 
 const formatTick = (at, stepMs) => (stepMs < 60_000 ? formatTime(at) : new Date(at).toLocaleTimeString([], { hourCycle: "h23", timeStyle: "short" }));

@@ -114,7 +114,7 @@ async function confirmAndClose(connectionsPath, { id, clientId, principal, addre
   const fact = (term, value) => element("div", {}, element("dt", {}, term), element("dd", {}, value));
   const confirmed = await confirm(
     `Close the connection from ${address}?`,
-    "Close",
+    "Close gracefully",
     element("dl", { class: "facts" }, fact("Client ID", clientText(clientId)), fact("Principal", clientText(principal))),
     count > 1 &&
       element(

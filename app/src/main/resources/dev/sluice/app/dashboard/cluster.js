@@ -5,10 +5,9 @@ import { clusterPath, get } from "./api.js";
 import { showCharts } from "./charts.js";
 import { openClients, refreshClients } from "./clients.js";
 import { findMarkers, renderHistory } from "./history.js";
-import { refreshSoon } from "./live.js";
 import { announce, badge, byId, element, emptyState, formatAge, muted, updateChildren } from "./page.js";
 import { renderPath } from "./path.js";
-import { findProblems, isChanging, renderDrain, renderProblem } from "./status.js";
+import { findProblems, renderDrain, renderProblem } from "./status.js";
 
 /** The name of the virtual cluster that is shown, and what was last seen of it. */
 let shown;
@@ -43,9 +42,6 @@ export async function refreshCluster() {
     announce(`${cluster.name} is ${cluster.state}.`);
   }
   page.state = cluster.state;
-  if (isChanging(cluster)) {
-    refreshSoon();
-  }
 }
 
 const loadConfig = (path) => get(`${path}/config`).catch((error) => ({ error }));

@@ -35,7 +35,7 @@ export function renderHistory({ state, history, lastDrain, lastFailure }) {
     lastFailure && state !== "failed" && element("p", { class: "failure" }, "Last failure at ", timeElement(lastFailure.at), `: ${lastFailure.message}`),
     lastDrain && renderLastDrain(lastDrain),
     history.length > 0 ? renderTransitions(history.toReversed()) : emptyState("No state changes yet."),
-    element("details", {}, element("summary", {}, "Lifecycle diagram"), element("div", {}, renderDiagram(state))),
+    renderDiagram(state),
   ];
 }
 

@@ -5,7 +5,7 @@ import { clientText, element, escapeControls, formatCount, muted, pluralize, tab
 const EFFECTS = {
   keep: { tone: "good", label: "stay connected" },
   reconnect: { tone: "warning", label: "reconnect" },
-  disconnect: { tone: "error", label: "are disconnected" },
+  disconnect: { tone: "error", label: "disconnect" },
 };
 
 export function renderImpact({ connections, clients = [], omittedClients = 0 }, title) {

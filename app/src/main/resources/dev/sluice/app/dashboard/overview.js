@@ -3,10 +3,10 @@
 import { renderActions } from "./actions.js";
 import { CLUSTERS_PATH, get } from "./api.js";
 import { renderActivity } from "./history.js";
-import { refreshNow, refreshSoon } from "./live.js";
+import { refreshNow } from "./live.js";
 import { announce, badge, byId, element, emptyState, formatAge, formatCount, muted, pluralize, showToast, updateChildren } from "./page.js";
 import { planAndReload, showReloads } from "./reload.js";
-import { clusterLink, describeReachable, findProblems, isChanging, renderDrain, renderProblem, upstreamTone } from "./status.js";
+import { clusterLink, describeReachable, findProblems, renderDrain, renderProblem, upstreamTone } from "./status.js";
 import { clampOffset, renderCells, renderHead, renderPager, renderToggle, RowHold } from "./table.js";
 import { combine, formatLatency, formatRate, formatThroughput, sparkline } from "./traffic.js";
 
@@ -69,9 +69,6 @@ export async function refreshOverview() {
   updateChildren(byId("totals"), renderTotals());
   showClusters();
   updateChildren(byId("activity"), [renderActivity(clusters)]);
-  if (clusters.some(isChanging)) {
-    refreshSoon();
-  }
   if (!reloadsAreCurrent) {
     reloadsAreCurrent = true;
     await showReloads(byId("reload-body"));

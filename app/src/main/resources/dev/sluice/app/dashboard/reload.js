@@ -64,13 +64,18 @@ export async function planAndReload() {
     return "The configuration file matches the running configuration.";
   }
   const intent = element("p", {}, `Reloading ${plan.source} would make these changes. Nothing has been applied yet.`);
-  const impacts = changed.filter(({ impact }) => impact).map(({ name, impact }) => renderImpact(impact, `Clients of ${name}`));
+  const impacts = changed
+    .filter(({ impact }) => impact?.clients?.length > 0)
+    .sort((a, b) => closedConnections(b.impact) - closedConnections(a.impact))
+    .map(({ name, impact }) => renderImpact(impact, `Clients of ${name}`));
   if (!(await confirm("Reload the configuration?", "Reload", intent, ...renderChanges(plan), ...impacts))) {
     return undefined;
   }
   const result = await post("api/v1/reload");
   return `Reload result: ${result.outcome}.`;
 }
+
+const closedConnections = ({ connections }) => connections.reconnect + connections.disconnect;
 
 const renderReload = (reload) => [element("p", {}, ...renderHeadline(reload)), ...renderChanges(reload)];
 

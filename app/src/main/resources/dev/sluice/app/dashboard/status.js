@@ -16,8 +16,6 @@ const DRAIN_PURPOSE_LABELS = {
 
 export const clusterLink = (name) => element("a", { href: `#/clusters/${name}` }, name);
 
-export const isChanging = ({ state, drain }) => state === "initializing" || drain !== undefined;
-
 export const upstreamTone = (upstream) => UPSTREAM_TONES[upstream?.status];
 
 export const describeReachable = ({ brokers }) => `${brokers.filter(({ reachable }) => reachable).length} of ${brokers.length} reachable`;

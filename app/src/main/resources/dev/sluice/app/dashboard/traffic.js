@@ -25,19 +25,26 @@ export function combine(series, reducer = (a, b) => a + b) {
 /** Draws values on a scale that starts at zero, with gaps where there is no data. */
 export function sparkline(values) {
   const max = Math.max(0, ...values) || 1;
-  const runs = [[]];
+  const x = (index) => (Math.min(1, Math.max(0, index / Math.max(1, values.length - 1))) * WIDTH).toFixed(1);
+  const runs = [];
   values.forEach((value, index) => {
     if (value === null) {
-      runs.push([]);
-    } else {
-      runs.at(-1).push([((index / Math.max(1, values.length - 1)) * WIDTH).toFixed(1), (HEIGHT - 1 - (value / max) * (HEIGHT - 4)).toFixed(1)]);
+      return;
+    }
+    // Each run extends half an interval to both sides, so that a single value is visible.
+    const y = (HEIGHT - 1 - (value / max) * (HEIGHT - 4)).toFixed(1);
+    if ((values[index - 1] ?? null) === null) {
+      runs.push([[x(index - 0.5), y]]);
+    }
+    runs.at(-1).push([x(index), y]);
+    if ((values[index + 1] ?? null) === null) {
+      runs.at(-1).push([x(index + 0.5), y]);
     }
   });
-  const drawn = runs.filter((run) => run.length > 0);
   return svgElement(
     "svg",
     { class: "sparkline", viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: "none", "aria-hidden": "true" },
-    svgElement("path", { class: "area", d: drawn.map((run) => `M${run[0][0]},${HEIGHT} L${run.join(" ")} V${HEIGHT}Z`).join("") }),
-    svgElement("path", { class: "line", d: drawn.map((run) => `M${run[0]} L${run.join(" ")}`).join("") }),
+    svgElement("path", { class: "area", d: runs.map((run) => `M${run[0][0]},${HEIGHT} L${run.join(" ")} V${HEIGHT}Z`).join("") }),
+    svgElement("path", { class: "line", d: runs.map((run) => `M${run.join(" ")}`).join("") }),
   );
 }

@@ -170,7 +170,6 @@ class DashboardAccessibilityTest {
 
     browser.click("[data-cluster=orders] a");
     browser.awaitText("#cluster:not([hidden]) h2", "orders");
-    browser.click("#history summary");
     assertThat(accessibleNodes())
         .contains(
             "heading orders", "list Gateways", "image Chart: Throughput", "searchbox Search clients", "image Lifecycle diagram. Current state: serving.");

@@ -274,7 +274,7 @@ class ProxyDashboardIT {
   /** Also checks that nothing is wider than a desktop or a phone screen. */
   private void saveScreenshots(String name) throws Exception {
     for (int width : List.of(390, 1440)) {
-      browser.resize(width, 1500);
+      browser.resize(width, width == 390 ? 3000 : 1500);
       browser.setColorScheme(width == 390 ? "dark" : "light");
       browser.screenshot(Path.of("target", "screenshots", name + "-" + width + ".png"));
       assertThat(browser.evaluate("document.documentElement.scrollWidth").asInt()).as(name).isLessThanOrEqualTo(width);
