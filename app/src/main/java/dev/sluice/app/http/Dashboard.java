@@ -2,14 +2,14 @@ package dev.sluice.app.http;
 
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Properties;
-import java.io.ByteArrayInputStream;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Properties;
 
 /** Serves the web dashboard's static files from memory. */
 public final class Dashboard {
@@ -18,11 +18,41 @@ public final class Dashboard {
   private static final String UPLOT_POM = "/META-INF/maven/org.webjars.npm/uplot/pom.properties";
 
   private static final List<String> FILES =
-      List.of("index.html", "icon.svg", "dashboard.css", "actions.js", "api.js", "charts.js", "clients.js", "cluster.js",
-          "diagram.js", "dialog.js", "history.js", "impact.js", "live.js", "main.js", "overview.js", "page.js", "patch.js", "path.js", "reload.js", "roll.js", "status.js", "table.js", "traffic.js");
+      List.of(
+          "index.html",
+          "icon.svg",
+          "dashboard.css",
+          "actions.js",
+          "api.js",
+          "charts.js",
+          "clients.js",
+          "cluster.js",
+          "diagram.js",
+          "dialog.js",
+          "history.js",
+          "impact.js",
+          "live.js",
+          "main.js",
+          "overview.js",
+          "page.js",
+          "patch.js",
+          "path.js",
+          "reload.js",
+          "roll.js",
+          "status.js",
+          "table.js",
+          "traffic.js");
 
   private static final Map<String, String> CONTENT_TYPES_BY_EXTENSION =
-      Map.of("html", "text/html; charset=utf-8", "css", "text/css; charset=utf-8", "js", "text/javascript; charset=utf-8", "svg", "image/svg+xml");
+      Map.of(
+          "html",
+          "text/html; charset=utf-8",
+          "css",
+          "text/css; charset=utf-8",
+          "js",
+          "text/javascript; charset=utf-8",
+          "svg",
+          "image/svg+xml");
 
   /** The class path resource of every file, by request path. */
   private static final Map<String, String> RESOURCES = resources();
@@ -36,7 +66,8 @@ public final class Dashboard {
 
   private static Map<String, String> resources() {
     var resources = new HashMap<String, String>();
-    FILES.forEach(name -> resources.put(name.equals("index.html") ? "/" : "/" + name, RESOURCE_DIR + name));
+    FILES.forEach(
+        name -> resources.put(name.equals("index.html") ? "/" : "/" + name, RESOURCE_DIR + name));
     var uplotDir = "/META-INF/resources/webjars/uplot/" + uplotVersion() + "/dist/";
     resources.put("/uplot.js", uplotDir + "uPlot.esm.js");
     resources.put("/uplot.css", uplotDir + "uPlot.min.css");

@@ -150,7 +150,7 @@ class DashboardAccessibilityTest {
             "heading Virtual clusters",
             "heading Reloads",
             "link orders",
-"table Virtual clusters",
+            "table Virtual clusters",
             "group Filter by state",
             "searchbox Search virtual clusters",
             "button Restart payments",
@@ -172,7 +172,11 @@ class DashboardAccessibilityTest {
     browser.awaitText("#cluster:not([hidden]) h2", "orders");
     assertThat(accessibleNodes())
         .contains(
-            "heading orders", "list Gateways", "image Chart: Throughput", "searchbox Search clients", "image Lifecycle diagram. Current state: serving.");
+            "heading orders",
+            "list Gateways",
+            "image Chart: Throughput",
+            "searchbox Search clients",
+            "image Lifecycle diagram. Current state: serving.");
   }
 
   private List<String> accessibleNodes() throws Exception {

@@ -79,6 +79,9 @@ class DashboardReloadTest {
   }
 
   private String generation() throws Exception {
-    return browser.evaluate("fetch('api/v1/virtual-clusters/orders').then(response => response.json())").get("generation").asText();
+    return browser
+        .evaluate("fetch('api/v1/virtual-clusters/orders').then(response => response.json())")
+        .get("generation")
+        .asText();
   }
 }

@@ -31,9 +31,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -176,7 +176,8 @@ class DashboardTest {
             })()""");
 
     assertThat(requests.get("hidden")).isEmpty();
-    assertThat(requests.get("visible")).allMatch(path -> path.asText().startsWith("api/v1/virtual-clusters/orders"));
+    assertThat(requests.get("visible"))
+        .allMatch(path -> path.asText().startsWith("api/v1/virtual-clusters/orders"));
   }
 
   private List<String> diagramTransitions() throws Exception {

@@ -1,5 +1,4 @@
 package dev.sluice.app.proxy.api;
-import dev.sluice.proxy.config.FilterConfig;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
@@ -13,6 +12,7 @@ import dev.sluice.lifecycle.VirtualClusterState.Initializing;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
+import dev.sluice.proxy.config.FilterConfig;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;

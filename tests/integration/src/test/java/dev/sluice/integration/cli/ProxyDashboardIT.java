@@ -68,7 +68,9 @@ class ProxyDashboardIT {
     register(new ServerSocket(gatewayPort(3), 1, InetAddress.getLoopbackAddress()));
     var authority = TestCertificateAuthority.create("ca");
     authority.root().writeCertificateChain(dir.resolve("ca.pem"));
-    authority.issue("proxy", "dns:localhost").writeKeyStore(dir.resolve("proxy.p12"), "PKCS12", KEY_PASSWORD);
+    authority
+        .issue("proxy", "dns:localhost")
+        .writeKeyStore(dir.resolve("proxy.p12"), "PKCS12", KEY_PASSWORD);
     Files.writeString(dir.resolve("token"), TOKEN);
     configFile = dir.resolve("proxy.yaml");
     writeConfig("[]");
@@ -80,18 +82,28 @@ class ProxyDashboardIT {
     browser.type(TOKEN);
     browser.press(HeadlessBrowser.Key.ENTER);
     browser.awaitText("#counts", "2 serving");
-    producer = register(new JavaClients("127.0.0.1:" + gatewayPort(0)).producer(Map.of("client.id", "checkout")));
+    producer =
+        register(
+            new JavaClients("127.0.0.1:" + gatewayPort(0))
+                .producer(Map.of("client.id", "checkout")));
     JavaClients.produce(producer, topic, 30);
 
-    var keyStore = authority.issue("alice").writeKeyStore(dir.resolve("alice.p12"), "PKCS12", KEY_PASSWORD);
+    var keyStore =
+        authority.issue("alice").writeKeyStore(dir.resolve("alice.p12"), "PKCS12", KEY_PASSWORD);
     aliceConfig =
         Map.of(
-            "client.id", "ledger",
-            "security.protocol", "SSL",
-            "ssl.truststore.type", "PEM",
-            "ssl.truststore.location", dir.resolve("ca.pem").toString(),
-            "ssl.keystore.location", keyStore.toString(),
-            "ssl.keystore.password", KEY_PASSWORD);
+            "client.id",
+            "ledger",
+            "security.protocol",
+            "SSL",
+            "ssl.truststore.type",
+            "PEM",
+            "ssl.truststore.location",
+            dir.resolve("ca.pem").toString(),
+            "ssl.keystore.location",
+            keyStore.toString(),
+            "ssl.keystore.password",
+            KEY_PASSWORD);
   }
 
   @BeforeEach
@@ -126,7 +138,11 @@ class ProxyDashboardIT {
                   .hasSize(3)
                   .allMatch(value -> value.matches(".*[1-9].*"));
             });
-    assertThat(browser.evaluate("document.querySelector('[data-cluster=orders] .line').getAttribute('d')").asText()).startsWith("M");
+    assertThat(
+            browser
+                .evaluate("document.querySelector('[data-cluster=orders] .line').getAttribute('d')")
+                .asText())
+        .startsWith("M");
     saveScreenshots("overview");
   }
 
@@ -134,7 +150,8 @@ class ProxyDashboardIT {
   void shouldShowWhyClusterFailed() throws Exception {
     openCluster("billing");
 
-    assertThat(browser.text("#cluster-header")).contains("failed", "port " + gatewayPort(3), "Retry");
+    assertThat(browser.text("#cluster-header"))
+        .contains("failed", "port " + gatewayPort(3), "Retry");
     assertThat(browser.text("#history")).contains("initializing → failed");
     assertThat(browser.text("#clients")).contains("No clients are connected.");
     saveScreenshots("cluster-failed");
@@ -148,10 +165,14 @@ class ProxyDashboardIT {
       openCluster("payments");
 
       browser.awaitText("#path [data-key=brokers]", "3 of 4 reachable");
-      assertThat(browser.text("#path [data-key=brokers] .hop")).contains("127.0.0.1:1", "unreachable", "connection refused");
-      assertThat(browser.text("#path [data-key=gateways] [data-tone=warning]")).contains("mutual TLS", "certificate expires in");
+      assertThat(browser.text("#path [data-key=brokers] .hop"))
+          .contains("127.0.0.1:1", "unreachable", "connection refused");
+      assertThat(browser.text("#path [data-key=gateways] [data-tone=warning]"))
+          .contains("mutual TLS", "certificate expires in");
       assertThat(browser.text("#path [data-key=filters]")).contains("audit", "AuditLog");
-      assertThat(browser.text("#config")).contains("proxy.p12", "storePassword").doesNotContain(KEY_PASSWORD);
+      assertThat(browser.text("#config"))
+          .contains("proxy.p12", "storePassword")
+          .doesNotContain(KEY_PASSWORD);
       saveScreenshots("cluster-degraded");
 
       search("alice");
@@ -175,7 +196,9 @@ class ProxyDashboardIT {
       openCluster("orders");
 
       browser.awaitText("#clients", "Removed in Kafka 4: Fetch v3");
-      assertThat(browser.text("#clients")).contains("<img src=x onerror=alert(1)>", "gnp.WWW", "checkout", "apache-kafka-java").doesNotContain(Character.toString(0x202e));
+      assertThat(browser.text("#clients"))
+          .contains("<img src=x onerror=alert(1)>", "gnp.WWW", "checkout", "apache-kafka-java")
+          .doesNotContain(Character.toString(0x202e));
       assertThat(browser.texts("#clients img")).isEmpty();
       saveScreenshots("cluster");
 
@@ -201,7 +224,10 @@ class ProxyDashboardIT {
 
       var button = "#clients tbody tr [data-action=close]";
       browser.pointAt(button);
-      browser.evaluate("document.querySelector('" + button + "').focus(); getSelection().selectAllChildren(document.querySelector('#clients bdi'))");
+      browser.evaluate(
+          "document.querySelector('"
+              + button
+              + "').focus(); getSelection().selectAllChildren(document.querySelector('#clients bdi'))");
       sockets.add(connect(gatewayPort(0), "worker-99"));
       browser.evaluate("document.dispatchEvent(new Event('visibilitychange'))");
       browser.awaitText("#clients-pager", "of 23");
@@ -236,7 +262,9 @@ class ProxyDashboardIT {
       browser.click("#cluster-header [data-action=drain]");
       browser.awaitText("#prompt[open]", "Drain orders?");
       assertThat(effectOn("checkout")).contains("disconnect");
-      assertThat(effectOn("<img src=x")).contains("disconnect").doesNotContain(Character.toString(0x202e));
+      assertThat(effectOn("<img src=x"))
+          .contains("disconnect")
+          .doesNotContain(Character.toString(0x202e));
       saveScreenshots("drain-dialog");
       browser.click("#prompt-cancel");
       sendApiVersions(client, "still-connected");
@@ -259,16 +287,30 @@ class ProxyDashboardIT {
   private void search(String text) throws Exception {
     browser.evaluate("document.getElementById('clients-search').focus()");
     browser.type(text);
-    await().atMost(JavaClients.TIMEOUT).untilAsserted(() -> assertThat(browser.texts("#clients tbody tr")).isNotEmpty().allMatch(row -> row.contains(text)));
+    await()
+        .atMost(JavaClients.TIMEOUT)
+        .untilAsserted(
+            () ->
+                assertThat(browser.texts("#clients tbody tr"))
+                    .isNotEmpty()
+                    .allMatch(row -> row.contains(text)));
   }
 
   private void awaitClientIds(String... expected) {
-    await().atMost(JavaClients.TIMEOUT).untilAsserted(() -> assertThat(browser.texts("#clients .column-clientId bdi")).containsExactly(expected));
+    await()
+        .atMost(JavaClients.TIMEOUT)
+        .untilAsserted(
+            () ->
+                assertThat(browser.texts("#clients .column-clientId bdi"))
+                    .containsExactly(expected));
   }
 
   /** Returns the client's row in the open dialog. */
   private String effectOn(String clientId) throws Exception {
-    return browser.texts("#prompt .impact tbody tr").stream().filter(row -> row.contains(clientId)).findFirst().orElseThrow();
+    return browser.texts("#prompt .impact tbody tr").stream()
+        .filter(row -> row.contains(clientId))
+        .findFirst()
+        .orElseThrow();
   }
 
   /** Also checks that nothing is wider than a desktop or a phone screen. */
@@ -277,12 +319,14 @@ class ProxyDashboardIT {
       browser.resize(width, width == 390 ? 3000 : 1500);
       browser.setColorScheme(width == 390 ? "dark" : "light");
       browser.screenshot(Path.of("target", "screenshots", name + "-" + width + ".png"));
-      assertThat(browser.evaluate("document.documentElement.scrollWidth").asInt()).as(name).isLessThanOrEqualTo(width);
+      assertThat(browser.evaluate("document.documentElement.scrollWidth").asInt())
+          .as(name)
+          .isLessThanOrEqualTo(width);
     }
   }
 
   private static Socket connect(int port, String clientId) throws IOException {
-    var socket = new Socket("127.0.0.1", port);
+    var socket = new Socket(InetAddress.getLoopbackAddress(), port);
     socket.setSoTimeout((int) JavaClients.TIMEOUT.toMillis());
     sendApiVersions(socket, clientId);
     return socket;
@@ -347,7 +391,15 @@ class ProxyDashboardIT {
             targetCluster: { bootstrapServers: "%2$s" }
             gateways: [ { name: local, %8$s } ]
         """
-            .formatted(gatewayPort(4), kafka.bootstrapServers(), ordersFilters, gateway("127.0.0.1", 0), gateway("127.0.0.1", 1), gateway("localhost", 2), KEY_PASSWORD, gateway("127.0.0.1", 3)));
+            .formatted(
+                gatewayPort(4),
+                kafka.bootstrapServers(),
+                ordersFilters,
+                gateway("127.0.0.1", 0),
+                gateway("127.0.0.1", 1),
+                gateway("localhost", 2),
+                KEY_PASSWORD,
+                gateway("127.0.0.1", 3)));
   }
 
   private <T extends AutoCloseable> T register(T resource) {
