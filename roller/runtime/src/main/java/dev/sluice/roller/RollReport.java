@@ -40,6 +40,13 @@ public record RollReport(
       actions = List.copyOf(actions);
       outages = List.copyOf(outages);
     }
+
+    /** Returns the time until all nodes were ready again, or empty if one of them has none. */
+    public Optional<Duration> duration() {
+      return actions.stream().allMatch(action -> action.duration().isPresent())
+          ? actions.stream().flatMap(action -> action.duration().stream()).max(Duration::compareTo)
+          : Optional.empty();
+    }
   }
 
   /**

@@ -35,6 +35,7 @@ public final class RollStatusTracker implements RollListener {
   private final Map<Integer, Instant> pendingSince = new LinkedHashMap<>();
   private final Map<String, Duration> waitTimes = new LinkedHashMap<>();
   private final Set<String> underMinIsr = new LinkedHashSet<>();
+  private List<RollNode> clusterNodes = List.of();
   private @Nullable Instant startedAt;
   private @Nullable Instant lastDecisionAt;
   private String waitReason = "";
@@ -46,14 +47,24 @@ public final class RollStatusTracker implements RollListener {
    * The current status of a roll.
    *
    * @param decision the latest decision
+   * @param nodes the hosts and racks of the nodes
    * @param outcome present once the roll has ended
    * @param planSupplier the plan for the rest of the roll, computed on first use
    */
   public record Status(
       RollDecision decision,
+      List<RollNode> nodes,
       RollReport report,
       Optional<RollOutcome> outcome,
-      Supplier<Optional<RollPlan>> planSupplier) {}
+      Supplier<Optional<RollPlan>> planSupplier) {
+
+    /** Returns the forecast for the rest of the roll, or empty once it has ended. */
+    public Optional<RollForecast> forecast() {
+      return outcome.isPresent()
+          ? Optional.empty()
+          : planSupplier.get().map(plan -> RollForecast.of(decision, report, plan));
+    }
+  }
 
   /** Computes the plan on first use and caches it. */
   private static final class LazyPlan implements Supplier<Optional<RollPlan>> {
@@ -78,6 +89,11 @@ public final class RollStatusTracker implements RollListener {
   }
 
   @Override
+  public void onNodesDiscovered(List<RollNode> nodes) {
+    clusterNodes = List.copyOf(nodes);
+  }
+
+  @Override
   public void onObservation(Duration duration) {
     maxObservationTime = duration.compareTo(maxObservationTime) > 0 ? duration : maxObservationTime;
   }
@@ -90,6 +106,12 @@ public final class RollStatusTracker implements RollListener {
   @Override
   public void onDecision(Observation observation, RollDecision decision) {
     Instant now = decision.time();
+    Status last = status;
+    if (last != null
+        && last.decision() instanceof RollDecision.Done
+        && !(decision instanceof RollDecision.Done)) {
+      forgetPreviousRoll();
+    }
     startedAt = startedAt == null ? now : startedAt;
     recordWaitTime(now);
     observation.underMinIsr().stream()
@@ -151,6 +173,15 @@ public final class RollStatusTracker implements RollListener {
     if (last != null) {
       publish(last.decision(), Optional.of(outcome));
     }
+  }
+
+  /** One tracker sees all the rolls of {@code sluice roll serve}. */
+  private void forgetPreviousRoll() {
+    startedAt = null;
+    batches.clear();
+    pendingSince.clear();
+    waitTimes.clear();
+    underMinIsr.clear();
   }
 
   private void onNodeReturned(int nodeId, Instant now) {
@@ -218,6 +249,6 @@ public final class RollStatusTracker implements RollListener {
             new LinkedHashMap<>(waitTimes),
             List.copyOf(underMinIsr),
             maxObservationTime);
-    status = new Status(decision, report, outcome, planSupplier);
+    status = new Status(decision, clusterNodes, report, outcome, planSupplier);
   }
 }

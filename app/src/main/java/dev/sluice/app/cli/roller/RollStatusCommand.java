@@ -17,6 +17,7 @@ import dev.sluice.app.http.Json;
 import dev.sluice.app.roller.RollSession;
 import dev.sluice.app.roller.api.RollJson;
 import dev.sluice.app.roller.config.RollConfig;
+import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.FileRollStore;
 import java.io.IOException;
 import java.time.Duration;
@@ -173,6 +174,14 @@ public final class RollStatusCommand implements Callable<Integer> {
     if (!status.has("journal")) {
       var roll = Json.fromTree(status, RollJson.class);
       lines.add(withState(roll.state(), roll.message()));
+      var secondsLeft = roll.estimatedSecondsLeft();
+      if (secondsLeft != null) {
+        lines.add(
+            "estimated time left: "
+                + PlannerMessageFormat.duration(Duration.ofSeconds(secondsLeft)));
+      } else if (roll.currentBatch() != null) {
+        lines.add("estimated time left: no estimate yet");
+      }
       for (var node : roll.nodes()) {
         lines.add(
             RollTable.truncateTimestamps(

@@ -7,10 +7,11 @@ import dev.sluice.planner.config.ConfigChange;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.roller.RollNode;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The state of a node and the action that it requires. */
+/** The state of a node and the action that it requires, with its host and rack if known. */
 public record NodeJson(
     int nodeId,
     List<String> roles,
@@ -19,7 +20,9 @@ public record NodeJson(
     String reason,
     String requiredAction,
     boolean configCompared,
-    List<Config> configs) {
+    List<Config> configs,
+    @Nullable String host,
+    @Nullable String rack) {
 
   /** A difference between the current and desired value of a config. */
   @JsonInclude(Include.ALWAYS)
@@ -59,7 +62,8 @@ public record NodeJson(
     }
   }
 
-  static NodeJson of(NodeAssessment node) {
+  static NodeJson of(NodeAssessment node, List<RollNode> clusterNodes) {
+    var match = clusterNodes.stream().filter(other -> other.id() == node.nodeId()).findFirst();
     return new NodeJson(
         node.nodeId(),
         node.roles().stream().map(Json::label).toList(),
@@ -68,6 +72,8 @@ public record NodeJson(
         node.state().message(),
         node.actionMessage(),
         node.configDiff().filter(ConfigDiff::compared).isPresent(),
-        node.configChanges().stream().map(Config::of).toList());
+        node.configChanges().stream().map(Config::of).toList(),
+        match.flatMap(RollNode::host).orElse(null),
+        match.flatMap(RollNode::rack).orElse(null));
   }
 }

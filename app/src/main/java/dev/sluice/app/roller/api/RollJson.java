@@ -5,6 +5,7 @@ import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollState;
 import dev.sluice.planner.model.WaitReason;
+import dev.sluice.roller.RollForecast;
 import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollReport;
 import dev.sluice.roller.RollStatusTracker;
@@ -18,7 +19,10 @@ import org.jspecify.annotations.Nullable;
  * The status of a roll in the API and in {@code -o json} output.
  *
  * @param result absent while the roll is in progress
- * @param remainingPlan absent once the roll has ended
+ * @param currentBatch the position in {@code report.batches} of the running batch, starting at 1
+ * @param waitingFor why no batch can start now; absent if the roll is not waiting
+ * @param estimatedSecondsLeft see {@link RollForecast#timeLeft}
+ * @param remainingPlan the batches that have not started; absent once the roll has ended
  */
 public record RollJson(
     String state,
@@ -28,7 +32,32 @@ public record RollJson(
     List<NodeJson.Blocked> blocked,
     List<NodeJson> nodes,
     Report report,
+    @Nullable Integer currentBatch,
+    @Nullable Wait waitingFor,
+    @Nullable Long estimatedSecondsLeft,
     RollPlanJson.@Nullable Schedule remainingPlan) {
+
+  /**
+   * The reason for a wait.
+   *
+   * @param nodeIds the nodes that are restarting or in a maintenance step
+   */
+  public record Wait(String kind, String message, List<Integer> nodeIds) {
+    static Wait of(RollDecision.Wait wait) {
+      var kind =
+          switch (wait.reason()) {
+            case WaitReason.RestartInProgress _ -> "restart";
+            case WaitReason.MaintenanceInProgress _ -> "maintenance_step";
+            case WaitReason.AllBlocked _ -> "safety_check";
+            case WaitReason.OutOfWindow _ -> "maintenance_window";
+            case WaitReason.ConcurrentRoll _ -> "concurrent_roll";
+          };
+      return new Wait(
+          kind,
+          wait.reason().message(),
+          RollState.of(wait) instanceof RollState.Rolling(var nodeIds) ? nodeIds : List.of());
+    }
+  }
 
   /** The outcome of the roll, with log tails by node ID if it halted. */
   public record Result(
@@ -87,17 +116,24 @@ public record RollJson(
 
   public static RollJson of(RollStatusTracker.Status status) {
     var decision = status.decision();
+    var forecast = status.forecast();
     return new RollJson(
         RollState.of(decision).label(),
         decision.time().toString(),
         decision.message(),
         status.outcome().map(Result::of).orElse(null),
         blockedNodes(decision).stream().map(NodeJson.Blocked::of).toList(),
-        decision.nodes().stream().map(NodeJson::of).toList(),
+        decision.nodes().stream().map(node -> NodeJson.of(node, status.nodes())).toList(),
         Report.of(status.report()),
-        status.outcome().isEmpty()
-            ? status.planSupplier().get().map(RollPlanJson.Schedule::of).orElse(null)
-            : null);
+        forecast
+            .filter(RollForecast::batchInProgress)
+            .map(_ -> status.report().batches().size())
+            .orElse(null),
+        status.outcome().isEmpty() && decision instanceof RollDecision.Wait wait
+            ? Wait.of(wait)
+            : null,
+        forecast.flatMap(RollForecast::timeLeft).map(Duration::toSeconds).orElse(null),
+        forecast.map(rest -> RollPlanJson.Schedule.of(rest.steps(), rest.blocked())).orElse(null));
   }
 
   /** Returns the blocked nodes that the decision lists, if any. */

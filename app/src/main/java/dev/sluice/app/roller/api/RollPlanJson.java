@@ -2,13 +2,14 @@ package dev.sluice.app.roller.api;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.sluice.app.http.Json;
-import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.model.RollState;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollRequest;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -23,7 +24,7 @@ public record RollPlanJson(
     String state,
     String at,
     String next,
-    List<LocatedNode> nodes,
+    List<NodeJson> nodes,
     @JsonUnwrapped Schedule schedule,
     @Nullable Unfinished unfinishedRoll) {
 
@@ -45,25 +46,20 @@ public record RollPlanJson(
     }
   }
 
-  /** A node with its host and rack, where they are known. */
-  public record LocatedNode(
-      @JsonUnwrapped NodeJson node, @Nullable String host, @Nullable String rack) {
-    static LocatedNode of(NodeAssessment node, List<RollNode> clusterNodes) {
-      var match = clusterNodes.stream().filter(other -> other.id() == node.nodeId()).findFirst();
-      return new LocatedNode(
-          NodeJson.of(node),
-          match.flatMap(RollNode::host).orElse(null),
-          match.flatMap(RollNode::rack).orElse(null));
-    }
-  }
-
   /** The batches that have not started, and the nodes that cannot be scheduled. */
   public record Schedule(long estimateSeconds, List<Step> steps, List<NodeJson.Blocked> blocked) {
     static Schedule of(RollPlan plan) {
+      return of(plan.steps(), plan.blocked());
+    }
+
+    static Schedule of(List<RollPlan.Step> steps, List<BlockedNode> blocked) {
       return new Schedule(
-          plan.estimatedDuration().toSeconds(),
-          plan.steps().stream().map(Step::of).toList(),
-          plan.blocked().stream().map(NodeJson.Blocked::of).toList());
+          steps.stream()
+              .map(RollPlan.Step::estimatedDuration)
+              .reduce(Duration.ZERO, Duration::plus)
+              .toSeconds(),
+          steps.stream().map(Step::of).toList(),
+          blocked.stream().map(NodeJson.Blocked::of).toList());
     }
   }
 
@@ -93,7 +89,7 @@ public record RollPlanJson(
         RollState.of(decision).label(),
         decision.time().toString(),
         decision.message(),
-        decision.nodes().stream().map(node -> LocatedNode.of(node, clusterNodes)).toList(),
+        decision.nodes().stream().map(node -> NodeJson.of(node, clusterNodes)).toList(),
         Schedule.of(plan),
         unfinishedRoll.orElse(null));
   }

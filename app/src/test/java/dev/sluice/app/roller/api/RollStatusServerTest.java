@@ -31,7 +31,7 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.io.Writer;
+import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -95,6 +95,7 @@ class RollStatusServerTest {
         (RollDecision.Execute)
             Planner.decide(observation.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT);
     for (var listener : List.of(tracker, metrics)) {
+      listener.onPlan(() -> Planner.plan(snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT));
       listener.onDecision(observation, act);
       listener.onBatchStarted(act);
       listener.onBatchExecuted(act, List.of(new ActionResult(3, Optional.of("refused"))));
@@ -128,7 +129,8 @@ class RollStatusServerTest {
         assertThat(get(server, path).statusCode()).isEqualTo(200);
         assertThat(get(server, path).body()).doesNotContain("payments");
       }
-      var output = new PrintWriter(Writer.nullWriter());
+      var text = new StringWriter();
+      var output = new PrintWriter(text);
       int status =
           CommandLineFactory.create(new Terminal(output, output, false))
               .execute(
@@ -139,6 +141,7 @@ class RollStatusServerTest {
                   "--token-file",
                   token.toString());
       assertThat(status).isZero();
+      assertThat(text.toString()).contains("estimated time left: no estimate yet");
     }
   }
 
@@ -180,6 +183,19 @@ class RollStatusServerTest {
           .contains("revision changed from 'a' to 'b'")
           .contains("\"failure\":\"refused\"");
     }
+  }
+
+  @Test
+  void shouldKeepBatchesWhileIdleAndForgetThemWhenNextRollStarts() {
+    simulateFailedRestart();
+    var observation = Observation.of(snapshot());
+    var done = new RollDecision.Done(NOW, List.of(), List.of());
+    tracker.onDecision(observation, done);
+    tracker.onDecision(observation, done);
+    assertThat(tracker.status().orElseThrow().report().batches()).hasSize(1);
+
+    simulateFailedRestart();
+    assertThat(tracker.status().orElseThrow().report().batches()).hasSize(1);
   }
 
   @Test
