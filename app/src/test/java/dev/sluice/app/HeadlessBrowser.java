@@ -68,13 +68,21 @@ public final class HeadlessBrowser implements AutoCloseable {
    * @param dir the directory for the profile and log
    */
   public static HeadlessBrowser startFor(Class<?> test, Path dir) throws Exception {
+    var browser = startIfInstalled(test, dir);
+    assumeTrue(browser.isPresent(), "chromium");
+    return browser.orElseThrow();
+  }
+
+  /** Like {@link #startFor}, for a test that is also useful without a browser. */
+  public static Optional<HeadlessBrowser> startIfInstalled(Class<?> test, Path dir)
+      throws Exception {
     var executable = findExecutable();
     if (executable.isEmpty()) {
       System.err.println(
           "SKIPPED: " + test.getSimpleName() + ", chromium is not installed (Debian package)");
+      return Optional.empty();
     }
-    assumeTrue(executable.isPresent(), "chromium");
-    return start(executable.orElseThrow(), dir);
+    return Optional.of(start(executable.orElseThrow(), dir));
   }
 
   private static Optional<Path> findExecutable() {

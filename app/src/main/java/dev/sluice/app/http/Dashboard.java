@@ -38,6 +38,7 @@ public final class Dashboard {
           "patch.js",
           "path.js",
           "reload.js",
+          "roll.css",
           "roll.js",
           "status.js",
           "table.js",

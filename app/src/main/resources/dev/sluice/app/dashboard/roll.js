@@ -1,20 +1,61 @@
-// Renders a roll: its batches, its nodes and the reasons why nodes are blocked.
+// Renders a roll: its progress, what the next batch waits for, the nodes by rack and a timeline.
 
 import { getOptional } from "./api.js";
-import { announce, badge, definitionList, element, formatDuration, latestOnly, localizeTimestamps, table, timeElement, updateChildren } from "./page.js";
+import {
+  announce, element, emptyState, formatDuration, formatTime, latestOnly, localizeTimestamps, muted, notice, pluralize, table, tag, updateChildren,
+} from "./page.js";
 
 const NO_ACTION = "no action required";
 const CURRENT_ROLL_PATH = "api/v1/rolls/current";
 
-/** Maps each node state to the virtual cluster state whose badge color it uses. */
-const NODE_STATE_COLORS = {
-  ready: "serving",
-  starting: "initializing",
-  catching_up: "initializing",
-  recovering: "initializing",
-  not_running: "failed",
-  not_ready: "failed",
-  unknown: "draining",
+/** Longer lists are collapsed. */
+const MAX_LISTED = 5;
+
+/** In a larger cluster, a node's tile has no room for its details. */
+const MAX_DETAILED_NODES = 18;
+
+const STATES = {
+  idle: { tone: "good", label: "idle" },
+  rolling: { tone: "active", label: "rolling" },
+  waiting: { tone: "warning", label: "waiting" },
+  out_of_window: { tone: "warning", label: "outside the window" },
+  halted: { tone: "error", label: "halted" },
+  stopped: { tone: "warning", label: "stopped" },
+  finished: { tone: "good", label: "finished" },
+};
+
+const RULE_LABELS = {
+  "min-isr": "min ISR",
+  "eligible-leader": "eligible leader",
+  visibility: "hidden partitions",
+  recovering: "log recovery",
+  unknown: "unknown state",
+  starting: "not ready",
+};
+
+const WAIT_TITLES = {
+  restart: "Waiting for the current batch to be ready",
+  maintenance_step: "Waiting for a maintenance step",
+  safety_check: "Blocked by a safety check",
+  maintenance_window: "Waiting for a maintenance window",
+  concurrent_roll: "Waiting for another roll",
+};
+
+const STAGE_LABELS = {
+  not_running: "start",
+  not_ready: "not ready",
+  reconfigure: "config update",
+  active_controller: "active controller",
+};
+
+/** The statuses of nodes and batches. The symbols keep them apart without color. */
+const STATUSES = {
+  done: { tone: "good", symbol: "✓" },
+  active: { tone: "active", symbol: "↻", legend: "in progress" },
+  blocked: { tone: "warning", symbol: "‖" },
+  failed: { tone: "error", symbol: "✕", legend: "not ready" },
+  planned: { symbol: "○", legend: "pending" },
+  excluded: { symbol: "–" },
 };
 
 const loadLatest = latestOnly();
@@ -29,7 +70,7 @@ export async function showRoll(section, body, finalStatus) {
     } catch {
       return undefined;
     }
-    return roll ? renderRoll(roll) : [element("p", {}, "Waiting for the first check of the cluster.")];
+    return roll ? renderRoll(roll) : [element("div", { class: "panel" }, emptyState("Waiting for the first check of the cluster."))];
   });
   if (children) {
     section.hidden = false;
@@ -37,159 +78,347 @@ export async function showRoll(section, body, finalStatus) {
   }
 }
 
-/** Announces each batch and the result to screen readers. */
-function announceProgress({ report, state, message, result }) {
-  const current = result?.outcome ?? `${state} ${report.batches.length}`;
-  if (lastAnnounced !== undefined && lastAnnounced !== current) {
-    announce(localizeTimestamps(result?.message ?? message));
-  }
-  lastAnnounced = current;
-  document.title = `${result?.outcome ?? state} · roll · Sluice`;
-}
+const seconds = (count) => (count < 1 ? "0s" : formatDuration(Math.round(count) * 1000));
+const sentence = (text) => localizeTimestamps(text[0].toUpperCase() + text.slice(1));
+const formatNodes = (ids) => `${ids.length === 1 ? "node" : "nodes"} ${ids.join(", ")}`;
 
-function renderRoll(roll) {
+function renderRoll(status) {
+  const blockers = listBlockers(status);
+  const batches = listBatches(status, blockers);
+  const roll = {
+    ...status,
+    state: status.result?.outcome ?? status.state,
+    message: status.result?.message ?? status.message,
+    batches,
+    blockers,
+    nodes: status.nodes.map((node) => ({ ...node, ...describeNode(node, status, batches, blockers) })),
+  };
   announceProgress(roll);
-  const { report, nodes, blocked, result, remainingPlan } = roll;
-  const restarting = result ? [] : restartingNodes(report.batches.at(-1));
-  const upcoming = result ? [] : upcomingSteps(remainingPlan?.steps ?? [], restarting);
-  const seconds = upcoming.reduce((sum, step) => sum + step.estimateSeconds, 0);
   return [
-    element(
-      "p",
-      { class: "top" },
-      element("strong", { class: "badge", "data-roll": result?.outcome ?? roll.state }, result?.outcome ?? roll.state),
-      element("span", { class: result && result.outcome !== "finished" ? "failure" : "" }, localizeTimestamps(result?.message ?? roll.message)),
-    ),
-    renderLogTails(result?.logTail),
-    definitionList([
-      ["started", new Date(report.startedAt).toLocaleTimeString()],
-      ["elapsed", formatDuration(report.durationSeconds * 1000)],
-      ["batches done", report.batches.length - (restarting.length > 0 ? 1 : 0)],
-      ["batches remaining", result ? undefined : upcoming.length],
-      ["estimated time for remaining batches", seconds > 0 ? formatDuration(seconds * 1000) : undefined],
-      ["partitions seen below min ISR", report.underMinIsr.length],
-    ]),
-    renderProgress(nodes.filter(({ selected }) => selected)),
-    element("h3", {}, "Batches"),
-    element(
-      "ol",
-      { class: "batches" },
-      ...report.batches.map((item, index) => renderStartedBatch(item, index + 1, index + 1 === report.batches.length && restarting.length > 0)),
-      ...upcoming.map((step, index) => renderPlannedBatch(step, report.batches.length + index + 1)),
-    ),
-    ...renderBlockers(blocked, restarting, upcoming),
-    ...renderBatchLimits(upcoming, report.batches.length),
-    element("h3", {}, "Nodes"),
-    table(
-      "nodes",
-      ["node", "roles", "state", "required action", "reason"],
-      nodes.map((item) => [
-        String(item.nodeId),
-        item.roles.join(", "),
-        badge(NODE_STATE_COLORS[item.state], item.state),
-        item.requiredAction === NO_ACTION ? "none" : localizeTimestamps(item.requiredAction),
-        item.state === "ready" ? "" : localizeTimestamps(item.reason),
-      ]),
-    ),
-    renderWaitTimes(report.waitedSeconds),
+    renderHeadline(roll),
+    renderProblem(roll),
+    roll.state !== "idle" && renderTiles(roll),
+    renderNextBatch(roll),
+    element("div", { class: "roll-columns" }, renderRacks(roll), renderTimeline(roll)),
+    renderDetails(roll),
   ].filter(Boolean);
 }
 
-/** Returns the nodes of a batch that are still restarting. Reconfigured nodes stay up. */
-const restartingNodes = (batch) =>
-  (batch?.nodes ?? [])
-    .filter(({ action, durationSeconds, failure }) => durationSeconds === undefined && !failure && !action.startsWith("reconfigure"))
-    .map(({ nodeId }) => String(nodeId));
-
-/** Omits steps that have started since the plan was computed. */
-const upcomingSteps = (steps, restarting) => steps.filter(({ targets }) => !Object.keys(targets).some((id) => restarting.includes(id)));
-
-function renderProgress(nodes) {
-  const readyCount = nodes.filter(({ requiredAction, state }) => requiredAction === NO_ACTION && state === "ready").length;
-  const label = `${readyCount} of ${nodes.length} ${nodes.length === 1 ? "node is" : "nodes are"} ready and up to date`;
-  return element(
-    "label",
-    { class: "progress" },
-    element("progress", { max: nodes.length, value: readyCount, "aria-label": label }),
-    label,
-  );
+/** Announces each batch and the result to screen readers. */
+function announceProgress({ report, state, message }) {
+  const current = `${state} ${report.batches.length}`;
+  if (lastAnnounced !== undefined && lastAnnounced !== current) {
+    announce(localizeTimestamps(message));
+  }
+  lastAnnounced = current;
+  document.title = `${state} · roll · Sluice`;
 }
 
-const renderNodeChip = (nodeId, status, detail) =>
-  element("li", { class: "chip", "data-status": status }, element("b", {}, `node ${nodeId}`), ` ${detail}`);
-
-function renderBatch(status, title, timing, chips) {
-  return element(
-    "li",
-    { class: "batch", "data-status": status },
-    element("div", { class: "head" }, title),
-    element("ul", {}, ...chips),
-    element("div", { class: "timing" }, ...timing),
-  );
-}
-
-function renderStartedBatch({ at, stage, nodes }, number, active) {
-  const chips = nodes.map(({ nodeId, action, durationSeconds, failure }) => {
-    if (failure) {
-      return renderNodeChip(nodeId, "failed", `failed: ${failure}`);
-    }
-    const restartTime = durationSeconds === undefined ? "" : `ready after ${formatDuration(durationSeconds * 1000)}`;
-    return renderNodeChip(nodeId, restartTime || !active ? "done" : "active", restartTime || (active ? "in progress" : action));
+/** Returns the started batches, the planned ones and the blocked nodes, with times in seconds since the roll started. */
+function listBatches({ report, currentBatch, remainingPlan, estimatedSecondsLeft }, blockers) {
+  const offset = (at) => (Date.parse(at) - Date.parse(report.startedAt)) / 1000;
+  const started = report.batches.map(({ at, stage, nodes }, index) => {
+    const failure = nodes.find((node) => node.failure)?.failure;
+    const ready = nodes.every((node) => node.durationSeconds !== undefined);
+    const status = index + 1 === currentBatch ? "active" : ready || (stage === "reconfigure" && !failure) ? "done" : "failed";
+    const next = report.batches[index + 1];
+    const length =
+      status === "done"
+        ? Math.max(...nodes.map((node) => node.durationSeconds ?? 0))
+        : Math.max(0, (next ? offset(next.at) : report.durationSeconds) - offset(at));
+    return { status, stage, at, failure, nodeIds: nodes.map((node) => node.nodeId), start: offset(at), length };
   });
-  return renderBatch(active ? "active" : "done", `${number} · ${stage}`, [active ? "since " : "at ", timeElement(at)], chips);
+  // Without an estimate, the bars of planned batches show only their order.
+  const placeholder = Math.max(1, ...started.map(({ length }) => length));
+  const steps = remainingPlan?.steps ?? [];
+  let end = report.durationSeconds;
+  if (currentBatch && estimatedSecondsLeft && blockers.length === 0) {
+    started.at(-1).remainder = Math.max(0, estimatedSecondsLeft - remainingPlan.estimateSeconds);
+    end += started.at(-1).remainder;
+  }
+  const planned = steps.map(({ stage, targets, estimateSeconds, conflicts }) => {
+    const length = estimatedSecondsLeft === undefined ? placeholder : estimateSeconds;
+    end += length;
+    return { status: "planned", stage, conflicts, nodeIds: Object.keys(targets).map(Number), start: end - length, length };
+  });
+  const nodeIds = [...new Set(blockers.map(({ nodeId }) => nodeId))];
+  const previous = planned.at(-1) ?? started.at(-1);
+  const start = previous ? previous.start + previous.length : 0;
+  const blocked = nodeIds.length > 0 ? [{ status: "blocked", nodeIds, start, length: Math.max(0, report.durationSeconds - start) }] : [];
+  return [...started, ...planned, ...blocked].map((batch, index) => ({ ...batch, number: index + 1 }));
 }
 
-const renderPlannedBatch = ({ stage, targets, estimateSeconds }, number) =>
-  renderBatch(
-    "planned",
-    `${number} · ${stage}`,
-    [`about ${formatDuration(estimateSeconds * 1000)}`],
-    Object.keys(targets).map((nodeId) => renderNodeChip(nodeId, "planned", "pending")),
+/** Returns why nodes are blocked. A node that a running batch passes over is not blocked if a later batch has it. */
+function listBlockers({ state, waitingFor, blocked, remainingPlan }) {
+  const all = state === "halted" || waitingFor?.kind === "safety_check" ? blocked : (remainingPlan?.blocked ?? []);
+  return all.filter(({ rule }) => rule !== "skipped");
+}
+
+function describeNode({ nodeId, selected, state, requiredAction }, { report, waitingFor, blocked, remainingPlan }, batches, blockers) {
+  const stateLabel = state.replace("_", " ");
+  const batch = batches.findLast(({ status, nodeIds }) => status !== "blocked" && nodeIds.includes(nodeId));
+  const action = report.batches[batch?.number - 1]?.nodes.find((node) => node.nodeId === nodeId);
+  if ((batch?.status === "active" && action.durationSeconds === undefined) || waitingFor?.nodeIds.includes(nodeId)) {
+    const verb = waitingFor?.kind === "maintenance_step" ? "maintenance" : batch?.stage === "reconfigure" ? "updating" : "restarting";
+    return { status: "active", label: state === "catching_up" || state === "recovering" ? stateLabel : verb };
+  }
+  if (state !== "ready") {
+    return { status: "failed", label: stateLabel };
+  }
+  if (!selected || [...blocked, ...(remainingPlan?.blocked ?? [])].some((item) => item.nodeId === nodeId && item.rule === "skipped")) {
+    return { status: "excluded", label: "excluded" };
+  }
+  if (blockers.some((item) => item.nodeId === nodeId)) {
+    return { status: "blocked", label: "blocked" };
+  }
+  if (requiredAction === NO_ACTION) {
+    return { status: "done", label: action?.durationSeconds === undefined ? "up to date" : "restarted" };
+  }
+  return { status: "planned", label: batch?.status === "planned" ? `batch ${batch.number}` : "pending" };
+}
+
+function renderHeadline({ state, nodes, waitingFor }) {
+  const active = nodes.filter(({ status }) => status === "active").map(({ nodeId }) => nodeId);
+  const text = {
+    idle: "No node needs a restart or a config update.",
+    finished: "The roll is complete.",
+    halted: "No further batch starts until the cause is fixed.",
+    stopped: "Run the same command again to resume.",
+    rolling: active.length > 0 ? `Working on ${formatNodes(active)}.` : "Starting the next batch.",
+  }[state];
+  return element(
+    "p",
+    { class: "roll-headline" },
+    element("strong", { class: "badge", "data-roll": state, "data-tone": STATES[state].tone }, STATES[state].label),
+    text ?? `${WAIT_TITLES[waitingFor.kind]}.`,
   );
-
-/** Explains why no other node can be restarted now. */
-function renderBlockers(blocked, restarting, upcoming) {
-  const waitMessage =
-    restarting.length > 0 && upcoming.length > 0
-      ? `${upcoming.length === 1 ? "One batch waits" : `${upcoming.length} batches wait`} until ${restarting.length === 1 ? "node" : "nodes"} ${restarting.join(", ")} ${restarting.length === 1 ? "is" : "are"} ready again.`
-      : undefined;
-  return waitMessage || blocked.length > 0
-    ? [
-        element("h3", {}, "Why the roll is waiting"),
-        waitMessage && element("p", {}, waitMessage),
-        blocked.length > 0 &&
-          table("blocked nodes", ["node", "rule", "reason"], blocked.map((item) => [String(item.nodeId), item.rule, item.reason])),
-      ]
-    : [];
 }
 
-function renderBatchLimits(upcoming, startedCount) {
-  const rows = upcoming.flatMap(({ conflicts }, index) => conflicts.map((message) => [String(startedCount + index + 1), message]));
-  return rows.length > 0
-    ? [element("h3", {}, "Batch size limits"), table("partitions that limit batch size", ["batch", "reason"], rows)]
-    : [];
-}
-
-/** Renders the last log lines of the nodes that halted the roll. */
-function renderLogTails(logTails) {
-  const entries = Object.entries(logTails ?? {});
+/** Explains a halt or a stop, or what a complete roll left out. */
+function renderProblem({ state, message, result, blockers }) {
+  const listedBelow = `: ${blockers.map(({ reason }) => reason).join("; ")}`;
+  const detail = (blockers.length > 0 ? message.replace(listedBelow, "") : message).replace(/^(halted|stopped|done)[:;]? ?/, "");
+  const tone = { halted: "error", stopped: "warning", finished: "warning", idle: "warning" }[state];
   return (
-    entries.length > 0 &&
+    tone &&
+    detail &&
     element(
       "div",
-      {},
-      ...entries.flatMap(([nodeId, lines]) => [
-        element("h3", {}, `Last log lines of node ${nodeId}`),
-        element("pre", { class: "log-tail", tabindex: "0" }, lines.join("\n")),
-      ]),
+      { class: "roll-problem" },
+      notice(tone, sentence(detail)),
+      ...Object.entries(result?.logTail ?? {})
+        .filter(([, lines]) => lines.length > 0)
+        .map(([nodeId, lines]) =>
+          panel(`Last log lines of node ${nodeId}`, "roll-log", undefined, element("pre", { tabindex: "0" }, lines.join("\n"))),
+        ),
     )
   );
 }
 
-function renderWaitTimes(seconds) {
-  const entries = Object.entries(seconds);
+const panel = (title, name, aside, ...children) =>
+  element("section", { class: `${name} panel`, "aria-label": title }, element("div", { class: "bar" }, element("h3", {}, title), aside), ...children);
+
+const tile = (name, title, value, detail) =>
+  element("div", { class: "roll-tile panel", "data-key": name }, muted(title), element("b", {}, value), element("small", {}, detail));
+
+function renderTiles(roll) {
+  const { nodes, batches, blockers, report } = roll;
+  const included = nodes.filter(({ selected, status }) => selected && status !== "excluded");
+  const doneCount = included.filter(({ status }) => status === "done").length;
+  const doneBatches = batches.filter(({ status }) => status === "done").length;
+  const blockedCount = new Set(blockers.map(({ nodeId }) => nodeId)).size;
+  const plannedCount = batches.filter(({ status }) => status === "planned").length;
+  const progress = element("progress", { max: included.length || 1, value: doneCount, "aria-label": "Nodes done" });
+  return element(
+    "div",
+    { class: "tiles" },
+    tile("nodes", "Nodes done", `${doneCount} of ${included.length}`, progress),
+    tile(
+      "batches",
+      "Batches done",
+      String(doneBatches),
+      [plannedCount > 0 && `${plannedCount} planned`, blockedCount > 0 && `${pluralize(blockedCount, "node")} blocked`].filter(Boolean).join(", ") ||
+        "None planned",
+    ),
+    tile("elapsed", "Elapsed", seconds(report.durationSeconds), `Started at ${formatTime(report.startedAt)}`),
+    tile("time-left", "Time left", ...describeTimeLeft(roll)),
+  );
+}
+
+function describeTimeLeft({ state, at, estimatedSecondsLeft, blockers }) {
+  if (state === "finished" || state === "halted" || state === "stopped") {
+    return ["–", `${sentence(state)} at ${formatTime(at)}`];
+  }
+  if (estimatedSecondsLeft === undefined) {
+    return ["No estimate yet", "Needs a completed batch of the same role"];
+  }
+  if (state !== "rolling" || blockers.length > 0) {
+    return [`about ${seconds(estimatedSecondsLeft)}`, blockers.length > 0 ? "Plus the time that nodes stay blocked" : "After the wait ends"];
+  }
+  return estimatedSecondsLeft === 0
+    ? ["Overdue", "The last batch is slower than the others"]
+    : [`about ${seconds(estimatedSecondsLeft)}`, `Ends around ${formatTime(Date.parse(at) + estimatedSecondsLeft * 1000)}`];
+}
+
+/** Explains why the next batch has not started. */
+function renderNextBatch({ waitingFor, batches, blockers, nodes }) {
+  const next = batches.find(({ status }) => status === "planned");
+  const active = nodes.filter(({ status }) => status === "active");
+  const kind = waitingFor?.kind ?? (active.length > 0 ? "restart" : "safety_check");
+  const rows = [
+    ...(kind === "restart" ? active.map(renderActiveNode) : []),
+    ...(kind === "restart" || kind === "safety_check" ? [] : [reasonRow("wait", kind.replace("_", " "), "warning", sentence(waitingFor.message))]),
+    ...blockers.map(renderBlocker),
+  ];
+  const title = next || blockers.length > 0 ? `Next batch${next ? `: ${formatNodes(next.nodeIds)}` : ""}` : "Last batch";
+  const list = (items) => element("ul", { class: "roll-reasons" }, ...items);
   return (
-    entries.length > 0 &&
-    element("p", {}, `Waited: ${entries.map(([reason, time]) => `${reason} (${formatDuration(time * 1000)})`).join("; ")}.`)
+    rows.length > 0 &&
+    panel(
+      title,
+      "roll-next",
+      muted(WAIT_TITLES[kind]),
+      list(rows.slice(0, MAX_LISTED)),
+      rows.length > MAX_LISTED && collapsed("reasons", pluralize(rows.length - MAX_LISTED, "more reason"), list(rows.slice(MAX_LISTED))),
+    )
+  );
+}
+
+const reasonRow = (key, label, tone, content) => element("li", { "data-key": key }, tag(label, tone), element("div", {}, content));
+
+function renderActiveNode({ nodeId, state, reason, label }) {
+  const progress = label === "updating" ? "is applying a config update" : state === "ready" ? "has not stopped yet" : `is ${reason}`;
+  return reasonRow(nodeId, state === "recovering" ? RULE_LABELS.recovering : label, "active", sentence(`node ${nodeId} ${progress}`));
+}
+
+/** Shows the first partition that blocks a node, and the others on request. */
+function renderBlocker({ nodeId, rule, reason, partitions, partitionCount }) {
+  const row = (content) => reasonRow(`${nodeId} ${rule}`, RULE_LABELS[rule] ?? rule, "warning", content);
+  if (!(partitions?.length > 1)) {
+    return row(sentence(reason));
+  }
+  const summary = `${reason.slice(0, reason.indexOf(partitions[0]))}${partitions[0].split(" ")[0]} and ${pluralize(partitionCount - 1, "more partition")}`;
+  return row(collapsed("partitions", sentence(summary), ...partitions.map((text) => element("small", {}, text))));
+}
+
+const collapsed = (key, summary, ...children) => element("details", { "data-key": key }, element("summary", {}, summary), ...children);
+
+const statusAttributes = (status) => ({ "data-status": status, "data-tone": STATUSES[status].tone });
+const symbol = (status) => element("i", { "aria-hidden": "true" }, STATUSES[status].symbol);
+
+function renderRacks({ nodes }) {
+  // Kafka reports no rack for a dedicated controller.
+  const brokers = nodes.filter(({ roles }) => roles.includes("broker"));
+  const racks = [...new Set(brokers.map(({ rack }) => rack).filter(Boolean))].sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
+  const groups = [
+    ["Controllers", nodes.filter((node) => !brokers.includes(node))],
+    ...racks.map((name) => [`Rack ${name}`, brokers.filter(({ rack }) => rack === name)]),
+    ["No rack", brokers.filter(({ rack }) => !rack)],
+  ].filter(([, members]) => members.length > 0);
+  const compact = nodes.length > MAX_DETAILED_NODES;
+  const legend = Object.entries(STATUSES)
+    .filter(([status]) => compact && nodes.some((node) => node.status === status))
+    .map(([status, { legend }]) => element("li", statusAttributes(status), symbol(status), legend ?? status));
+  return panel(
+    "Nodes",
+    "roll-nodes",
+    element("ul", { class: "roll-legend", "aria-hidden": "true" }, ...legend),
+    element("div", { class: "roll-racks", "data-compact": compact }, ...groups.map(([title, members]) => renderRack(title, members, compact))),
+  );
+}
+
+const renderRack = (title, nodes, compact) =>
+  element(
+    "div",
+    { class: "roll-rack", "data-key": title },
+    element("h4", {}, element("span", {}, title), muted(`${nodes.filter(({ status }) => status === "done").length} of ${nodes.length} done`)),
+    element("ul", { "aria-label": title }, ...nodes.map((node) => renderNode(node, compact))),
+  );
+
+const renderNode = ({ nodeId, host, roles, reason, status, label }, compact) =>
+  element(
+    "li",
+    { class: "roll-node", "data-key": nodeId, title: localizeTimestamps(`Node ${nodeId}${host ? ` on ${host}` : ""} is ${reason}`), ...statusAttributes(status) },
+    symbol(status),
+    element("b", {}, compact ? String(nodeId) : `Node ${nodeId}`),
+    element("span", { class: compact && "visually-hidden" }, label),
+    !compact && element("small", {}, host ?? roles.join(", ")),
+  );
+
+function renderTimeline({ state, batches, report, estimatedSecondsLeft }) {
+  const title = state === "idle" && batches.length > 0 ? "Timeline of the last roll" : "Timeline";
+  if (batches.length === 0) {
+    return panel(title, "roll-timeline", undefined, emptyState("No batches", "Batches appear here when nodes are restarted."));
+  }
+  const live = state !== "idle" && state !== "finished";
+  // The bars span the batches that are listed without expanding, so that they stay readable in a long roll.
+  const first = Math.max(0, report.batches.length - MAX_LISTED);
+  const last = report.batches.length + MAX_LISTED;
+  const estimated = estimatedSecondsLeft !== undefined;
+  const list = (items, now) => {
+    const from = items[0].number === 1 ? 0 : items[0].start;
+    const to = Math.max(from + 1, now ?? 0, ...items.map(({ start, length, remainder = 0 }) => start + length + remainder));
+    const percent = (time) => `${(100 * time) / (to - from)}%`;
+    const rows = items.map((batch) => {
+      const row = renderBatch(batch, estimated);
+      row.style.setProperty("--start", percent(batch.start - from));
+      row.style.setProperty("--length", percent(batch.length));
+      row.style.setProperty("--remainder", percent(batch.remainder ?? 0));
+      return row;
+    });
+    const node = element("ol", { class: "roll-batches", "data-now": now !== undefined }, ...rows);
+    node.style.setProperty("--now", percent((now ?? from) - from));
+    return node;
+  };
+  return panel(
+    title,
+    "roll-timeline",
+    live && element("ul", { class: "roll-legend", "aria-hidden": "true" }, element("li", { class: "roll-now" }, state === "halted" || state === "stopped" ? state : "now")),
+    first > 0 && collapsed("earlier", `${first} earlier ${first === 1 ? "batch" : "batches"}`, list(batches.slice(0, first))),
+    list(batches.slice(first, last), live ? report.durationSeconds : undefined),
+    last < batches.length && collapsed("later", `${batches.length - last} later ${batches.length - last === 1 ? "batch" : "batches"}`, list(batches.slice(last))),
+  );
+}
+
+function renderBatch({ number, status, stage, at, nodeIds, length, remainder, failure }, estimated) {
+  const timing = {
+    done: stage === "reconfigure" ? "applied" : seconds(length),
+    active: `${seconds(length)} so far`,
+    failed: failure ? "failed" : "not ready",
+    blocked: "blocked",
+    planned: estimated ? `about ${seconds(length)}` : "planned",
+  }[status];
+  const nodes = sentence(formatNodes(nodeIds));
+  return element(
+    "li",
+    { class: "roll-batch", "data-key": number, ...statusAttributes(status) },
+    symbol(status),
+    element(
+      "div",
+      { class: "roll-batch-name" },
+      element("b", { title: nodes }, nodes),
+      element("small", {}, [status === "blocked" ? "Not planned yet" : `Batch ${number}`, STAGE_LABELS[stage] ?? stage, at && formatTime(at)].filter(Boolean).join(" · ")),
+    ),
+    element("div", { class: "roll-track" }, element("div", {}), remainder > 0 && element("div", { class: "roll-remainder" })),
+    element("span", { class: "roll-timing" }, timing),
+    failure && element("p", { class: "failure" }, failure),
+  );
+}
+
+function renderDetails({ nodes, batches, report }) {
+  const section = (title, titles, rows) => rows.length > 0 && collapsed(title, `${title} (${rows.length})`, table(title, titles, rows));
+  return element(
+    "div",
+    { class: "roll-details panel" },
+    section("Partitions seen below min ISR", ["partition"], report.underMinIsr.map((name) => [name])),
+    section(
+      "Node details",
+      ["node", "host", "rack", "roles", "state", "required action"],
+      nodes.map(({ nodeId, host, rack, roles, reason, requiredAction }) => [
+        String(nodeId), host, rack, roles.join(", "), localizeTimestamps(reason), requiredAction === NO_ACTION ? "none" : localizeTimestamps(requiredAction),
+      ]),
+    ),
+    section("Batch size limits", ["batch", "reason"], batches.flatMap(({ number, conflicts = [] }) => conflicts.map((text) => [String(number), text]))),
+    section("Waits", ["reason", "time"], Object.entries(report.waitedSeconds).map(([reason, time]) => [localizeTimestamps(reason), seconds(time)])),
   );
 }

@@ -22,6 +22,7 @@ import dev.sluice.planner.snapshot.Reassignments;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollActionExecutor.ActionResult;
 import dev.sluice.roller.RollListener;
+import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollStatusTracker;
 import java.nio.file.Path;
@@ -29,12 +30,16 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -47,55 +52,145 @@ import org.junit.jupiter.api.io.TempDir;
 class DashboardRollTest {
 
   private static final Path SCREENSHOT_DIR = Path.of("target", "screenshots");
-  private static final int BROKERS = 9;
-  private static final int MAX_POLLS = 100;
+  private static final List<Integer> CONTROLLER_IDS = List.of(101, 102, 103);
+  private static final int MAX_POLLS = 1_000;
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(10);
   private static final RollPolicy POLICY = RollPolicy.DEFAULT.withMaxParallel(3);
 
   @TempDir private Path directory;
   private final RollStatusTracker tracker = new RollStatusTracker();
   private final Map<Integer, Instant> restartTimes = new TreeMap<>();
+  private final Set<Integer> laggingNodeIds = new HashSet<>();
+  private int brokerCount = 9;
   private RollHistory history = RollHistory.EMPTY;
   private Instant now = Instant.parse("2026-01-01T10:00:00Z");
 
   @Test
-  void shouldShowBatchProgressAndLimitingPartitions() throws Exception {
+  void shouldShowRunningBlockedAndHaltedRoll() throws Exception {
     try (var browser = HeadlessBrowser.startFor(DashboardRollTest.class, directory);
         var server = RollStatusServer.start(0, Optional.empty(), tracker, () -> "")) {
+      discoverNodes();
       browser.open("http://127.0.0.1:" + server.port() + "/");
       browser.awaitText("#roll-body", "Waiting for the first check of the cluster.");
       browser.awaitText("#live[data-live=yes]", "live");
 
-      runNextBatch(server);
-      browser.awaitText(".batch[data-status=active]", "in progress");
+      var firstBatch = runNextBatch(server);
+      browser.awaitText(".roll-batch[data-status=active]", "Batch 1");
+      assertThat(browser.text("[data-key=time-left]")).contains("No estimate yet");
+      assertThat(browser.texts(".roll-rack h4 span:first-child"))
+          .containsExactly("Controllers", "Rack <b>", "Rack zone-1", "Rack zone-2", "No rack");
+      assertThat(browser.texts("[aria-label='Rack zone-1'] b"))
+          .containsExactly("Node 1", "Node 4", "Node 7");
+      browser.evaluate(
+          "document.querySelector('[data-key=\"Batch size limits\"] summary').focus()");
+      browser.press(HeadlessBrowser.Key.ENTER);
+
       var secondBatch = runNextBatch(server);
       now = now.plus(POLL_INTERVAL);
       decide(server, observe(Set.copyOf(secondBatch)));
-
-      browser.awaitText(".batch[data-status=done]", "ready after");
-      browser.awaitText(".batch[data-status=active]", secondBatch.getFirst() + " in progress");
-      assertThat(browser.text(".batch[data-status=planned]"))
-          .contains("3 · broker", "pending", "about");
-      assertThat(browser.text("#roll-body")).contains("Why the roll is waiting", "are ready again");
-      assertThat(browser.text("[aria-label='partitions that limit batch size']"))
+      browser.awaitText(".roll-batch[data-status=active]", "10s so far");
+      assertThat(browser.text(".roll-batch[data-status=done]")).contains("Batch 1");
+      assertThat(browser.text(".roll-batch[data-status=planned]")).contains("Batch 3", "about");
+      assertThat(browser.text("[data-key=time-left]")).contains("about", "Ends around");
+      assertThat(browser.text(".roll-next"))
+          .contains("Waiting for the current batch", "Node " + secondBatch.getFirst() + " is ");
+      assertThat(browser.text("details[open]:focus-within"))
+          .as("the section that was expanded with the keyboard before the update")
           .contains("cannot join this batch because of", "orders");
-      assertThat(browser.text(".progress")).contains("2 of 9 nodes are ready");
-      browser.resize(1280, 1250);
-      browser.screenshot(SCREENSHOT_DIR.resolve("roll.png"));
-      browser.setColorScheme("dark");
-      browser.screenshot(SCREENSHOT_DIR.resolve("roll-dark.png"));
-      browser.resize(390, 1600);
-      browser.screenshot(SCREENSHOT_DIR.resolve("roll-narrow.png"));
+      browser.press(HeadlessBrowser.Key.ENTER);
+      verifyLayout(browser, "roll-running");
+
+      laggingNodeIds.addAll(firstBatch);
+      awaitDecision(
+          server,
+          decision -> decision instanceof RollDecision.Wait wait && wait.reason().isBlocked());
+      browser.awaitText(".roll-next", "Blocked by a safety check");
+      assertThat(browser.text(".roll-next")).contains("is needed to maintain min ISR for orders-");
+      assertThat(browser.texts(".roll-node[data-status=blocked]")).isNotEmpty();
+      browser.click(".roll-reasons summary");
+      assertThat(browser.text(".roll-reasons details")).contains("min ISR 2", "out of sync");
+      verifyLayout(browser, "roll-blocked");
+
+      var halt = awaitDecision(server, RollDecision.Halt.class::isInstance);
+      var logTails = new TreeMap<>(Map.of(1, List.of("ERROR <b>Disk error</b> in /var/lib/kafka")));
+      finishRoll(server, new RollOutcome.Halted((RollDecision.Halt) halt, logTails));
+      browser.awaitText(".roll-log", "ERROR <b>Disk error</b>");
+      assertThat(browser.text("[data-roll]")).isEqualTo("halted");
+      assertThat(browser.text(".roll-problem .notice"))
+          .isEqualTo("Blocked without progress for 30m");
+      assertThat(browser.text(".roll-next")).contains("is needed to maintain min ISR");
+      verifyLayout(browser, "roll-halted");
 
       finishRoll(server, new RollOutcome.Stopped("reached the deadline"));
-      browser.awaitText("[data-roll]", "stopped");
-      assertThat(browser.text("#roll-body .failure")).contains("reached the deadline");
+      browser.awaitText(".roll-problem", "Reached the deadline");
     }
+  }
+
+  @Test
+  void shouldShowHundredNodesAndKeepTimelineWhenIdle() throws Exception {
+    brokerCount = 97;
+    try (var browser = HeadlessBrowser.startFor(DashboardRollTest.class, directory);
+        var server = RollStatusServer.start(0, Optional.empty(), tracker, () -> "")) {
+      discoverNodes();
+      for (int batch = 0; batch < 12; batch++) {
+        runNextBatch(server);
+      }
+      browser.open("http://127.0.0.1:" + server.port() + "/");
+      browser.awaitText(".roll-batch[data-status=active]", "Batch 12");
+      assertThat(browser.texts(".roll-node")).hasSize(100);
+      assertThat(browser.text(".roll-timeline")).contains("7 earlier batches", "later batches");
+      verifyLayout(browser, "roll-100-nodes");
+
+      while (restartTimes.size() < brokerCount) {
+        runNextBatch(server);
+      }
+      awaitDecision(server, RollDecision.Done.class::isInstance);
+      browser.awaitText("[data-roll]", "idle");
+      assertThat(browser.text(".roll-timeline")).contains("Timeline of the last roll");
+      assertThat(browser.texts(".roll-node[data-status=done]")).hasSize(100);
+      verifyLayout(browser, "roll-idle");
+    }
+  }
+
+  /** Saves screenshots at phone and desktop widths, and checks that the page fits both. */
+  private static void verifyLayout(HeadlessBrowser browser, String name) throws Exception {
+    for (int width : new int[] {390, 1440}) {
+      browser.setColorScheme((width == 390) == name.equals("roll-blocked") ? "light" : "dark");
+      browser.resize(width, width == 390 ? 2200 : 1150);
+      assertThat(browser.evaluate("document.documentElement.scrollWidth").asInt())
+          .isLessThanOrEqualTo(width);
+      browser.screenshot(SCREENSHOT_DIR.resolve(name + "-" + width + ".png"));
+    }
+  }
+
+  /** Reports three racks, one of them with markup in its name. The last broker has no rack. */
+  private void discoverNodes() {
+    var racks = List.of("<b>", "zone-1", "zone-2");
+    tracker.onNodesDiscovered(
+        nodeIds().stream()
+            .map(
+                id ->
+                    new RollNode(
+                        id,
+                        roles(id),
+                        Optional.empty(),
+                        Optional.of("kafka-" + id + ".example.com"),
+                        Optional.of(racks.get(id % racks.size())).filter(_ -> id < brokerCount)))
+            .toList());
+  }
+
+  private List<Integer> nodeIds() {
+    return Stream.concat(IntStream.rangeClosed(1, brokerCount).boxed(), CONTROLLER_IDS.stream())
+        .toList();
+  }
+
+  private static Set<NodeRole> roles(int nodeId) {
+    return Set.of(CONTROLLER_IDS.contains(nodeId) ? NodeRole.CONTROLLER : NodeRole.BROKER);
   }
 
   /** Advances to the next batch, simulates its restart and returns its node IDs. */
   private List<Integer> runNextBatch(RollStatusServer server) {
-    var act = awaitAct(server);
+    var act = (RollDecision.Execute) awaitDecision(server, RollDecision.Execute.class::isInstance);
     var results = new ArrayList<ActionResult>();
     act.targets().keySet().forEach(id -> results.add(new ActionResult(id, Optional.empty())));
     for (var listener : List.<RollListener>of(tracker, server)) {
@@ -107,19 +202,17 @@ class DashboardRollTest {
     return List.copyOf(act.targets().keySet());
   }
 
-  private RollDecision.Execute awaitAct(RollStatusServer server) {
+  private RollDecision awaitDecision(RollStatusServer server, Predicate<RollDecision> expected) {
     for (int polls = 0; polls < MAX_POLLS; polls++) {
-      switch (decide(server, observe(Set.of()))) {
-        case RollDecision.Execute act -> {
-          return act;
-        }
-        case RollDecision.Wait hold -> history = history.after(hold);
-        case RollDecision decision ->
-            throw new AssertionError("Unexpected decision: " + decision.message());
+      var decision = decide(server, observe(Set.of()));
+      if (expected.test(decision)) {
+        return decision;
       }
+      assertThat(decision).as(decision.message()).isInstanceOf(RollDecision.Wait.class);
+      history = history.after(decision);
       now = now.plus(POLL_INTERVAL);
     }
-    throw new AssertionError("The planner never returned an action");
+    throw new AssertionError("The planner never returned the expected decision");
   }
 
   private RollDecision decide(RollStatusServer server, Observation observation) {
@@ -138,10 +231,18 @@ class DashboardRollTest {
 
   private Observation observe(Set<Integer> downNodeIds) {
     var nodes = new TreeMap<Integer, NodeStatus>();
-    for (int id = 1; id <= BROKERS; id++) {
+    for (int id : nodeIds()) {
       nodes.put(id, nodeStatus(id, !downNodeIds.contains(id)));
     }
-    var quorum = new QuorumStatus(OptionalInt.of(99), List.of(), List.of(), Duration.ofSeconds(2));
+    var voters =
+        CONTROLLER_IDS.stream()
+            .map(
+                id ->
+                    new QuorumStatus.Replica(id, QuorumStatus.NO_DIRECTORY_ID, now.toEpochMilli()))
+            .toList();
+    var quorum =
+        new QuorumStatus(
+            OptionalInt.of(CONTROLLER_IDS.getFirst()), voters, List.of(), Duration.ofSeconds(2));
     return Observation.of(
         new ClusterSnapshot(
             now,
@@ -152,13 +253,16 @@ class DashboardRollTest {
             Optional.empty()));
   }
 
-  /** Returns a node that runs the desired revision once it has been restarted. */
+  /**
+   * Returns a node that runs the desired revision once it has been restarted. Controllers already
+   * do.
+   */
   private NodeStatus nodeStatus(int id, boolean reachable) {
-    boolean restarted = restartTimes.containsKey(id);
+    boolean restarted = restartTimes.containsKey(id) || CONTROLLER_IDS.contains(id);
     var since = restartTimes.getOrDefault(id, now.minus(Duration.ofDays(3)));
     return new NodeStatus(
         id,
-        Set.of(NodeRole.BROKER),
+        roles(id),
         Observed.known(
             new PlatformStatus(
                 ProcessState.RUNNING, since, reachable, "", restarted ? "b" : "a", "b", List.of()),
@@ -169,15 +273,18 @@ class DashboardRollTest {
         Observed.known(ConfigDiff.NONE, now));
   }
 
-  private static PartitionTable partitions(Set<Integer> downNodeIds) {
+  private PartitionTable partitions(Set<Integer> downNodeIds) {
     var builder = PartitionTable.builder().topic("orders", 2);
-    for (int partition = 0; partition < 2 * BROKERS; partition++) {
+    for (int partition = 0; partition < 2 * brokerCount; partition++) {
       int[] replicas = {
-        1 + partition % BROKERS,
-        1 + (partition + 1) % BROKERS,
-        1 + (partition + 2 + partition / BROKERS) % BROKERS
+        1 + partition % brokerCount,
+        1 + (partition + 1) % brokerCount,
+        1 + (partition + 2 + partition / brokerCount) % brokerCount
       };
-      int[] isr = Arrays.stream(replicas).filter(id -> !downNodeIds.contains(id)).toArray();
+      int[] isr =
+          Arrays.stream(replicas)
+              .filter(id -> !downNodeIds.contains(id) && !laggingNodeIds.contains(id))
+              .toArray();
       builder.partition(partition, replicas, isr);
     }
     return builder.build();

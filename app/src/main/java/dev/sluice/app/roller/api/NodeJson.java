@@ -5,8 +5,10 @@ import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import dev.sluice.app.http.Json;
 import dev.sluice.planner.config.ConfigChange;
 import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.PartitionIsrStatus;
 import dev.sluice.roller.RollNode;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -54,11 +56,28 @@ public record NodeJson(
    * A node that a safety rule blocks.
    *
    * @param rule the rule, spelled as in a configured exemption
+   * @param partitions a sample of the partitions that block the node, each with its ISR
+   * @param partitionCount the number of such partitions; absent if the reason is not a partition
    */
-  public record Blocked(int nodeId, String rule, String reason) {
+  public record Blocked(
+      int nodeId,
+      String rule,
+      String reason,
+      @Nullable List<String> partitions,
+      @Nullable Integer partitionCount) {
     static Blocked of(BlockedNode node) {
-      return new Blocked(
-          node.nodeId(), Json.label(node.reason().rule()).replace('_', '-'), node.message());
+      var rule = Json.label(node.reason().rule()).replace('_', '-');
+      return switch (node.reason()) {
+        case BlockReason.InsufficientIsr(var examples, int count) ->
+            new Blocked(node.nodeId(), rule, node.message(), messages(examples), count);
+        case BlockReason.EligibleLeaderReplica(var examples, int count) ->
+            new Blocked(node.nodeId(), rule, node.message(), messages(examples), count);
+        default -> new Blocked(node.nodeId(), rule, node.message(), null, null);
+      };
+    }
+
+    private static List<String> messages(List<PartitionIsrStatus> partitions) {
+      return partitions.stream().map(PartitionIsrStatus::message).toList();
     }
   }
 

@@ -2,6 +2,7 @@ package dev.sluice.app.roller.api;
 
 import dev.sluice.app.http.Json;
 import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollState;
 import dev.sluice.planner.model.WaitReason;
@@ -117,12 +118,16 @@ public record RollJson(
   public static RollJson of(RollStatusTracker.Status status) {
     var decision = status.decision();
     var forecast = status.forecast();
+    var blocked =
+        decision instanceof RollDecision.Halt(_, _, HaltReason.BlockedTimeout timeout)
+            ? timeout.blocked()
+            : blockedNodes(decision);
     return new RollJson(
         RollState.of(decision).label(),
         decision.time().toString(),
         decision.message(),
         status.outcome().map(Result::of).orElse(null),
-        blockedNodes(decision).stream().map(NodeJson.Blocked::of).toList(),
+        blocked.stream().map(NodeJson.Blocked::of).toList(),
         decision.nodes().stream().map(node -> NodeJson.of(node, status.nodes())).toList(),
         Report.of(status.report()),
         forecast
