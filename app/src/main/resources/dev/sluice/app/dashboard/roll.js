@@ -291,13 +291,13 @@ function renderActiveNode({ nodeId, state, reason, label }) {
   return reasonRow(nodeId, state === "recovering" ? RULE_LABELS.recovering : label, "active", sentence(`node ${nodeId} ${progress}`));
 }
 
-/** Shows the first partition that blocks a node, and the others on request. */
+/** If several partitions block the node, shows their number and lists them on request. */
 function renderBlocker({ nodeId, rule, reason, partitions, partitionCount }) {
   const row = (content) => reasonRow(`${nodeId} ${rule}`, RULE_LABELS[rule] ?? rule, "warning", content);
   if (!(partitions?.length > 1)) {
     return row(sentence(reason));
   }
-  const summary = `${reason.slice(0, reason.indexOf(partitions[0]))}${partitions[0].split(" ")[0]} and ${pluralize(partitionCount - 1, "more partition")}`;
+  const summary = reason.slice(0, reason.indexOf(partitions[0])) + pluralize(partitionCount, "partition");
   return row(collapsed("partitions", sentence(summary), ...partitions.map((text) => element("small", {}, text))));
 }
 

@@ -69,7 +69,6 @@ class DashboardRollTest {
   void shouldShowRunningBlockedAndHaltedRoll() throws Exception {
     try (var browser = HeadlessBrowser.startFor(DashboardRollTest.class, directory);
         var server = RollStatusServer.start(0, Optional.empty(), tracker, () -> "")) {
-      discoverNodes();
       browser.open("http://127.0.0.1:" + server.port() + "/");
       browser.awaitText("#roll-body", "Waiting for the first check of the cluster.");
       browser.awaitText("#live[data-live=yes]", "live");
@@ -105,7 +104,8 @@ class DashboardRollTest {
           server,
           decision -> decision instanceof RollDecision.Wait wait && wait.reason().isBlocked());
       browser.awaitText(".roll-next", "Blocked by a safety check");
-      assertThat(browser.text(".roll-next")).contains("is needed to maintain min ISR for orders-");
+      assertThat(browser.text(".roll-next"))
+          .contains("is needed to maintain min ISR for 4 partitions");
       assertThat(browser.texts(".roll-node[data-status=blocked]")).isNotEmpty();
       browser.click(".roll-reasons summary");
       assertThat(browser.text(".roll-reasons details")).contains("min ISR 2", "out of sync");
@@ -131,7 +131,6 @@ class DashboardRollTest {
     brokerCount = 97;
     try (var browser = HeadlessBrowser.startFor(DashboardRollTest.class, directory);
         var server = RollStatusServer.start(0, Optional.empty(), tracker, () -> "")) {
-      discoverNodes();
       for (int batch = 0; batch < 12; batch++) {
         runNextBatch(server);
       }
@@ -163,20 +162,19 @@ class DashboardRollTest {
     }
   }
 
-  /** Reports three racks, one of them with markup in its name. The last broker has no rack. */
-  private void discoverNodes() {
+  /** Has three racks, one of them with markup in its name. The last broker has no rack. */
+  private List<RollNode> clusterNodes() {
     var racks = List.of("<b>", "zone-1", "zone-2");
-    tracker.onNodesDiscovered(
-        nodeIds().stream()
-            .map(
-                id ->
-                    new RollNode(
-                        id,
-                        roles(id),
-                        Optional.empty(),
-                        Optional.of("kafka-" + id + ".example.com"),
-                        Optional.of(racks.get(id % racks.size())).filter(_ -> id < brokerCount)))
-            .toList());
+    return nodeIds().stream()
+        .map(
+            id ->
+                new RollNode(
+                    id,
+                    roles(id),
+                    Optional.empty(),
+                    Optional.of("kafka-" + id + ".example.com"),
+                    Optional.of(racks.get(id % racks.size())).filter(_ -> id < brokerCount)))
+        .toList();
   }
 
   private List<Integer> nodeIds() {
@@ -244,13 +242,14 @@ class DashboardRollTest {
         new QuorumStatus(
             OptionalInt.of(CONTROLLER_IDS.getFirst()), voters, List.of(), Duration.ofSeconds(2));
     return Observation.of(
-        new ClusterSnapshot(
-            now,
-            nodes,
-            Observed.known(quorum, now),
-            Observed.known(partitions(downNodeIds), now),
-            Observed.known(Reassignments.NONE, now),
-            Optional.empty()));
+            new ClusterSnapshot(
+                now,
+                nodes,
+                Observed.known(quorum, now),
+                Observed.known(partitions(downNodeIds), now),
+                Observed.known(Reassignments.NONE, now),
+                Optional.empty()))
+        .withNodes(clusterNodes());
   }
 
   /**

@@ -16,11 +16,6 @@ public record CompositeRollListener(List<RollListener> listeners) implements Rol
   }
 
   @Override
-  public void onNodesDiscovered(List<RollNode> nodes) {
-    listeners.forEach(listener -> listener.onNodesDiscovered(nodes));
-  }
-
-  @Override
   public void onObservation(Duration duration) {
     listeners.forEach(listener -> listener.onObservation(duration));
   }

@@ -11,11 +11,13 @@ import java.util.List;
  *     most {@link #MAX_NON_PREFERRED_LEADERS}
  * @param underMinIsr partitions below min ISR whose replication factor exceeds min ISR, at most
  *     {@link #MAX_UNDER_MIN_ISR}
+ * @param nodes the hosts and racks of the nodes, which the planner does not need
  */
 public record Observation(
     ClusterSnapshot snapshot,
     List<NonPreferredLeader> nonPreferredLeaders,
-    List<String> underMinIsr) {
+    List<String> underMinIsr,
+    List<RollNode> nodes) {
 
   /** The maximum number of partitions considered for a preferred leader election. */
   public static final int MAX_NON_PREFERRED_LEADERS = 10_000;
@@ -26,6 +28,14 @@ public record Observation(
   public Observation {
     nonPreferredLeaders = List.copyOf(nonPreferredLeaders);
     underMinIsr = List.copyOf(underMinIsr);
+    nodes = List.copyOf(nodes);
+  }
+
+  public Observation(
+      ClusterSnapshot snapshot,
+      List<NonPreferredLeader> nonPreferredLeaders,
+      List<String> underMinIsr) {
+    this(snapshot, nonPreferredLeaders, underMinIsr, List.of());
   }
 
   public static Observation of(ClusterSnapshot snapshot) {
@@ -33,7 +43,11 @@ public record Observation(
   }
 
   public Observation withSnapshot(ClusterSnapshot newSnapshot) {
-    return new Observation(newSnapshot, nonPreferredLeaders, underMinIsr);
+    return new Observation(newSnapshot, nonPreferredLeaders, underMinIsr, nodes);
+  }
+
+  public Observation withNodes(List<RollNode> newNodes) {
+    return new Observation(snapshot, nonPreferredLeaders, underMinIsr, newNodes);
   }
 
   /**

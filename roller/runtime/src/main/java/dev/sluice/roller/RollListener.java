@@ -11,9 +11,6 @@ import java.util.function.Supplier;
 /** Receives the events of a roll synchronously on the roll thread. */
 public interface RollListener {
 
-  /** Called with the cluster's nodes before they are observed. */
-  default void onNodesDiscovered(List<RollNode> nodes) {}
-
   /** Called after each observation with its duration. */
   default void onObservation(Duration duration) {}
 

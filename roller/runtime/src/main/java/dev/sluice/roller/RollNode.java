@@ -46,6 +46,10 @@ public record RollNode(
     return variables;
   }
 
+  public RollNode withRack(Optional<String> newRack) {
+    return new RollNode(id, roles, address, host, newRack);
+  }
+
   public boolean isBroker() {
     return roles.contains(NodeRole.BROKER);
   }

@@ -89,11 +89,6 @@ public final class RollStatusTracker implements RollListener {
   }
 
   @Override
-  public void onNodesDiscovered(List<RollNode> nodes) {
-    clusterNodes = List.copyOf(nodes);
-  }
-
-  @Override
   public void onObservation(Duration duration) {
     maxObservationTime = duration.compareTo(maxObservationTime) > 0 ? duration : maxObservationTime;
   }
@@ -113,6 +108,7 @@ public final class RollStatusTracker implements RollListener {
       forgetPreviousRoll();
     }
     startedAt = startedAt == null ? now : startedAt;
+    clusterNodes = observation.nodes();
     recordWaitTime(now);
     observation.underMinIsr().stream()
         .limit(Math.max(0, Observation.MAX_UNDER_MIN_ISR - underMinIsr.size()))

@@ -82,6 +82,10 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
   private final ParallelProbeRunner partitionProbeRunner;
   private final NodeListenerProbe listenerProbe;
   private final QuorumLossDetector quorumLossDetector = new QuorumLossDetector();
+
+  /** The nodes with the racks that they last registered, which they keep while they are down. */
+  private final List<RollNode> nodesWithRacks;
+
   private final MissingAclCollector missingAcls = new MissingAclCollector();
   private final PermanentErrorDetector permanentErrors = new PermanentErrorDetector();
 
@@ -159,6 +163,7 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     this.partitionProbeRunner =
         new ParallelProbeRunner(
             clock, context.timeout().multipliedBy(PARTITION_TIMEOUT_FACTOR), permanentErrors);
+    this.nodesWithRacks = new ArrayList<>(context.nodes());
     this.listenerProbe = new NodeListenerProbe(context, missingAcls);
     context.nodes().stream().filter(RollNode::isBroker).map(RollNode::id).forEach(brokerIds::add);
   }
@@ -166,7 +171,9 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
   @Override
   public Observation observe(RollHistory history, RollPolicy policy) throws InterruptedException {
     Observation observation = observeCluster(history, policy);
-    return observation.withSnapshot(unmanagedNodes.track(observation.snapshot(), brokerIds));
+    return observation
+        .withSnapshot(unmanagedNodes.track(observation.snapshot(), brokerIds))
+        .withNodes(nodesWithRacks);
   }
 
   private Observation observeCluster(RollHistory history, RollPolicy policy)
@@ -263,6 +270,13 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     }
     Observed<Map<Integer, Node>> registeredBrokers = brokers.await();
     Observed<Map<Integer, Node>> registeredControllers = controllers.await();
+    if (registeredBrokers instanceof Known<Map<Integer, Node>>(var brokersById, _)) {
+      nodesWithRacks.replaceAll(
+          node -> {
+            Node broker = brokersById.get(node.id());
+            return broker == null ? node : node.withRack(Optional.ofNullable(broker.rack()));
+          });
+    }
     listenerProbe.addDiscoveredAddresses(registeredBrokers, registeredControllers);
     pendingProbes.replaceAll(
         probes ->

@@ -219,7 +219,6 @@ public final class RollRunner {
     }
     var listeners = new ArrayList<>(platformListeners);
     listeners.add(listener);
-    listeners.forEach(each -> each.onNodesDiscovered(context.nodes()));
     try (var observer = new ClusterObserver(context.withRequest(request), clock);
         var executor =
             new ClusterRollActionExecutor(
@@ -253,7 +252,6 @@ public final class RollRunner {
   public RollDecision nextDecision(RollListener listener, ManagedConfigs managedConfigs)
       throws InterruptedException {
     var request = new RollRequest(clock.instant(), Optional.empty(), Set.of());
-    listener.onNodesDiscovered(context.nodes());
     try (var observer = new ClusterObserver(context.withRequest(request), clock)) {
       var observation =
           observer.observe(RollHistory.EMPTY.withManagedConfigs(managedConfigs), basePolicy);

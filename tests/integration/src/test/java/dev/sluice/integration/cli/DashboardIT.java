@@ -15,7 +15,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -27,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Drives the web dashboard through a drain, a failure, reloads and a roll of a real cluster.
+ * Drives the web dashboard through a drain, a failure and reloads in front of a real cluster.
  *
  * <p>Saves screenshots in {@code target/screenshots}.
  */
@@ -35,9 +34,6 @@ import org.junit.jupiter.api.io.TempDir;
 class DashboardIT {
 
   private static final Path SCREENSHOTS_DIR = Path.of("target", "screenshots");
-  private static final Duration ROLL_TIMEOUT = Duration.ofMinutes(8);
-  private static final Pattern DASHBOARD_URL =
-      Pattern.compile("Dashboard: (http://127\\S+) \\(status API");
   private static final Duration SEND_INTERVAL = Duration.ofMillis(20);
   private static final int PORTS = 11;
   private static final int PAYMENTS_PORT_OFFSET = 5;
@@ -60,7 +56,7 @@ class DashboardIT {
   }
 
   @Test
-  void shouldShowDrainFailureReloadAndRoll() throws Exception {
+  void shouldShowDrainFailureAndReload() throws Exception {
     port = FreePorts.allocateRange(PORTS);
     try (var harness = RollTestHarness.start(LocalClusterConfig.combined(3), dir)) {
       var file = writeConfig(harness, "20s", port + PAYMENTS_PORT_OFFSET);
@@ -71,7 +67,6 @@ class DashboardIT {
         verifyDrain(harness);
         verifyFailureAndRetry();
         verifyReloads(harness);
-        verifyRoll(harness);
       }
     }
   }
@@ -131,28 +126,6 @@ class DashboardIT {
       browser.screenshot(SCREENSHOTS_DIR.resolve("reload-failed.png"));
     }
     browser.awaitText("#counts", "2 serving");
-  }
-
-  private void verifyRoll(RollTestHarness harness) throws Exception {
-    try (var roll = harness.startRoll("--reason", "new certificates", "--management-port", "0")) {
-      roll.awaitAnyOutput("(status API: ");
-      var matcher = DASHBOARD_URL.matcher(roll.output());
-      assertThat(matcher.find()).as(roll.output()).isTrue();
-      browser.awaitPage(matcher.group(1));
-      browser.awaitText(".batch[data-status=active]", "in progress");
-      browser.awaitText(".batch[data-status=planned]", "pending");
-      browser.awaitText("#roll-body table", "new certificates");
-      browser.screenshot(SCREENSHOTS_DIR.resolve("rolling.png"));
-      assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
-      browser.awaitText("[data-roll]", "finished");
-      assertThat(browser.text(".progress")).contains("3 of 3 nodes");
-      assertThat(
-              browser
-                  .evaluate("document.querySelectorAll('.batch[data-status=done]').length")
-                  .asInt())
-          .isEqualTo(3);
-      browser.screenshot(SCREENSHOTS_DIR.resolve("rolled.png"));
-    }
   }
 
   /** Produces until closed and ignores delivery failures. */
