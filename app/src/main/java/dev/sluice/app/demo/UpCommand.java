@@ -5,6 +5,7 @@ import dev.sluice.app.cli.proxy.ProxyConfigOption;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.proxy.ProxyServer;
+import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.reload.ReloadableConfigFile;
 import dev.sluice.localcluster.LocalCluster;
@@ -52,11 +53,13 @@ public final class UpCommand implements Callable<Integer> {
     return playground.run(terminal, this::run);
   }
 
-  private int run(LocalCluster kafka, ProxyServerConfig config) throws InterruptedException {
-    var file = writeConfig(kafka, config);
+  private int run(LocalCluster kafka, ProxyServerConfig generated) throws InterruptedException {
+    var file = writeConfig(kafka, generated);
+    var loader = loaderFactory.create();
+    // Only a configuration that was loaded from YAML can be shown in the dashboard.
+    var config = loader.load(file) instanceof Accepted accepted ? accepted.config() : generated;
     try (var server =
-            ProxyServer.start(
-                config, new ReloadableConfigFile(loaderFactory.create(), Optional.of(file)));
+            ProxyServer.start(config, new ReloadableConfigFile(loader, Optional.of(file)));
         var traffic = new SampleTraffic(server.proxy()::isStopping)) {
       server.installSignalHandlers();
       if (!noTraffic) {

@@ -46,7 +46,7 @@ function renderLastDrain({ mode, since, durationMs, connections, outcomes }) {
   return element(
     "p",
     { class: "last-drain" },
-    element("strong", {}, "Last drain "),
+    element("strong", {}, mode === "drain" ? "Last drain " : "Last generation switch "),
     timeElement(since),
     muted(` · ${mode} · ${pluralize(connections, "connection")} in ${formatDuration(durationMs)}${summary && `: ${summary}`}`),
   );

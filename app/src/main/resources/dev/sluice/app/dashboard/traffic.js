@@ -25,7 +25,7 @@ export function combine(series, reducer = (a, b) => a + b) {
 /** Draws values on a scale that starts at zero, with gaps where there is no data. */
 export function sparkline(values) {
   const max = Math.max(0, ...values) || 1;
-  const x = (index) => (Math.min(1, Math.max(0, index / Math.max(1, values.length - 1))) * WIDTH).toFixed(1);
+  const x = (index) => (((index + 0.5) / values.length) * WIDTH).toFixed(1);
   const runs = [];
   values.forEach((value, index) => {
     if (value === null) {

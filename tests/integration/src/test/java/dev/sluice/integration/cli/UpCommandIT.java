@@ -10,6 +10,8 @@ import dev.sluice.integration.fixture.Subprocess;
 import dev.sluice.localcluster.FreePorts;
 import java.io.IOException;
 import java.net.ServerSocket;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -31,6 +33,12 @@ class UpCommandIT {
           .contains("orders    serving", "payments  serving");
       assertThat(runSluice("reload", "--management-url", managementUrl))
           .contains("Reload unchanged");
+      try (var config =
+          URI.create(managementUrl + "/api/v1/virtual-clusters/orders/config")
+              .toURL()
+              .openStream()) {
+        assertThat(config).asString(StandardCharsets.UTF_8).contains("name: orders");
+      }
       awaitSampleTraffic(port);
       produceAndConsume(port);
 
