@@ -25,6 +25,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -44,6 +45,7 @@ class ClusterCommandsTest {
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();
   private final Queue<String> responses = new ArrayDeque<>();
+  private final List<String> requests = new CopyOnWriteArrayList<>();
   private HttpServer server;
 
   @BeforeEach
@@ -55,6 +57,7 @@ class ClusterCommandsTest {
   }
 
   private void respond(HttpExchange exchange) throws IOException {
+    requests.add(exchange.getRequestMethod() + " " + exchange.getRequestURI());
     var body = responses.remove().getBytes(StandardCharsets.UTF_8);
     exchange.sendResponseHeaders(200, body.length);
     exchange.getResponseBody().write(body);
@@ -121,6 +124,62 @@ class ClusterCommandsTest {
 
     assertThat(run("restart")).isEqualTo(ExitStatus.SUCCESS);
     assertThat(out.toString()).startsWith("orders is serving: Completed.");
+  }
+
+  @Test
+  void shouldListConnectionsWithoutLettingClientsControlTerminal() {
+    var hostile = "\\u001b[2J\\nFORGED\\u202e\\u009b";
+    var page =
+        """
+        {"total": 9, "matched": 3, "offset": 0, "limit": 2, "usingRemovedApiVersions": 1, "connections": [
+          {"id": 7, "address": "10.0.0.7:5000", "clientId": "old", "nodeId": 2, "ageMs": 61500,
+           "requestsInFlight": 1, "requestBytes": 1536, "responseBytes": 3145728, "closing": true,
+           "removedApiVersions": [{"api": "Fetch", "version": 3, "minVersion": 4}]},
+          {"id": 8, "address": "10.0.0.8:5000", "clientId": "%s", "principal": "%s", "softwareName": "%s"}]}
+        """
+            .formatted(hostile + "x".repeat(32_000), hostile, hostile);
+    responses.addAll(List.of(page, page));
+
+    assertThat(run("connections", "--search", "a&b c", "--desc", "--limit", "2"))
+        .isEqualTo(ExitStatus.SUCCESS);
+
+    assertThat(requests)
+        .singleElement()
+        .asString()
+        .endsWith("?search=a%26b%20c&order=desc&limit=2");
+    var lines = out.toString().lines().toList();
+    assertThat(lines).hasSize(5).allMatch(line -> line.length() < 250);
+    assertThat(lines.get(1).replaceAll(" +", " "))
+        .isEqualTo(
+            "7 10.0.0.7:5000 - old - 2 1m1s 1 1.5 KiB 3.0 MiB closing; removed in Kafka 4.0: Fetch v3");
+    assertThat(lines.get(2)).contains(hostile + "xxx", "x...", "bootstrap");
+    assertThat(lines.get(3))
+        .isEqualTo("3 of 9 connections matched. Showing 1 to 2; use --offset 2 for more.");
+    assertThat(lines.get(4)).startsWith("1 connection used API versions that Kafka 4.0 removed");
+
+    assertThat(run("connections", "-o", "json")).isEqualTo(ExitStatus.SUCCESS);
+    assertThat(out.toString()).doesNotContain("\033", "\u202e", "\u009b", "\nFORGED");
+  }
+
+  @Test
+  void shouldCloseOnlyConnectionsThatAreSelectedUnambiguously() {
+    assertThat(run("connections", "--close-principal", "")).isEqualTo(ExitStatus.USAGE_ERROR);
+    assertThat(run("connections", "--close-principal", "a", "--close", "1"))
+        .isEqualTo(ExitStatus.USAGE_ERROR);
+    assertThat(run("connections", "--close-principal", "a", "--client-id", "b"))
+        .isEqualTo(ExitStatus.USAGE_ERROR);
+    responses.addAll(List.of("{\"connections\": 1}", "{\"connections\": 0}"));
+
+    assertThat(run("connections", "--close", "7", "--yes")).isEqualTo(ExitStatus.SUCCESS);
+    assertThat(run("connections", "--close-principal", "CN=a", "--yes"))
+        .isEqualTo(ExitStatus.FAILURE);
+
+    assertThat(requests)
+        .containsExactly(
+            "POST /api/v1/virtual-clusters/orders/connections/7/close",
+            "POST /api/v1/virtual-clusters/orders/connections/close?principal=CN%3Da");
+    assertThat(out.toString()).startsWith("Closing 1 connection of orders gracefully.");
+    assertThat(err.toString()).contains("has no connection of principal 'CN=a'");
   }
 
   @Test

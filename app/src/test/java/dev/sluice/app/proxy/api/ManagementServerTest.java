@@ -503,7 +503,8 @@ class ManagementServerTest {
   void shouldListAndCloseConnection() throws Exception {
     var path = "/api/v1/virtual-clusters/orders/connections";
     var gateway = proxy.virtualCluster("orders").orElseThrow().config().gateways().getFirst();
-    try (var client = new Socket("127.0.0.1", gateway.bootstrapAddress().port())) {
+    try (var client =
+        new Socket(InetAddress.getLoopbackAddress(), gateway.bootstrapAddress().port())) {
       var connection =
           await()
               .until(() -> json(get(path)), page -> page.get("total").asInt() == 1)

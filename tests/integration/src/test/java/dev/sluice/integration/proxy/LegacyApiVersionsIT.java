@@ -1,21 +1,28 @@
 package dev.sluice.integration.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.filter.Settings;
 import dev.sluice.filters.prefix.TopicPrefixFilterFactory;
 import dev.sluice.integration.fixture.EmbeddedProxy;
+import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaVersion;
+import dev.sluice.integration.fixture.Subprocess;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.LocalClusterConfig;
 import dev.sluice.localcluster.LocalNodeConfig;
 import dev.sluice.localcluster.ProcessRole;
 import dev.sluice.protocol.ApiRegistry;
+import dev.sluice.protocol.RemovedApiVersion;
 import dev.sluice.protocol.reject.RejectionResponses;
 import dev.sluice.proxy.ConfigOverrides;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.FilterConfig;
+import dev.sluice.proxy.connection.ConnectionInfo;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
@@ -23,10 +30,14 @@ import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.ByteBuffer;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
@@ -37,6 +48,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -127,6 +139,102 @@ class LegacyApiVersionsIT {
       }
       assertThat(checked).isGreaterThan(25);
     }
+  }
+
+  @Test
+  void shouldFlagExactlyTheVersionsThatKafka40RemovedFromItsMessageSpecs() throws Exception {
+    var before = specs(KafkaVersion.V3_9);
+    var after = specs(KafkaVersion.V4_0);
+    assertThat(before).hasSizeGreaterThan(80);
+    for (short key : before.keySet()) {
+      if (!ApiRegistry.isApiSupported(key)) {
+        continue; // For example, LeaderAndIsr, which only ZooKeeper controllers send.
+      }
+      var validVersions = Objects.requireNonNull(after.get(key));
+      int minVersion = Integer.parseInt(validVersions.split("-", -1)[0]);
+      var api = ApiKeys.forId(key);
+      for (short version = 0; version <= api.latestVersion(); version++) {
+        assertThat(RemovedApiVersion.find(key, version))
+            .as("%s v%d", api.name, version)
+            .isEqualTo(
+                version < minVersion ? new RemovedApiVersion(api.name, version, minVersion) : null);
+      }
+    }
+  }
+
+  /** The specs do not tell all: brokers still advertise Produce 0 to 2, but reject them. */
+  @ParameterizedTest
+  @EnumSource(names = {"V4_0", "V4_4"})
+  @Tag("acceptance")
+  void shouldFlagOnlyVersionsThatKafka4Rejects(KafkaVersion release) throws Exception {
+    try (var kafka =
+        LocalCluster.start(LocalClusterConfig.combined(1).withClasspath(release.classpath()))) {
+      var accepted = new ArrayList<String>();
+      for (var api : ApiKeys.values()) {
+        for (short version = 0; RemovedApiVersion.find(api.id, version) != null; version++) {
+          if (exchange(kafka.bootstrapServers(), minimalRequest(api, version)).isPresent()) {
+            accepted.add(api.name + " v" + version);
+          }
+        }
+      }
+
+      assertThat(accepted)
+          .isEqualTo(
+              release == KafkaVersion.V4_0 ? List.of() : List.of("JoinGroup v0", "JoinGroup v1"));
+      assertThat(apiVersions(kafka.bootstrapServers()).find(ApiKeys.PRODUCE.id).minVersion())
+          .isZero();
+    }
+  }
+
+  @Test
+  @Tag("acceptance")
+  void shouldFlagOldClientButNotCurrentOne() throws Exception {
+    assumeTrue(Subprocess.findOnPath("kcat").isPresent(), "kcat is not installed");
+    var config = LocalClusterConfig.combined(1).withClasspath(KafkaVersion.V3_9.classpath());
+    try (var kafka = LocalCluster.start(config);
+        var proxy = EmbeddedProxy.startFor(kafka, "orders")) {
+      var clients = new JavaClients(proxy.bootstrapServers("orders"));
+      var topic = clients.createTopic(1, 1);
+      var command =
+          "kcat -C -b %s -t %s -X client.id=old -X api.version.request=false -X broker.version.fallback=0.9.0"
+              .formatted(proxy.bootstrapServers("orders"), topic);
+      var oldClient = new ProcessBuilder(command.split(" ", -1)).start();
+      try (var producer = clients.producer(Map.of("client.id", "current"))) {
+        JavaClients.produce(producer, topic, 1);
+
+        await()
+            .atMost(JavaClients.TIMEOUT)
+            .untilAsserted(
+                () ->
+                    assertThat(proxy.proxy().connections("orders").orElseThrow())
+                        .anyMatch(connection -> connection.clientId().equals("current"))
+                        .filteredOn(connection -> !connection.removedApiVersions().isEmpty())
+                        .allMatch(connection -> connection.clientId().equals("old"))
+                        .flatExtracting(ConnectionInfo::removedApiVersions)
+                        .contains(new RemovedApiVersion("Fetch", 1, 4)));
+      } finally {
+        oldClient.destroyForcibly().waitFor();
+      }
+    }
+  }
+
+  /** Returns the {@code validVersions} of a release's requests by API key. */
+  private static Map<Short, String> specs(KafkaVersion release) throws IOException {
+    var jar =
+        release.classpath().entries().stream()
+            .filter(path -> path.getFileName().toString().startsWith("kafka-clients-"))
+            .findFirst()
+            .orElseThrow();
+    var mapper = new ObjectMapper();
+    var specs = new HashMap<Short, String>();
+    try (var files = FileSystems.newFileSystem(jar);
+        var requests = Files.newDirectoryStream(files.getPath("common/message"), "*Request.json")) {
+      for (var request : requests) {
+        var spec = mapper.readTree(Files.readString(request).replaceAll("(?m)^\\s*//.*$", ""));
+        specs.put(spec.get("apiKey").shortValue(), spec.get("validVersions").asText());
+      }
+    }
+    return specs;
   }
 
   private static ApiVersionsResponseData.ApiVersionCollection apiVersions(String address)

@@ -15,6 +15,7 @@ import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.Setting;
 import dev.sluice.filter.Settings;
 import dev.sluice.integration.fixture.EmbeddedProxy;
+import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.SharedClusterExtension;
 import dev.sluice.integration.fixture.Subprocess;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
@@ -92,10 +93,16 @@ class ProxyProtocolIT {
       throws Exception {
     var recorder = new ClientAddressRecorder();
     var config = recorder.addTo(virtualClusterConfig(kafka, ProxyProtocol.REQUIRED));
-    try (var _ = startProxy(config);
-        var _ = startHaproxy(header)) {
+    try (var proxy = startProxy(config);
+        var _ = startHaproxy(header);
+        var admin = new JavaClients(HAPROXY_HOST + ":" + port).admin()) {
       assertProduceAndConsume();
+      JavaClients.getResult(admin.describeCluster().nodes());
 
+      assertThat(proxy.proxy().connections("orders").orElseThrow())
+          .filteredOn(connection -> connection.requestBytes() > 0)
+          .extracting(connection -> connection.address().getAddress().getHostAddress())
+          .containsOnly(GATEWAY_HOST);
       assertThat(recorder.addresses)
           .as("client addresses seen by the filter")
           .containsExactly(GATEWAY_HOST);
