@@ -40,6 +40,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
@@ -90,7 +91,8 @@ public final class Proxy {
             registry,
             new ProxyMetrics(registry, config.network()),
             MemoryManager.forJvm(),
-            clock);
+            clock,
+            new AtomicLong()::incrementAndGet);
     this.listenerContext = new ListenerRegistries(controlExecutor);
     inherited.ifPresent(state -> listenerContext.sockets().inherit(state.sockets()));
     this.clusterManager =

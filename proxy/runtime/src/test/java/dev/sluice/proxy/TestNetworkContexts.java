@@ -9,6 +9,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.time.Clock;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** Creates a {@link ProxyContext} for tests that do not start a proxy. */
 public final class TestNetworkContexts {
@@ -27,6 +28,7 @@ public final class TestNetworkContexts {
         registry,
         new ProxyMetrics(registry, NetworkConfig.DEFAULT),
         MemoryManager.forJvm(),
-        Clock.systemUTC());
+        Clock.systemUTC(),
+        new AtomicLong()::incrementAndGet);
   }
 }

@@ -26,7 +26,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,9 +51,7 @@ public final class ClientConnection {
 
   private static final Logger LOG = LoggerFactory.getLogger(ClientConnection.class);
 
-  private static final AtomicLong LAST_ID = new AtomicLong();
-
-  private final long id = LAST_ID.incrementAndGet();
+  private final long id;
   private final long connectedAtMs;
   private final Events events = new Events();
   private final InFlightRequests inFlight = new InFlightRequests();
@@ -98,6 +95,7 @@ public final class ClientConnection {
       AcceptedConnection accepted) {
     this.registry = registry;
     this.endpoint = endpoint;
+    id = registry.context().network().connectionIds().getAsLong();
     connectedAtMs = registry.context().network().clock().millis();
     state = new ConnectionState(registry.context(), endpoint, accepted);
     clientInfo = new ClientInfo();

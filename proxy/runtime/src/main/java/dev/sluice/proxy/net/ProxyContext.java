@@ -8,6 +8,7 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Clock;
 import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
 
 /**
  * The resources shared by all virtual clusters.
@@ -16,6 +17,7 @@ import java.util.concurrent.Executor;
  * @param tlsExecutor runs delegated TLS tasks, which may block, without queuing them
  * @param controlExecutor the single thread on which virtual cluster state changes
  * @param closePortsFirst whether a shutdown closes ports before draining connections
+ * @param connectionIds returns a new ID on each call, on any thread
  */
 public record ProxyContext(
     Transport transport,
@@ -27,4 +29,5 @@ public record ProxyContext(
     MeterRegistry meterRegistry,
     ProxyMetrics metrics,
     MemoryManager memoryManager,
-    Clock clock) {}
+    Clock clock,
+    LongSupplier connectionIds) {}
