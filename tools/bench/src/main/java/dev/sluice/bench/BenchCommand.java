@@ -34,9 +34,9 @@ import picocli.CommandLine.Option;
     footer = {
       "",
       "Examples:",
-      "  tools/bench/run                                    all workloads (35 minutes on two cores)",
+      "  tools/bench/run                                    all workloads (40 minutes on two cores)",
       "  tools/bench/run --workloads small,latency          selected workloads",
-      "  tools/bench/run --gb 0.2 --rounds 1 --report none  a quick run (about 4 minutes)",
+      "  tools/bench/run --gb 0.2 --rounds 1 --report none  a quick run (about 5 minutes)",
       "  JAVA_OPTS=... tools/bench/run --variants sluice    with JVM options for the proxy"
     })
 final class BenchCommand implements Callable<Integer> {

@@ -13,6 +13,8 @@ import dev.sluice.bench.process.OwnedProcess;
 import dev.sluice.bench.process.RunningVariant;
 import dev.sluice.bench.process.VariantBinaries;
 import dev.sluice.bench.process.VariantLauncher;
+import dev.sluice.bench.scenario.ConnectionListScenario;
+import dev.sluice.bench.scenario.DashboardScenario;
 import dev.sluice.bench.scenario.IdleConnectionMemoryScenario;
 import dev.sluice.bench.scenario.LatencyScenario;
 import dev.sluice.bench.scenario.LifecycleTimingScenario;
@@ -106,6 +108,11 @@ final class BenchmarkRunner implements AutoCloseable {
                   workload,
                   new IdleConnectionMemoryScenario(loadDriver, config.idleConnections()),
                   launcher.withJvmOptions(IdleConnectionMemoryScenario.JVM_OPTIONS));
+          case CONNECTIONS ->
+              runWithFreshVariants(
+                  workload,
+                  new ConnectionListScenario(loadDriver, config.idleConnections()),
+                  launcher);
           case LIFECYCLE ->
               new LifecycleTimingScenario(loadDriver, launcher, binaries, stub.bootstrapServers())
                   .run(config);
@@ -130,6 +137,9 @@ final class BenchmarkRunner implements AutoCloseable {
           recordSamples(scenario.measure(round, variant), samples);
         }
       }
+      for (var variant : running.values()) {
+        scenario.tearDown(variant);
+      }
     } finally {
       running.values().forEach(RunningVariant::close);
     }
@@ -144,6 +154,7 @@ final class BenchmarkRunner implements AutoCloseable {
               config,
               new RunningVariant(ProxyVariant.DIRECT, cluster.bootstrapServers(), null),
               out);
+      case DASHBOARD -> new DashboardScenario(loadDriver, config);
       case STUB -> new RawProduceScenario(loadDriver);
       default -> new ThroughputScenario(loadDriver, workload, config);
     };

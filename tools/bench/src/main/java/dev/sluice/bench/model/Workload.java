@@ -63,6 +63,18 @@ public enum Workload {
       RecordProfile.NONE,
       BackendType.STUB,
       List.of(RELAY, SLUICE, HAPROXY, KROXYLICIOUS)),
+  /** The response time of the connection list. */
+  CONNECTIONS(
+      "pages of the connection list, with a new process in each round",
+      RecordProfile.NONE,
+      BackendType.STUB,
+      List.of(SLUICE)),
+  /** The cost of an open dashboard. */
+  DASHBOARD(
+      "an open dashboard, with idle connections and 1,000-byte records",
+      new RecordProfile(1_000, 1, 1),
+      BackendType.BROKER,
+      List.of(SLUICE)),
   /** Startup, reload and drain times. */
   LIFECYCLE(
       "proxy startup, reload and drain", RecordProfile.NONE, BackendType.STUB, List.of(SLUICE));

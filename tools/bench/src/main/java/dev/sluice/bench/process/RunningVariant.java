@@ -13,13 +13,26 @@ import org.jspecify.annotations.Nullable;
  * A variant that is ready for clients.
  *
  * @param process the measured process, or null for a direct connection
+ * @param managementPort the port of the management API, if the variant is Sluice
  */
 public record RunningVariant(
-    ProxyVariant variant, String bootstrapServers, @Nullable OwnedProcess process)
+    ProxyVariant variant,
+    String bootstrapServers,
+    @Nullable OwnedProcess process,
+    int managementPort)
     implements AutoCloseable {
 
   private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+
+  public RunningVariant(
+      ProxyVariant variant, String bootstrapServers, @Nullable OwnedProcess process) {
+    this(variant, bootstrapServers, process, 0);
+  }
+
+  RunningVariant withManagementPort(int port) {
+    return new RunningVariant(variant, bootstrapServers, process, port);
+  }
 
   /** Waits until the process listens on the port. */
   public static RunningVariant awaitListening(ProxyVariant variant, OwnedProcess process, int port)

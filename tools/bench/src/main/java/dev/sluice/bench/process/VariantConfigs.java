@@ -12,7 +12,8 @@ import java.nio.file.Path;
  * @param upstream the backend address as {@code host:port}
  * @param backend determines whether the variant uses TLS on both sides
  */
-record VariantConfigs(BenchCluster cluster, String upstream, BackendType backend) {
+record VariantConfigs(
+    BenchCluster cluster, String upstream, BackendType backend, int managementPort) {
 
   /** More than any workload opens. */
   private static final int MAX_CONNECTIONS = 20_000;
@@ -30,7 +31,7 @@ record VariantConfigs(BenchCluster cluster, String upstream, BackendType backend
             %s%s%s
         """
             .formatted(
-                FreePorts.allocate(),
+                managementPort,
                 filtered
                     ? "filterDefinitions: [ { name: audit, type: AuditLog, config: { apis: [ Metadata ] } } ]"
                     : "",

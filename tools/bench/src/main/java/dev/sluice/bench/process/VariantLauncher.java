@@ -4,6 +4,7 @@ import dev.sluice.bench.model.BackendType;
 import dev.sluice.bench.model.ProxyVariant;
 import dev.sluice.bench.model.VariantBackendPair;
 import dev.sluice.bench.stub.RelayMain;
+import dev.sluice.localcluster.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -42,7 +43,8 @@ public record VariantLauncher(
   }
 
   public RunningVariant start(VariantBackendPair binding) throws IOException, InterruptedException {
-    var configs = new VariantConfigs(cluster, addressFor(binding), binding.backend());
+    var configs =
+        new VariantConfigs(cluster, addressFor(binding), binding.backend(), FreePorts.allocate());
     if (!binding.variant().hasProcess()) {
       return new RunningVariant(binding.variant(), configs.upstream(), null);
     }
@@ -51,7 +53,8 @@ public record VariantLauncher(
         cluster.dir().resolve(binding.variant().label() + "-" + binding.backend().name() + ".out");
     var process =
         OwnedProcess.start(pinToVariantCpu(command(binding.variant(), configs, port)), output);
-    return RunningVariant.awaitListening(binding.variant(), process, port);
+    return RunningVariant.awaitListening(binding.variant(), process, port)
+        .withManagementPort(configs.managementPort());
   }
 
   private List<String> command(ProxyVariant variant, VariantConfigs configs, int port)

@@ -73,10 +73,15 @@ record PerformanceGoal(
               BenchMetric.IDLE_MEMORY_10K,
               ProxyVariant.RELAY,
               1.5),
-          lifecycleGoal("startup with 1 virtual cluster (s)", BenchMetric.STARTUP_ONE_CLUSTER, 1.5),
-          lifecycleGoal("`sluice status` (s)", BenchMetric.STATUS, 0.4),
-          lifecycleGoal(
-              "drain time after the last response (ms)", BenchMetric.DRAIN_OVERHEAD, 500));
+          maxValue(Workload.CONNECTIONS, BenchMetric.FIRST_PAGE, 200),
+          maxValue(Workload.CONNECTIONS, BenchMetric.LAST_PAGE, 200),
+          maxValue(Workload.CONNECTIONS, BenchMetric.SORTED_PAGE, 200),
+          maxValue(Workload.CONNECTIONS, BenchMetric.SEARCHED_PAGE, 200),
+          maxValue(Workload.DASHBOARD, BenchMetric.DASHBOARD_CPU_RATIO, 1.03),
+          maxValue(Workload.DASHBOARD, BenchMetric.DASHBOARD_CPU_SHARE, 3),
+          maxValue(Workload.LIFECYCLE, BenchMetric.STARTUP_ONE_CLUSTER, 1.5),
+          maxValue(Workload.LIFECYCLE, BenchMetric.STATUS, 0.4),
+          maxValue(Workload.LIFECYCLE, BenchMetric.DRAIN_OVERHEAD, 500));
 
   private static double excessP99Ms(double proxyMs, double directMs) {
     return proxyMs - (P99_FACTOR * directMs + P99_ALLOWANCE_MS);
@@ -96,11 +101,10 @@ record PerformanceGoal(
         threshold);
   }
 
-  private static PerformanceGoal lifecycleGoal(
-      String description, BenchMetric metric, double threshold) {
+  private static PerformanceGoal maxValue(Workload workload, BenchMetric metric, double threshold) {
     return new PerformanceGoal(
-        description,
-        Workload.LIFECYCLE,
+        metric.title(),
+        workload,
         result -> result.summarize(ProxyVariant.SLUICE, metric),
         true,
         threshold);

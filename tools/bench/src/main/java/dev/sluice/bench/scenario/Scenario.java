@@ -9,8 +9,11 @@ import java.util.List;
 public interface Scenario {
 
   /** Runs unmeasured load before the first round. */
-  void warmUp(RunningVariant variant) throws IOException;
+  void warmUp(RunningVariant variant) throws IOException, InterruptedException;
 
   /** Runs one round and returns its samples. */
   List<Sample> measure(int round, RunningVariant variant) throws IOException, InterruptedException;
+
+  /** Releases what {@link #warmUp} left in the load generator. */
+  default void tearDown(RunningVariant variant) throws IOException {}
 }

@@ -1,0 +1,108 @@
+package dev.sluice.bench.scenario;
+
+import dev.sluice.bench.load.CpuClock;
+import dev.sluice.bench.load.LoadRequest;
+import dev.sluice.bench.model.BenchConfig;
+import dev.sluice.bench.model.BenchMetric;
+import dev.sluice.bench.model.Sample;
+import dev.sluice.bench.model.Workload;
+import dev.sluice.bench.process.RunningVariant;
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * Measures the CPU time of one proxy process with and without an open dashboard.
+ *
+ * <p>CPU time under load varies by more than the dashboard costs. The cost is therefore also
+ * measured on the idle proxy, and related to the CPU time under load.
+ */
+public record DashboardScenario(LoadGeneratorClient loadDriver, BenchConfig config)
+    implements Scenario {
+
+  private record Usage(double cpuSeconds, double seconds, double gigabytes) {
+    double cpuMsPerSecond() {
+      return 1e3 * cpuSeconds / seconds;
+    }
+
+    double cpuSecondsPerGigabyte() {
+      return cpuSeconds / gigabytes;
+    }
+  }
+
+  private record Comparison(Usage closed, Usage open) {}
+
+  @Override
+  public void warmUp(RunningVariant variant) throws IOException, InterruptedException {
+    loadDriver.execute(LoadRequest.Operation.OPEN, variant, config.idleConnections());
+    var dashboard = new DashboardClient(variant);
+    dashboard.refresh();
+    dashboard.whileOpen(() -> transfer(variant, config.warmUpGigabytes()));
+  }
+
+  @Override
+  public List<Sample> measure(int round, RunningVariant variant)
+      throws IOException, InterruptedException {
+    var loaded = compare(round, variant, () -> transfer(variant, config.gigabytes()));
+    var idle = compare(round, variant, DashboardScenario::sleep);
+    double addedMsPerSecond = idle.open.cpuMsPerSecond() - idle.closed.cpuMsPerSecond();
+    var samples = new SampleCollector(round, variant.variant());
+    samples.add(BenchMetric.CPU, loaded.closed.cpuSecondsPerGigabyte());
+    samples.add(
+        BenchMetric.DASHBOARD_CPU_RATIO,
+        loaded.open.cpuSecondsPerGigabyte() / loaded.closed.cpuSecondsPerGigabyte());
+    samples.add(BenchMetric.LOADED_CPU, loaded.closed.cpuMsPerSecond());
+    samples.add(BenchMetric.IDLE_CPU, idle.closed.cpuMsPerSecond());
+    samples.add(BenchMetric.DASHBOARD_CPU, addedMsPerSecond);
+    samples.add(
+        BenchMetric.DASHBOARD_CPU_SHARE, 100 * addedMsPerSecond / loaded.closed.cpuMsPerSecond());
+    return samples.samples();
+  }
+
+  /** Alternates the order, so that a trend does not favor either side. */
+  private static Comparison compare(
+      int round, RunningVariant variant, DashboardClient.Measurement<Double> step)
+      throws IOException, InterruptedException {
+    var dashboard = new DashboardClient(variant);
+    if (round % 2 == 0) {
+      return new Comparison(
+          repeat(variant, step), dashboard.whileOpen(() -> repeat(variant, step)));
+    }
+    var open = dashboard.whileOpen(() -> repeat(variant, step));
+    return new Comparison(repeat(variant, step), open);
+  }
+
+  /** Repeats a step, which returns the gigabytes it transferred, for at least one poll interval. */
+  private static Usage repeat(RunningVariant variant, DashboardClient.Measurement<Double> step)
+      throws IOException, InterruptedException {
+    long startNanos = System.nanoTime();
+    double startCpuSeconds = CpuClock.seconds(variant.pid());
+    double gigabytes = 0;
+    while (System.nanoTime() - startNanos < DashboardClient.POLL_INTERVAL.toNanos()) {
+      gigabytes += step.run();
+    }
+    return new Usage(
+        CpuClock.seconds(variant.pid()) - startCpuSeconds,
+        (System.nanoTime() - startNanos) / 1e9,
+        gigabytes);
+  }
+
+  private double transfer(RunningVariant variant, double gigabytes) throws IOException {
+    var records = Workload.DASHBOARD.records();
+    try (var topic =
+        loadDriver.createTopic(Workload.DASHBOARD, variant, records.count(gigabytes))) {
+      topic.execute(LoadRequest.Operation.PRODUCE);
+      topic.execute(LoadRequest.Operation.CONSUME);
+    }
+    return gigabytes;
+  }
+
+  private static double sleep() throws InterruptedException {
+    Thread.sleep(DashboardClient.POLL_INTERVAL);
+    return 0;
+  }
+
+  @Override
+  public void tearDown(RunningVariant variant) throws IOException {
+    loadDriver.execute(LoadRequest.Operation.CLOSE, variant, 0);
+  }
+}
