@@ -3,6 +3,7 @@ package dev.sluice.app.proxy.api;
 import dev.sluice.app.http.ProblemException;
 import dev.sluice.proxy.connection.ConnectionInfo;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
@@ -85,30 +86,54 @@ record ConnectionQuery(
   }
 
   ConnectionJson.Page apply(List<ConnectionInfo> connections, Instant now) {
-    var matched = connections.stream().filter(filter).sorted(order).toList();
+    var matched = connections.stream().filter(filter).toList();
     return new ConnectionJson.Page(
         connections.size(),
         matched.size(),
         offset,
         limit,
         (int) connections.stream().filter(each -> !each.removedApiVersions().isEmpty()).count(),
-        matched.stream()
+        sortFirst(matched, (long) offset + limit).stream()
             .skip(offset)
             .limit(limit)
             .map(connection -> ConnectionJson.of(connection, now))
             .toList());
   }
 
+  /**
+   * Returns a sorted list that starts with the first {@code count} connections. Most of the others
+   * cost only one comparison, which matters because the dashboard polls a short page of a long
+   * list.
+   */
+  private List<ConnectionInfo> sortFirst(List<ConnectionInfo> connections, long count) {
+    var candidates = new ArrayList<ConnectionInfo>();
+    ConnectionInfo cutoff = null;
+    for (var connection : connections) {
+      if (cutoff == null || order.compare(connection, cutoff) < 0) {
+        candidates.add(connection);
+        if (candidates.size() == 2 * count) {
+          candidates.sort(order);
+          candidates.subList((int) count, candidates.size()).clear();
+          cutoff = candidates.getLast();
+        }
+      }
+    }
+    candidates.sort(order);
+    return candidates;
+  }
+
   private static boolean contains(ConnectionInfo connection, String lowerCaseText) {
     var identity = connection.identity();
-    return String.join(
-            "\n",
-            ConnectionJson.formatAddress(connection),
-            principal(connection),
-            connection.clientId(),
-            identity.softwareName().orElse("") + " " + identity.softwareVersion().orElse(""))
-        .toLowerCase(Locale.ROOT)
-        .contains(lowerCaseText);
+    return contains(connection.clientId(), lowerCaseText)
+        || contains(principal(connection), lowerCaseText)
+        || contains(
+            identity.softwareName().orElse("") + " " + identity.softwareVersion().orElse(""),
+            lowerCaseText)
+        || contains(ConnectionJson.formatAddress(connection), lowerCaseText);
+  }
+
+  private static boolean contains(String field, String lowerCaseText) {
+    return field.toLowerCase(Locale.ROOT).contains(lowerCaseText);
   }
 
   private static String principal(ConnectionInfo connection) {

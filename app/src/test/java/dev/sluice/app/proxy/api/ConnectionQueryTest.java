@@ -11,11 +11,15 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Random;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -59,6 +63,25 @@ class ConnectionQueryTest {
                 .map(connection -> Long.toString(connection.id()))
                 .collect(Collectors.joining(" ")))
         .isEqualTo(expectedIds);
+  }
+
+  @Test
+  void shouldReturnSamePagesAsFullSort() {
+    var connections = new ArrayList<ConnectionInfo>();
+    for (int id = 0; id < 100; id++) {
+      connections.add(connection(id, "10.0.0.1", "", "", "", OptionalInt.empty(), 0));
+    }
+    Collections.shuffle(connections, new Random(1));
+
+    var ids = new ArrayList<Long>();
+    for (int offset = 0; offset < 100; offset += 7) {
+      ConnectionQuery.parse(Map.of("offset", List.of("" + offset), "limit", List.of("7")))
+          .apply(connections, Instant.EPOCH)
+          .connections()
+          .forEach(connection -> ids.add(connection.id()));
+    }
+
+    assertThat(ids).isEqualTo(LongStream.range(0, 100).boxed().toList());
   }
 
   @Test

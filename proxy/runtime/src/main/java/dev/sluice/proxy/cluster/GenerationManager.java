@@ -297,12 +297,13 @@ public final class GenerationManager {
 
   /**
    * Returns the connections of all active generations, each once. Thread-safe. A switching
-   * connection joins the newer generation before it leaves the older one, so it is not missed.
+   * connection joins the newer generation before it leaves the older one, so it is not missed
+   * unless that generation was prepared after this call.
    */
   Stream<ClientConnection> connections() {
-    return active.values().stream()
-        .flatMap(generation -> generation.connections().stream())
-        .distinct();
+    var generations = List.copyOf(active.values());
+    var connections = generations.stream().flatMap(generation -> generation.connections().stream());
+    return generations.size() > 1 ? connections.distinct() : connections;
   }
 
   /** Returns the ID of a generation's upstream cluster, if known. Thread-safe. */

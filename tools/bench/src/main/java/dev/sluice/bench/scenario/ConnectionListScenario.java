@@ -29,8 +29,8 @@ public record ConnectionListScenario(LoadGeneratorClient loadDriver, int connect
       samples.add(
           BenchMetric.LAST_PAGE, client.timeMs(list + "?offset=" + (connections - 1) / 100 * 100));
       samples.add(BenchMetric.SORTED_PAGE, client.timeMs(list + "?sort=address&order=desc"));
-      // The text is not in any address, so the other fields are searched too.
-      samples.add(BenchMetric.SEARCHED_PAGE, client.timeMs(list + "?search=BENCH&sort=software"));
+      // Every connection matches, but only in the field that is searched last.
+      samples.add(BenchMetric.SEARCHED_PAGE, client.timeMs(list + "?search=127.0&sort=software"));
       return samples.samples();
     } finally {
       loadDriver.execute(LoadRequest.Operation.CLOSE, variant, 0);
