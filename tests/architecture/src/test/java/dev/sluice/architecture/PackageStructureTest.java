@@ -51,7 +51,7 @@ class PackageStructureTest {
 
           kubernetes: . > restart > observe coordination > client > model
 
-          app: . > cli > demo > cli.proxy cli.roller cli.audit > cli.client > proxy roller > proxy.takeover > proxy.api roller.api > proxy.reload > proxy.config roller.config > config http console logging
+          app: . > cli > demo > cli.proxy cli.roller cli.audit > cli.client > proxy roller > proxy.takeover > proxy.api roller.api > proxy.reload > proxy.config roller.config > config http console > logging
 
           audit: . > report client.jvm client.external > client > config > ledger
 
