@@ -3,7 +3,9 @@ package dev.sluice.app.console;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.app.logging.LogEscaper;
 import java.io.UncheckedIOException;
+import java.util.stream.Collectors;
 import org.yaml.snakeyaml.DumperOptions;
 import org.yaml.snakeyaml.DumperOptions.FlowStyle;
 import org.yaml.snakeyaml.Yaml;
@@ -30,8 +32,15 @@ public final class OutputOption {
     return format;
   }
 
-  /** Serializes the value as JSON or YAML. */
+  /**
+   * Serializes the value as JSON or YAML. Also escapes the control characters that the serializers
+   * leave as they are, such as a bidirectional override in a client ID.
+   */
   public String serialize(JsonNode value) {
+    return dump(value).lines().map(LogEscaper::escape).collect(Collectors.joining("\n"));
+  }
+
+  private String dump(JsonNode value) {
     var mapper = new ObjectMapper();
     try {
       if (format == Format.json) {

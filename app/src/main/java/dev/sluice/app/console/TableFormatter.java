@@ -1,11 +1,14 @@
 package dev.sluice.app.console;
 
+import dev.sluice.app.logging.LogEscaper;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Aligns rows of cells, making each column as wide as its widest cell. */
 public final class TableFormatter {
 
   private static final String GAP = "  ";
+  private static final int MAX_UNTRUSTED_LENGTH = 64;
 
   /** Decorates a cell after it has been padded to the column width. */
   public interface CellStyle {
@@ -31,6 +34,19 @@ public final class TableFormatter {
       }
     }
     return rows.stream().map(row -> formatRow(row, widths, style)).toList();
+  }
+
+  /**
+   * Returns a cell for text that a client chose: escaped, shortened, or a dash if there is none.
+   */
+  public static String untrusted(@Nullable String text) {
+    if (text == null || text.isEmpty()) {
+      return "-";
+    }
+    var escaped = LogEscaper.escape(text);
+    return escaped.codePointCount(0, escaped.length()) <= MAX_UNTRUSTED_LENGTH
+        ? escaped
+        : escaped.substring(0, escaped.offsetByCodePoints(0, MAX_UNTRUSTED_LENGTH - 3)) + "...";
   }
 
   private static String formatRow(List<String> row, int[] widths, CellStyle style) {

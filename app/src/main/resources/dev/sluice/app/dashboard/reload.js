@@ -114,12 +114,12 @@ function renderChanges(reload) {
   ].filter(Boolean);
 }
 
-function clusterRow({ name, change, changedSections = [], message, reason, mode, modes = [], outcome, succeeded, durationMs, connections = {} }) {
+function clusterRow({ name, change, changedSections = [], message, reason, mode, outcome, succeeded, durationMs, connections = {} }) {
   return [
     name,
     [change, changedSections.join(", ")].filter(Boolean).join(": "),
     element("span", { class: succeeded === false ? "failure" : "" }, message ?? reason),
-    mode ?? modes.join(" or "),
+    mode ?? "",
     outcome,
     durationMs === undefined ? "" : formatDuration(durationMs),
     Object.entries(connections)

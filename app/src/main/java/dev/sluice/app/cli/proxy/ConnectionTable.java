@@ -1,8 +1,9 @@
 package dev.sluice.app.cli.proxy;
 
+import static dev.sluice.app.console.TableFormatter.untrusted;
+
 import dev.sluice.app.console.Plurals;
 import dev.sluice.app.console.TableFormatter;
-import dev.sluice.app.logging.LogEscaper;
 import dev.sluice.app.proxy.api.ConnectionJson;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -10,12 +11,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /** Formats a page of connections for a terminal. */
 final class ConnectionTable {
-
-  private static final int MAX_CELL_LENGTH = 64;
 
   private static final List<String> HEADER =
       List.of(
@@ -103,17 +101,6 @@ final class ConnectionTable {
               .collect(Collectors.joining(", ", "removed in Kafka 4.0: ", "")));
     }
     return String.join("; ", notes);
-  }
-
-  /** Escapes and shortens text that a client chose. */
-  private static String untrusted(@Nullable String text) {
-    if (text == null || text.isEmpty()) {
-      return "-";
-    }
-    var escaped = LogEscaper.escape(text);
-    return escaped.codePointCount(0, escaped.length()) <= MAX_CELL_LENGTH
-        ? escaped
-        : escaped.substring(0, escaped.offsetByCodePoints(0, MAX_CELL_LENGTH - 3)) + "...";
   }
 
   private static String formatBytes(long bytes) {

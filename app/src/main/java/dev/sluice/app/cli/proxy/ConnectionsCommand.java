@@ -11,7 +11,6 @@ import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Plurals;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
-import dev.sluice.app.logging.LogEscaper;
 import dev.sluice.app.proxy.api.ConnectionJson;
 import java.io.IOException;
 import java.util.List;
@@ -203,8 +202,7 @@ public final class ConnectionsCommand implements Callable<Integer> {
     if (output.format() == OutputOption.Format.table) {
       table.forEach(terminal.out()::println);
     } else {
-      // The serializers leave some control characters as they are, such as bidirectional overrides.
-      output.serialize(response).lines().map(LogEscaper::escape).forEach(terminal.out()::println);
+      terminal.out().println(output.serialize(response));
     }
   }
 }

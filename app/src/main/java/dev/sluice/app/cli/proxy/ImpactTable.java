@@ -1,12 +1,12 @@
 package dev.sluice.app.cli.proxy;
 
+import static dev.sluice.app.console.TableFormatter.untrusted;
+
 import dev.sluice.app.console.Plurals;
 import dev.sluice.app.console.TableFormatter;
-import dev.sluice.app.logging.LogEscaper;
 import dev.sluice.app.proxy.api.ImpactJson;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** Formats the impact that a dry run predicts for the clients of one virtual cluster. */
 final class ImpactTable {
@@ -44,15 +44,11 @@ final class ImpactTable {
 
   private static List<String> row(ImpactJson.Client client) {
     return List.of(
-        cell(client.clientId()),
-        cell(client.principal()),
-        cell(client.software()),
+        untrusted(client.clientId()),
+        untrusted(client.principal()),
+        untrusted(client.software()),
         Integer.toString(client.connections()),
         client.effect(),
         client.reason());
-  }
-
-  private static String cell(@Nullable String text) {
-    return text == null || text.isEmpty() ? "-" : LogEscaper.escape(text);
   }
 }

@@ -47,15 +47,16 @@ public record ConnectionJson(
   /** The number of connections that are being closed. */
   public record Closing(int connections) {}
 
+  static String truncatePrincipal(String name) {
+    return name.substring(0, Math.min(name.length(), MAX_PRINCIPAL_LENGTH));
+  }
+
   static ConnectionJson of(ConnectionInfo connection, Instant now) {
     var identity = connection.identity();
     return new ConnectionJson(
         connection.id(),
         formatAddress(connection),
-        identity
-            .principal()
-            .map(name -> name.substring(0, Math.min(name.length(), MAX_PRINCIPAL_LENGTH)))
-            .orElse(null),
+        identity.principal().map(ConnectionJson::truncatePrincipal).orElse(null),
         connection.clientId(),
         identity.softwareName().orElse(null),
         identity.softwareVersion().orElse(null),

@@ -32,7 +32,7 @@ public record ImpactJson(Totals connections, List<Client> clients, int omittedCl
       var client = group.client();
       return new Client(
           client.clientId(),
-          client.principal().orElse(null),
+          client.principal().map(ConnectionJson::truncatePrincipal).orElse(null),
           client.software().orElse(null),
           group.connections(),
           Json.label(client.impact().effect()),

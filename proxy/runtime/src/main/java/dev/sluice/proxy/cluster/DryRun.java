@@ -118,13 +118,14 @@ public final class DryRun {
         .whenComplete((_, _) -> next.release());
   }
 
-  /** Evaluates the function on each connection's event loop. */
+  /** Evaluates the function for each connection that is not closing yet, on its event loop. */
   private CompletionStage<DryRunResult> predict(
       Optional<SwitchMode> mode, Function<ClientConnection, ConnectionImpact> impact) {
     var clients =
         cluster
             .generations()
             .connections()
+            .filter(connection -> !connection.isClosing())
             .map(
                 connection ->
                     CompletableFuture.supplyAsync(
@@ -148,7 +149,7 @@ public final class DryRun {
     var identity = connection.identity();
     var version = identity.softwareVersion().map(text -> " " + text).orElse("");
     return new ImpactPreview.Client(
-        connection.key(0).client().clientId(),
+        connection.info().clientId(),
         identity.principal(),
         identity.softwareName().map(name -> name + version),
         impact);
