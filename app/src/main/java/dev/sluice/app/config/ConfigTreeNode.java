@@ -136,6 +136,11 @@ public final class ConfigTreeNode {
 
   /** Returns the path under the key, resolved against the directory. */
   public Optional<Path> getPath(String key, Path directory) {
+    // Later messages repeat the path, so a key that was pasted here must not become one.
+    if (getString(key).filter(text -> text.contains("-----BEGIN")).isPresent()) {
+      error(key, "must be the path of a file, not its content");
+      return Optional.empty();
+    }
     return convert(key, text -> resolve(directory, text), "a valid path");
   }
 

@@ -289,6 +289,16 @@ class TlsConfigParserTest {
         .contains("must have the same bindAddress and proxyProtocol", "payments", "orders");
   }
 
+  @Test
+  void shouldNotRepeatKeyThatIsGivenInsteadOfPath() {
+    var key = "\"-----BEGIN PRIVATE KEY-----\\n" + SECRET + "\\n-----END PRIVATE KEY-----\"";
+    var tls = "        tls: { key: { certificateFile: a.crt, privateKeyFile: " + key + " } }\n";
+
+    assertThat(issues(BASE_CONFIG.formatted("") + tls))
+        .noneMatch(line -> line.contains(SECRET))
+        .anyMatch(line -> line.contains("privateKeyFile: must be the path of a file"));
+  }
+
   private static String sniConfig(String name, String pattern, String extraSettings) {
     return "virtualClusters:\n" + sniCluster(name, pattern, extraSettings);
   }
