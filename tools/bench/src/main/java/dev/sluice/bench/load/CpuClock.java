@@ -4,10 +4,13 @@ import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.invoke.MethodHandle;
+import java.nio.file.Files;
+import java.nio.file.Path;
 
 /**
  * Reads the total CPU time of a process with nanosecond resolution; see {@code
@@ -29,6 +32,23 @@ public final class CpuClock {
               FunctionDescriptor.of(JAVA_INT, JAVA_INT, ADDRESS));
 
   private CpuClock() {}
+
+  /** Returns the CPU time in seconds of the live threads whose names start with a prefix. */
+  public static double threadSeconds(long pid, String namePrefix) throws IOException {
+    long nanos = 0;
+    try (var threads = Files.newDirectoryStream(Path.of("/proc", Long.toString(pid), "task"))) {
+      for (var thread : threads) {
+        try {
+          if (Files.readString(thread.resolve("comm")).startsWith(namePrefix)) {
+            nanos += Long.parseLong(Files.readString(thread.resolve("schedstat")).split(" ", 2)[0]);
+          }
+        } catch (IOException _) {
+          // The thread has exited.
+        }
+      }
+    }
+    return nanos / NANOS_PER_SECOND;
+  }
 
   /** Returns the CPU time in seconds, or NaN if the process does not exist. */
   public static double seconds(long pid) {

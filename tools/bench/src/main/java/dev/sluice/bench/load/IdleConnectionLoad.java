@@ -15,14 +15,22 @@ final class IdleConnectionLoad {
   private static final int READ_BYTES = 1024;
   private static final long TIMEOUT_MS = 30_000;
 
+  /** Below a broker's default listen backlog of 50. One at a time would take minutes. */
+  private static final int BATCH_SIZE = 40;
+
   private final List<SocketChannel> connections = new ArrayList<>();
 
   /** Opens connections until the total reaches {@code count}. */
   void open(String address, int count) throws IOException {
     while (connections.size() < count) {
-      var channel = SocketChannel.open(HostPorts.parse(address));
-      connections.add(channel);
-      StubFrames.exchangeApiVersions(channel);
+      int first = connections.size();
+      while (connections.size() < Math.min(count, first + BATCH_SIZE)) {
+        connections.add(SocketChannel.open(HostPorts.parse(address)));
+        StubFrames.sendApiVersions(connections.getLast());
+      }
+      for (var channel : connections.subList(first, connections.size())) {
+        StubFrames.skipFrame(channel);
+      }
     }
   }
 

@@ -13,15 +13,22 @@ import java.util.List;
 /**
  * Measures the CPU time of one proxy process with and without an open dashboard.
  *
- * <p>CPU time under load varies by more than the dashboard costs. The cost is therefore also
- * measured on the idle proxy, and related to the CPU time under load.
+ * <p>The event loop's CPU time varies by more than the dashboard costs. The cost is therefore also
+ * measured on the other threads alone: those of the management API, the compiler and the collector.
  */
 public record DashboardScenario(LoadGeneratorClient loadDriver, BenchConfig config)
     implements Scenario {
 
-  private record Usage(double cpuSeconds, double seconds, double gigabytes) {
+  private static final String EVENT_LOOP_THREAD = "sluice-worker";
+
+  private record Usage(
+      double cpuSeconds, double eventLoopSeconds, double seconds, double gigabytes) {
     double cpuMsPerSecond() {
       return 1e3 * cpuSeconds / seconds;
+    }
+
+    double backgroundMsPerSecond() {
+      return 1e3 * (cpuSeconds - eventLoopSeconds) / seconds;
     }
 
     double cpuSecondsPerGigabyte() {
@@ -43,15 +50,14 @@ public record DashboardScenario(LoadGeneratorClient loadDriver, BenchConfig conf
   public List<Sample> measure(int round, RunningVariant variant)
       throws IOException, InterruptedException {
     var loaded = compare(round, variant, () -> transfer(variant, config.gigabytes()));
-    var idle = compare(round, variant, DashboardScenario::sleep);
-    double addedMsPerSecond = idle.open.cpuMsPerSecond() - idle.closed.cpuMsPerSecond();
+    double addedMsPerSecond =
+        loaded.open.backgroundMsPerSecond() - loaded.closed.backgroundMsPerSecond();
     var samples = new SampleCollector(round, variant.variant());
     samples.add(BenchMetric.CPU, loaded.closed.cpuSecondsPerGigabyte());
     samples.add(
         BenchMetric.DASHBOARD_CPU_RATIO,
         loaded.open.cpuSecondsPerGigabyte() / loaded.closed.cpuSecondsPerGigabyte());
     samples.add(BenchMetric.LOADED_CPU, loaded.closed.cpuMsPerSecond());
-    samples.add(BenchMetric.IDLE_CPU, idle.closed.cpuMsPerSecond());
     samples.add(BenchMetric.DASHBOARD_CPU, addedMsPerSecond);
     samples.add(
         BenchMetric.DASHBOARD_CPU_SHARE, 100 * addedMsPerSecond / loaded.closed.cpuMsPerSecond());
@@ -76,12 +82,14 @@ public record DashboardScenario(LoadGeneratorClient loadDriver, BenchConfig conf
       throws IOException, InterruptedException {
     long startNanos = System.nanoTime();
     double startCpuSeconds = CpuClock.seconds(variant.pid());
+    double startEventLoopSeconds = CpuClock.threadSeconds(variant.pid(), EVENT_LOOP_THREAD);
     double gigabytes = 0;
     while (System.nanoTime() - startNanos < DashboardClient.POLL_INTERVAL.toNanos()) {
       gigabytes += step.run();
     }
     return new Usage(
         CpuClock.seconds(variant.pid()) - startCpuSeconds,
+        CpuClock.threadSeconds(variant.pid(), EVENT_LOOP_THREAD) - startEventLoopSeconds,
         (System.nanoTime() - startNanos) / 1e9,
         gigabytes);
   }
@@ -94,11 +102,6 @@ public record DashboardScenario(LoadGeneratorClient loadDriver, BenchConfig conf
       topic.execute(LoadRequest.Operation.CONSUME);
     }
     return gigabytes;
-  }
-
-  private static double sleep() throws InterruptedException {
-    Thread.sleep(DashboardClient.POLL_INTERVAL);
-    return 0;
   }
 
   @Override

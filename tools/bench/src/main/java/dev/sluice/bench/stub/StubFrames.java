@@ -101,6 +101,11 @@ public final class StubFrames {
   }
 
   public static void exchangeApiVersions(SocketChannel channel) throws IOException {
+    sendApiVersions(channel);
+    skipFrame(channel);
+  }
+
+  public static void sendApiVersions(SocketChannel channel) throws IOException {
     var request =
         request(
             ApiKeys.API_VERSIONS,
@@ -111,10 +116,9 @@ public final class StubFrames {
     while (request.hasRemaining()) {
       channel.write(request);
     }
-    skipFrame(channel);
   }
 
-  static void skipFrame(SocketChannel channel) throws IOException {
+  public static void skipFrame(SocketChannel channel) throws IOException {
     var length = ByteBuffer.allocate(LENGTH_BYTES);
     readFully(channel, length);
     readFully(channel, ByteBuffer.allocate(length.getInt(0)));
