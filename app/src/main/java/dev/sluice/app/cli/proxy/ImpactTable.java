@@ -17,11 +17,15 @@ final class ImpactTable {
   private ImpactTable() {}
 
   static List<String> format(String virtualCluster, ImpactJson impact) {
+    var lines = new ArrayList<String>();
+    if (impact.warning() != null) {
+      lines.add("Warning: " + virtualCluster + ": " + impact.warning());
+    }
     if (impact.clients().isEmpty()) {
-      return List.of("No clients are connected to " + virtualCluster + ".");
+      lines.add("No clients are connected to " + virtualCluster + ".");
+      return lines;
     }
     var totals = impact.connections();
-    var lines = new ArrayList<String>();
     lines.add(
         "Of %s to %s, %d would stay open, %d would reconnect and %d would be disconnected:"
             .formatted(

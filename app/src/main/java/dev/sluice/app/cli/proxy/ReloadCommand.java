@@ -85,7 +85,10 @@ public final class ReloadCommand implements Callable<Integer> {
   private static boolean wouldFail(JsonNode plan) {
     return plan.path("virtualClusters")
         .valueStream()
-        .anyMatch(cluster -> !cluster.path("succeeded").asBoolean(true));
+        .anyMatch(
+            cluster ->
+                !cluster.path("succeeded").asBoolean(true)
+                    || cluster.path("impact").has("warning"));
   }
 
   private JsonNode reload(ManagementClient client) throws InterruptedException {

@@ -92,7 +92,7 @@ final class VirtualClusterCommandMixin {
     } else {
       terminal.out().println(output.serialize(impact));
     }
-    return ExitStatus.SUCCESS;
+    return impact.has("warning") ? ExitStatus.FAILURE : ExitStatus.SUCCESS;
   }
 
   private String clusterPath() {

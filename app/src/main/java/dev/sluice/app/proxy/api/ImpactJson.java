@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param connections the totals, including those of omitted clients
  * @param clients at most {@value #MAX_CLIENTS}, the most affected first
  */
-public record ImpactJson(Totals connections, List<Client> clients, int omittedClients) {
+public record ImpactJson(
+    Totals connections, List<Client> clients, int omittedClients, @Nullable String warning) {
 
   private static final int MAX_CLIENTS = 100;
 
@@ -47,6 +48,7 @@ public record ImpactJson(Totals connections, List<Client> clients, int omittedCl
             preview.count(Effect.RECONNECT),
             preview.count(Effect.DISCONNECT)),
         preview.clients().stream().limit(MAX_CLIENTS).map(Client::of).toList(),
-        Math.max(0, preview.clients().size() - MAX_CLIENTS));
+        Math.max(0, preview.clients().size() - MAX_CLIENTS),
+        preview.warning().orElse(null));
   }
 }

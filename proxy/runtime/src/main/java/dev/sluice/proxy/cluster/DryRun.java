@@ -11,6 +11,7 @@ import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ClientConnection;
 import dev.sluice.proxy.connection.ConnectionImpact;
 import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.proxy.upstream.UpstreamCluster;
 import io.netty.util.concurrent.Future;
 import java.util.Optional;
 import java.util.Set;
@@ -52,7 +53,7 @@ public final class DryRun {
 
   /** Predicts an operation that stops the virtual cluster, with one impact on all connections. */
   public CompletionStage<DryRunResult> stop(ConnectionImpact impact) {
-    return predict(Optional.empty(), _ -> impact);
+    return predict(Optional.empty(), _ -> impact, Optional.empty());
   }
 
   /** Predicts a {@link RestartOperation}. */
@@ -79,48 +80,84 @@ public final class DryRun {
   private CompletionStage<DryRunResult> replaceGeneration(
       VirtualClusterConfig config, Function<UpstreamClusterMatch, Switch> chooseSwitch) {
     var current = cluster.generations().get(cluster.lifecycle().generation());
-    var prepared = new CompletableFuture<Generation>();
-    cluster
-        .generations()
-        .prepareDryRun(cluster.lifecycle().nextGeneration(), config, current)
-        .addListener(
-            (Future<Generation> future) -> {
-              if (future.isSuccess()) {
-                prepared.complete(future.getNow());
-              } else {
-                prepared.completeExceptionally(future.cause());
-              }
-            });
-    return prepared
+    return toStage(
+            cluster
+                .generations()
+                .prepareDryRun(cluster.lifecycle().nextGeneration(), config, current))
         .handle(
             (next, failure) ->
                 failure != null
                     ? reject(String.valueOf(failure.getMessage()))
-                    : predictSwitch(
-                        next,
-                        chooseSwitch.apply(
-                            UpstreamClusterMatch.of(current.clusterId(), next.clusterId()))))
+                    : predictSwitch(current, next, chooseSwitch)
+                        .whenComplete((_, _) -> next.release()))
         .thenCompose(Function.identity());
   }
 
-  private CompletionStage<DryRunResult> predictSwitch(Generation next, Switch planned) {
+  private CompletionStage<DryRunResult> predictSwitch(
+      Generation current, Generation next, Function<UpstreamClusterMatch, Switch> chooseSwitch) {
+    var planned =
+        chooseSwitch.apply(UpstreamClusterMatch.of(current.clusterId(), next.clusterId()));
     var policy = next.trustPolicy();
-    return predict(
-            Optional.of(planned.mode()),
-            connection ->
-                connection
-                    .previewAccess(policy)
-                    .orElseGet(
-                        () ->
-                            planned.mode() == SwitchMode.IN_PLACE
-                                ? connection.previewSwitch(policy.context())
-                                : ConnectionImpact.reconnect(planned.reason())))
-        .whenComplete((_, _) -> next.release());
+    Function<ClientConnection, ConnectionImpact> impact =
+        connection ->
+            connection
+                .previewAccess(policy)
+                .orElseGet(
+                    () ->
+                        planned.mode() == SwitchMode.IN_PLACE
+                            ? connection.previewSwitch(policy.context())
+                            : ConnectionImpact.reconnect(planned.reason()));
+    boolean sameServers =
+        current.config().bootstrapServers().equals(next.config().bootstrapServers());
+    return next.upstream()
+        .probeBootstrapServers()
+        .thenCompose(
+            errors ->
+                predict(
+                    Optional.of(planned.mode()),
+                    errors.isEmpty() || sameServers
+                        ? impact
+                        : _ ->
+                            ConnectionImpact.disconnect("the new bootstrap servers do not respond"),
+                    errors.map(text -> "No bootstrap server responds: " + text + ".")));
+  }
+
+  /**
+   * Checks a virtual cluster that a reload would start. The result is empty unless its bootstrap
+   * servers cannot be resolved or its TLS files cannot be used.
+   */
+  public static CompletionStage<Optional<DryRunResult>> start(
+      VirtualClusterConfig config, ProxyContext network) {
+    return toStage(UpstreamCluster.resolveBootstrapServers(config, network))
+        .thenCompose(
+            _ ->
+                toStage(
+                    TlsContextsFactory.create(config, Optional.empty(), network.controlExecutor())))
+        .handle(
+            (_, failure) ->
+                Optional.ofNullable(failure)
+                    .map(Throwable::getCause)
+                    .map(cause -> new DryRunResult.Rejected(String.valueOf(cause.getMessage()))));
+  }
+
+  private static <T> CompletionStage<T> toStage(Future<T> future) {
+    var stage = new CompletableFuture<T>();
+    future.addListener(
+        _ -> {
+          if (future.isSuccess()) {
+            stage.complete(future.getNow());
+          } else {
+            stage.completeExceptionally(future.cause());
+          }
+        });
+    return stage;
   }
 
   /** Evaluates the function for each connection that is not closing yet, on its event loop. */
   private CompletionStage<DryRunResult> predict(
-      Optional<SwitchMode> mode, Function<ClientConnection, ConnectionImpact> impact) {
+      Optional<SwitchMode> mode,
+      Function<ClientConnection, ConnectionImpact> impact,
+      Optional<String> warning) {
     var clients =
         cluster
             .generations()
@@ -139,7 +176,7 @@ public final class DryRun {
                 throw new IllegalStateException("Cannot inspect the connections", failure);
               }
               var impacts = clients.stream().map(CompletableFuture::resultNow);
-              return new DryRunResult.Planned(mode, ImpactPreview.of(impacts));
+              return new DryRunResult.Planned(mode, ImpactPreview.of(impacts, warning));
             },
             network.controlExecutor());
   }

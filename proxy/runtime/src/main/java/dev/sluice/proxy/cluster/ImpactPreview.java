@@ -13,8 +13,9 @@ import java.util.stream.Stream;
  *
  * @param clients the most disruptive effect first, then the most connections first; a client whose
  *     connections are affected differently appears once for each impact
+ * @param warning why clients would not be served afterwards, whatever happens to their connections
  */
-public record ImpactPreview(List<ImpactPreview.ClientGroup> clients) {
+public record ImpactPreview(List<ImpactPreview.ClientGroup> clients, Optional<String> warning) {
 
   private static final Comparator<ClientGroup> MOST_AFFECTED_FIRST =
       Comparator.comparing((ClientGroup group) -> group.client().impact().effect())
@@ -40,7 +41,7 @@ public record ImpactPreview(List<ImpactPreview.ClientGroup> clients) {
   /** The number of connections that have the same names and impact. */
   public record ClientGroup(Client client, int connections) {}
 
-  static ImpactPreview of(Stream<Client> connections) {
+  static ImpactPreview of(Stream<Client> connections, Optional<String> warning) {
     return new ImpactPreview(
         connections
             .collect(Collectors.toMap(client -> client, _ -> 1, Integer::sum))
@@ -48,7 +49,8 @@ public record ImpactPreview(List<ImpactPreview.ClientGroup> clients) {
             .stream()
             .map(entry -> new ClientGroup(entry.getKey(), entry.getValue()))
             .sorted(MOST_AFFECTED_FIRST)
-            .toList());
+            .toList(),
+        warning);
   }
 
   /** Returns the number of connections with the given effect. */

@@ -11,6 +11,7 @@ import dev.sluice.lifecycle.reload.ReloadEventMapper;
 import dev.sluice.lifecycle.reload.ReloadPlan;
 import dev.sluice.lifecycle.reload.ReloadPlanner;
 import dev.sluice.lifecycle.reload.ReloadQueue;
+import dev.sluice.lifecycle.reload.ReloadStrategy;
 import dev.sluice.lifecycle.reload.RunningCluster;
 import dev.sluice.proxy.cluster.DryRun;
 import dev.sluice.proxy.cluster.DryRunResult;
@@ -18,10 +19,13 @@ import dev.sluice.proxy.cluster.ReloadHooks;
 import dev.sluice.proxy.cluster.VirtualCluster;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.config.ConfigFingerprinter;
+import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ConnectionImpact;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.reload.ReloadReport.ClusterReport;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
+import dev.sluice.proxy.tls.FileReference;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
@@ -29,6 +33,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +49,10 @@ public final class ReloadCoordinator implements ReloadHooks {
   private final VirtualClusterManager clusterManager;
   private final ProxyContext network;
   private final Map<Long, QueuedReload> queuedReloads = new HashMap<>();
+
+  /** Fingerprints cover secrets, which an unsalted hash would expose to guessing. */
+  private final String hashSalt = UUID.randomUUID().toString();
+
   private ReloadQueue queue = ReloadQueue.EMPTY;
   private long lastReloadId;
   private boolean suspended;
@@ -100,41 +109,62 @@ public final class ReloadCoordinator implements ReloadHooks {
   /** Returns the plan for a request and its impact on clients, without making changes. */
   public CompletionStage<ReloadReport> dryRun(ReloadRequest request) {
     var plan = plan(request);
-    var reports = plan.changes().stream().map(change -> dryRun(request, plan, change)).toList();
+    var configs = new HashMap<String, VirtualClusterConfig>();
+    request.virtualClusters().forEach(config -> configs.put(config.name(), config));
+    var reports =
+        plan.changes().stream()
+            .map(
+                change ->
+                    dryRun(change, configs.get(change.name()), plan, request.policy().strategy())
+                        .thenApply(result -> ClusterReport.planned(change, result))
+                        .toCompletableFuture())
+            .toList();
     return CompletableFuture.allOf(reports.toArray(CompletableFuture<?>[]::new))
         .thenApply(
             _ ->
                 ReloadReport.planned(
-                    plan, reports.stream().map(CompletableFuture::resultNow).toList()));
+                    plan,
+                    reports.stream().map(CompletableFuture::resultNow).toList(),
+                    hash(request)));
   }
 
-  private CompletableFuture<ClusterReport> dryRun(
-      ReloadRequest request, ReloadPlan plan, ClusterChange change) {
-    var cluster = clusterManager.cluster(change.name()).orElse(null);
-    CompletionStage<DryRunResult> result = null;
-    if (plan.rejectionReason().isPresent() && !(change instanceof ClusterChange.Unchanged)) {
-      result =
-          CompletableFuture.completedFuture(
-              new DryRunResult.Rejected(plan.rejectionReason().get()));
-    } else if (cluster != null && change instanceof ClusterChange.Removed) {
-      result = new DryRun(cluster, network).stop(impactOfRemoval(change.name(), plan));
-    } else if (cluster != null
-        && change instanceof ClusterChange.Changed changed
-        && cluster.state() instanceof VirtualClusterState.Serving) {
-      var config =
-          request.virtualClusters().stream()
-              .filter(candidate -> candidate.name().equals(change.name()))
-              .findFirst()
-              .orElseThrow();
-      result =
-          new DryRun(cluster, network)
-              .reload(config, changed.changedSections(), request.policy().strategy());
+  /**
+   * Predicts the change to one virtual cluster.
+   *
+   * @param config the desired configuration, or null if the virtual cluster is removed
+   */
+  private CompletionStage<Optional<DryRunResult>> dryRun(
+      ClusterChange change,
+      @Nullable VirtualClusterConfig config,
+      ReloadPlan plan,
+      ReloadStrategy strategy) {
+    if (change instanceof ClusterChange.Unchanged) {
+      return CompletableFuture.completedFuture(Optional.empty());
     }
-    return result == null
-        ? CompletableFuture.completedFuture(ClusterReport.planned(change, Optional.empty()))
-        : result
-            .thenApply(value -> ClusterReport.planned(change, Optional.of(value)))
-            .toCompletableFuture();
+    if (plan.rejectionReason().isPresent()) {
+      return CompletableFuture.completedFuture(
+          plan.rejectionReason().map(DryRunResult.Rejected::new));
+    }
+    var cluster = clusterManager.cluster(change.name());
+    if (config == null) {
+      return new DryRun(cluster.orElseThrow(), network)
+          .stop(impactOfRemoval(change.name(), plan))
+          .thenApply(Optional::of);
+    }
+    return change instanceof ClusterChange.Changed changed
+            && cluster.orElseThrow().state() instanceof VirtualClusterState.Serving
+        ? new DryRun(cluster.orElseThrow(), network)
+            .reload(config, changed.changedSections(), strategy)
+            .thenApply(Optional::of)
+        : DryRun.start(config, network);
+  }
+
+  private String hash(ReloadRequest request) {
+    var text = new StringBuilder(hashSalt).append(request.policy());
+    for (var config : request.virtualClusters()) {
+      text.append(config.name()).append(ConfigFingerprinter.fingerprint(config));
+    }
+    return FileReference.digestOf(text.toString().getBytes(StandardCharsets.UTF_8));
   }
 
   private static ConnectionImpact impactOfRemoval(String name, ReloadPlan plan) {

@@ -257,7 +257,8 @@ final class ReloadExecution {
   private ReloadReport report() {
     var clusters = plan.changes().stream().map(this::report).toList();
     var duration = Duration.ofNanos(System.nanoTime() - startNanos);
-    return new ReloadReport(overallOutcome(), duration, clusters, plan.warnings());
+    return new ReloadReport(
+        overallOutcome(), duration, clusters, plan.warnings(), Optional.empty());
   }
 
   private ClusterReport report(ClusterChange change) {

@@ -16,9 +16,14 @@ import java.util.Optional;
  * @param duration the duration, excluding time spent in the queue
  * @param clusters all virtual clusters, including unchanged ones, sorted by name
  * @param warnings messages for the operator
+ * @param configHash in a dry run, a value that is equal for equal requests to the same process
  */
 public record ReloadReport(
-    Outcome outcome, Duration duration, List<ClusterReport> clusters, List<String> warnings) {
+    Outcome outcome,
+    Duration duration,
+    List<ClusterReport> clusters,
+    List<String> warnings,
+    Optional<String> configHash) {
 
   public ReloadReport {
     clusters = List.copyOf(clusters);
@@ -50,8 +55,8 @@ public record ReloadReport(
    * @param outcome the outcome, or empty if nothing was done
    * @param duration the time from the first action to the outcome
    * @param drain the result for the previous generation's connections
-   * @param dryRun in a dry run, the prediction for a removed cluster or a changed one that is
-   *     serving
+   * @param dryRun in a dry run, the impact on a removed or serving cluster, or why a cluster could
+   *     not be started
    */
   public record ClusterReport(
       ClusterChange change,
@@ -66,7 +71,7 @@ public record ReloadReport(
   }
 
   /** Creates the report of a dry run. */
-  static ReloadReport planned(ReloadPlan plan, List<ClusterReport> clusters) {
+  static ReloadReport planned(ReloadPlan plan, List<ClusterReport> clusters, String configHash) {
     var warnings = new ArrayList<>(plan.warnings());
     for (var cluster : clusters) {
       if (cluster.dryRun().orElse(null) instanceof DryRunResult.Rejected(var message)) {
@@ -74,10 +79,11 @@ public record ReloadReport(
             "The reload of virtual cluster " + cluster.change().name() + " would fail: " + message);
       }
     }
-    return new ReloadReport(Outcome.PLANNED, Duration.ZERO, clusters, warnings);
+    return new ReloadReport(
+        Outcome.PLANNED, Duration.ZERO, clusters, warnings, Optional.of(configHash));
   }
 
   static ReloadReport notRun(Outcome outcome) {
-    return new ReloadReport(outcome, Duration.ZERO, List.of(), List.of());
+    return new ReloadReport(outcome, Duration.ZERO, List.of(), List.of(), Optional.empty());
   }
 }

@@ -63,7 +63,8 @@ public record FileReference(Path path, String digest) {
     }
   }
 
-  static String digestOf(byte[] content) {
+  /** Returns the SHA-256 digest of the bytes. */
+  public static String digestOf(byte[] content) {
     try {
       return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(content));
     } catch (NoSuchAlgorithmException e) {

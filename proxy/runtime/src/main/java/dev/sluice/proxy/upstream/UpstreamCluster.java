@@ -25,6 +25,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SortedSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
@@ -34,6 +36,7 @@ import org.jspecify.annotations.Nullable;
 public final class UpstreamCluster {
 
   private final ProxyContext network;
+  private final List<Endpoint> bootstrapServers;
   private final BrokerAddressCache brokers;
   private final BrokerDiscovery discovery;
   private final BrokerConnector connector;
@@ -47,6 +50,7 @@ public final class UpstreamCluster {
       ProxyContext network,
       Consumer<LimitType> onLimitReached) {
     this.network = network;
+    this.bootstrapServers = config.bootstrapServers();
     this.brokers = new BrokerAddressCache(config.name(), config.bootstrapServers(), gateways);
     this.connector = new BrokerConnector(network, tlsContexts, onLimitReached);
     this.prober = new BrokerProber(brokers, connector, network);
@@ -210,6 +214,25 @@ public final class UpstreamCluster {
   /** See {@link BrokerDiscovery#clearRejection}. */
   public void retryAnonymousDiscovery() {
     discovery.clearRejection();
+  }
+
+  /** Probes the bootstrap servers. Returns their errors if none responds, on the control thread. */
+  public CompletionStage<Optional<String>> probeBootstrapServers() {
+    var result = new CompletableFuture<Optional<String>>();
+    var errors = new ArrayList<String>();
+    for (var server : bootstrapServers) {
+      probe(
+          server,
+          error -> {
+            error.ifPresentOrElse(
+                message -> errors.add(server + ": " + message),
+                () -> result.complete(Optional.empty()));
+            if (errors.size() == bootstrapServers.size()) {
+              result.complete(Optional.of(TruncatedListFormat.format(errors)));
+            }
+          });
+    }
+    return result;
   }
 
   /** Probes a broker and passes the error, if any, to the callback on the control thread. */

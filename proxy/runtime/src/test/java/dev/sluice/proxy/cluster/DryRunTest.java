@@ -34,6 +34,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares the predictions of dry runs with what the operations then do. */
 class DryRunTest {
@@ -68,6 +69,7 @@ class DryRunTest {
 
       var plan = planReload(request);
 
+      assertThat(plan.impact().warning()).isEmpty();
       assertThat(plan.mode()).isEqualTo(Optional.ofNullable(mode));
       for (var effect : Effect.values()) {
         assertThat(plan.impact().count(effect))
@@ -121,9 +123,47 @@ class DryRunTest {
   }
 
   @Test
-  void shouldWarnThatReloadWouldFail() {
+  void shouldPredictDisconnectsWhenNewBootstrapServerDoesNotRespond() throws Exception {
+    var server = new Endpoint("127.0.0.1", FreePorts.allocate());
+    var next = ConfigOverrides.withUpstream(config, List.of(server), Optional.empty());
+    try (var _ = connect(false)) {
+      var impact = planReload(new ReloadRequest(List.of(next), ReloadPolicy.DEFAULT)).impact();
+
+      assertThat(impact.count(Effect.DISCONNECT)).isOne();
+      assertThat(impact.warning())
+          .contains("No bootstrap server responds: " + server + ": connection refused.");
+    }
+  }
+
+  @Test
+  void shouldWarnOfOutageWhenPreviewingRestart() throws Exception {
+    broker.stopAccepting();
+
+    var plan = awaitResult(proxy.proxy().planRestart(config.name(), RestartMode.KEEP_CONNECTIONS));
+
+    assertThat(((DryRunResult.Planned) plan).impact().warning()).isPresent();
+  }
+
+  @Test
+  void shouldHashPlannedConfiguration() {
+    var moved = changed("ports", broker);
+
+    assertThat(hashOf(moved))
+        .isEqualTo(hashOf(moved))
+        .isNotEqualTo(hashOf(changed("ports", broker)));
+  }
+
+  private String hashOf(VirtualClusterConfig next) {
+    var request = new ReloadRequest(List.of(next), ReloadPolicy.DEFAULT);
+    return awaitResult(proxy.proxy().planReload(request)).configHash().orElseThrow();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {ProxyFixture.NAME, "added"})
+  void shouldWarnThatReloadWouldFail(String name) {
     var servers = List.of(new Endpoint("missing.invalid", 9092));
-    var next = ConfigOverrides.withUpstream(config, servers, Optional.empty());
+    var next =
+        ConfigOverrides.withUpstream(copy(name, config.gateways()), servers, Optional.empty());
 
     var report =
         awaitResult(
@@ -134,7 +174,7 @@ class DryRunTest {
     assertThat(report.warnings())
         .singleElement()
         .asString()
-        .contains("one would fail: Cannot resolve bootstrap server missing.invalid:9092");
+        .contains(name + " would fail: Cannot resolve bootstrap server missing.invalid:9092");
   }
 
   @ParameterizedTest
