@@ -260,6 +260,9 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
+          <systemPropertyVariables>
+            <sluice.localcluster.classDataDir>${project.build.directory}</sluice.localcluster.classDataDir>
+          </systemPropertyVariables>
           <environmentVariables>
             <!-- Applies to the sluice processes that the tests start. -->
             <JAVA_OPTS>${tests.jit}</JAVA_OPTS>

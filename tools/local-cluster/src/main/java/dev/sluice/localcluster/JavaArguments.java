@@ -2,8 +2,10 @@ package dev.sluice.localcluster;
 
 import java.io.File;
 import java.net.URISyntaxException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -13,6 +15,12 @@ final class JavaArguments {
 
   /** Disables the C2 compiler in nodes, which saves CPU time in short tests. Not for benchmarks. */
   private static final String FAST_STARTUP_PROPERTY = "sluice.localcluster.fastStartup";
+
+  /**
+   * A directory for class data archives, which halve the CPU time of a node's startup. The first
+   * node that exits normally creates the archive for its class path.
+   */
+  private static final String CLASS_DATA_DIR_PROPERTY = "sluice.localcluster.classDataDir";
 
   private JavaArguments() {}
 
@@ -45,8 +53,7 @@ final class JavaArguments {
       arguments.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=128m"));
     }
     arguments.add("-Dsluice.server.log=" + dir.logFile());
-    arguments.add("--class-path");
-    arguments.add(nodeClasspath(config.classpathOf(node)));
+    arguments.addAll(classpathArguments(config.classpathOf(node)));
     arguments.add(NodeMain.class.getName());
     arguments.add(dir.propertiesFile().toString());
     arguments.add(clusterId);
@@ -59,15 +66,30 @@ final class JavaArguments {
 
   /** Returns the lines of a node's argument file with other Kafka JARs. */
   static List<String> withClasspath(List<String> lines, KafkaClasspath classpath) {
-    List<String> updated = new ArrayList<>(lines);
-    updated.set(lines.indexOf(quote("--class-path")) + 1, quote(nodeClasspath(classpath)));
+    List<String> updated = new ArrayList<>(lines.subList(0, lines.indexOf(quote("--class-path"))));
+    classpathArguments(classpath).forEach(argument -> updated.add(quote(argument)));
+    updated.addAll(lines.subList(lines.indexOf(quote(NodeMain.class.getName())), lines.size()));
     return updated;
   }
 
-  private static String nodeClasspath(KafkaClasspath classpath) {
-    return Stream.concat(Stream.of(moduleLocation()), classpath.entries().stream())
-        .map(Path::toString)
-        .collect(Collectors.joining(File.pathSeparator));
+  private static List<String> classpathArguments(KafkaClasspath classpath) {
+    // The JVM cannot archive the classes of a JAR that follows a directory.
+    var path =
+        Stream.concat(
+                Stream.of(moduleLocation()),
+                classpath.entries().stream().sorted(Comparator.comparing(Files::isDirectory)))
+            .map(Path::toString)
+            .collect(Collectors.joining(File.pathSeparator));
+    var archiveDir = System.getProperty(CLASS_DATA_DIR_PROPERTY);
+    if (archiveDir == null || Files.isDirectory(moduleLocation())) {
+      return List.of("--class-path", path);
+    }
+    return List.of(
+        "--class-path",
+        path,
+        "-XX:SharedArchiveFile=" + Path.of(archiveDir, "kafka-%08x.jsa".formatted(path.hashCode())),
+        "-XX:+AutoCreateSharedArchive",
+        "-Xlog:cds*=off");
   }
 
   /** Returns the command line of the supervisor, which needs only this module and the JDK. */
