@@ -9,6 +9,10 @@ import { clampOffset, renderCells, renderHead, renderPager, renderToggle, RowHol
 const PAGE_SIZE = 20;
 const SEARCH_DELAY_MS = 200;
 
+/** The proxy reads every connection to build a page, so a long list is refreshed less often: every 20 seconds with 10,000 connections. */
+const PAUSE_PER_CONNECTION_MS = 2;
+const LONG_LIST = 2500;
+
 const column = (name, title, render, numeric = false) => ({ name, title, sort: name, numeric, render });
 
 const COLUMNS = [
@@ -30,6 +34,7 @@ let query;
 /** The last response, and the query that it answers. */
 let page;
 let pageQuery;
+let nextRefreshAt = 0;
 let onScreen = false;
 let searchTimer;
 const hold = new RowHold(byId("clients"), ({ id }) => id, () => page && showPage());
@@ -43,7 +48,7 @@ export function openClients(name) {
 
 export async function refreshClients() {
   const requested = query;
-  if (!onScreen && pageQuery === requested) {
+  if (pageQuery === requested && (!onScreen || performance.now() < nextRefreshAt)) {
     return;
   }
   const response = await get(`${path}?${new URLSearchParams(Object.entries(requested).filter(([, value]) => value))}`);
@@ -60,6 +65,7 @@ export async function refreshClients() {
   }
   page = response;
   pageQuery = requested;
+  nextRefreshAt = response.total > LONG_LIST ? performance.now() + response.total * PAUSE_PER_CONNECTION_MS : 0;
   showPage();
 }
 
@@ -74,7 +80,7 @@ function showPage() {
   const { held } = hold;
   const rows = hold.rows(page.connections);
   updateChildren(byId("clients-toggles"), [
-    muted(pluralize(total, "connection")),
+    muted(pluralize(total, "connection") + (total > LONG_LIST ? `, refreshed every ${formatDuration(Math.round((total * PAUSE_PER_CONNECTION_MS) / 1000) * 1000)}` : "")),
     (outdated > 0 || pressed) &&
       renderToggle("removed", `${formatCount(outdated)} not ready for Kafka 4`, pressed, () => changeQuery({ removedApiVersions: !pressed }), {
         "data-tone": "warning",
@@ -128,6 +134,7 @@ async function confirmAndClose(connectionsPath, { id, clientId, principal, addre
   if (confirmed) {
     const { connections } = await post(all.checked ? `${connectionsPath}/close?${byPrincipal}` : `${connectionsPath}/${id}/close`);
     showToast(`Closing ${pluralize(connections, "connection")}.`);
+    nextRefreshAt = 0;
     refreshNow();
   }
 }
