@@ -17,6 +17,7 @@ final class RawProduceLoad {
 
   private RawProduceLoad() {}
 
+  /** Returns the numbers of measured requests and of all requests as extra values. */
   static LoadResult run(LoadRequest request) throws IOException {
     try (var channel = SocketChannel.open(HostPorts.parse(request.bootstrapServers()))) {
       channel.socket().setTcpNoDelay(true);
@@ -40,7 +41,7 @@ final class RawProduceLoad {
           responseCount = 0;
           stopwatch = CpuStopwatch.start(request.pid());
         } else if (elapsedNanos > WARM_UP_NANOS + MEASUREMENT_NANOS) {
-          return stopwatch.stop().withExtraValues((double) responseCount);
+          return stopwatch.stop().withExtraValues((double) responseCount, (double) correlationId);
         }
         send(channel, frame, correlationId++);
       }

@@ -71,9 +71,9 @@ public enum Workload {
       List.of(SLUICE)),
   /** The cost of an open dashboard. */
   DASHBOARD(
-      "an open dashboard, with idle connections and 1,000-byte records",
-      new RecordProfile(1_000, 1, 1),
-      BackendType.BROKER,
+      "an open dashboard, with idle connections and 64 KiB Produce requests to the stub broker",
+      RecordProfile.NONE,
+      BackendType.STUB,
       List.of(SLUICE)),
   /** Startup, reload and drain times. */
   LIFECYCLE(

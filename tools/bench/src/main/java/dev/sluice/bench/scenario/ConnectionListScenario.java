@@ -19,7 +19,7 @@ public record ConnectionListScenario(LoadGeneratorClient loadDriver, int connect
   @Override
   public List<Sample> measure(int round, RunningVariant variant)
       throws IOException, InterruptedException {
-    var client = new DashboardClient(variant);
+    var client = new DashboardClient(variant, connections);
     var samples = new SampleCollector(round, variant.variant());
     var list = DashboardClient.CLUSTER + "/connections";
     try {

@@ -15,18 +15,19 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 
 /** Sends the dashboard's requests without a browser, which would compete for the CPUs. */
-record DashboardClient(RunningVariant variant) {
-  static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
+record DashboardClient(RunningVariant variant, int connections) {
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
   static final String CLUSTER = "/api/v1/virtual-clusters/bench";
 
   /** The requests of both the overview and the cluster page. */
   private static final List<String> POLLED_PATHS =
-      List.of(
-          "/api/v1/virtual-clusters",
-          "/api/v1/traffic",
-          CLUSTER,
-          CLUSTER + "/traffic",
-          CLUSTER + "/connections?sort=clientId&order=asc&limit=20");
+      List.of("/api/v1/virtual-clusters", "/api/v1/traffic", CLUSTER, CLUSTER + "/traffic");
+
+  private static final String CONNECTIONS_PATH =
+      CLUSTER + "/connections?sort=clientId&order=asc&limit=20";
+
+  /** As in the dashboard, which pauses for 2 ms per connection before it lists them again. */
+  private static final Duration PAUSE_PER_CONNECTION = Duration.ofMillis(2);
 
   private static final HttpClient HTTP =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -46,8 +47,8 @@ record DashboardClient(RunningVariant variant) {
         new FutureTask<>(
             () -> {
               long delayMs = POLL_INTERVAL.toMillis() / 2;
-              while (!finished.await(delayMs, TimeUnit.MILLISECONDS)) {
-                refresh();
+              for (int poll = 0; !finished.await(delayMs, TimeUnit.MILLISECONDS); poll++) {
+                refresh(poll % pollsPerCycle() == 0);
                 delayMs = POLL_INTERVAL.toMillis();
               }
               return true;
@@ -65,9 +66,22 @@ record DashboardClient(RunningVariant variant) {
     }
   }
 
-  void refresh() throws IOException, InterruptedException {
+  /** Returns the time between two requests for the connection list. */
+  Duration cycle() {
+    return POLL_INTERVAL.multipliedBy(pollsPerCycle());
+  }
+
+  private long pollsPerCycle() {
+    return Math.max(
+        1, Math.ceilDiv(PAUSE_PER_CONNECTION.toMillis() * connections, POLL_INTERVAL.toMillis()));
+  }
+
+  private void refresh(boolean listConnections) throws IOException, InterruptedException {
     for (var path : POLLED_PATHS) {
       timeMs(path);
+    }
+    if (listConnections) {
+      timeMs(CONNECTIONS_PATH);
     }
   }
 

@@ -21,6 +21,8 @@ public record DashboardScenario(LoadGeneratorClient loadDriver, BenchConfig conf
 
   private static final String EVENT_LOOP_THREAD = "sluice-worker";
 
+  private static final int REQUEST_BYTES = 64 << 10;
+
   private record Usage(
       double cpuSeconds, double eventLoopSeconds, double seconds, double gigabytes) {
     double cpuMsPerSecond() {
@@ -41,15 +43,13 @@ public record DashboardScenario(LoadGeneratorClient loadDriver, BenchConfig conf
   @Override
   public void warmUp(RunningVariant variant) throws IOException, InterruptedException {
     loadDriver.execute(LoadRequest.Operation.OPEN, variant, config.idleConnections());
-    var dashboard = new DashboardClient(variant);
-    dashboard.refresh();
-    dashboard.whileOpen(() -> transfer(variant, config.warmUpGigabytes()));
+    dashboard(variant).whileOpen(() -> transfer(variant));
   }
 
   @Override
   public List<Sample> measure(int round, RunningVariant variant)
       throws IOException, InterruptedException {
-    var loaded = compare(round, variant, () -> transfer(variant, config.gigabytes()));
+    var loaded = compare(round, variant);
     double addedMsPerSecond =
         loaded.open.backgroundMsPerSecond() - loaded.closed.backgroundMsPerSecond();
     var samples = new SampleCollector(round, variant.variant());
@@ -65,43 +65,35 @@ public record DashboardScenario(LoadGeneratorClient loadDriver, BenchConfig conf
   }
 
   /** Alternates the order, so that a trend does not favor either side. */
-  private static Comparison compare(
-      int round, RunningVariant variant, DashboardClient.Measurement<Double> step)
+  private Comparison compare(int round, RunningVariant variant)
       throws IOException, InterruptedException {
-    var dashboard = new DashboardClient(variant);
     if (round % 2 == 0) {
       return new Comparison(
-          repeat(variant, step), dashboard.whileOpen(() -> repeat(variant, step)));
+          transfer(variant), dashboard(variant).whileOpen(() -> transfer(variant)));
     }
-    var open = dashboard.whileOpen(() -> repeat(variant, step));
-    return new Comparison(repeat(variant, step), open);
+    var open = dashboard(variant).whileOpen(() -> transfer(variant));
+    return new Comparison(transfer(variant), open);
   }
 
-  /** Repeats a step, which returns the gigabytes it transferred, for at least one poll interval. */
-  private static Usage repeat(RunningVariant variant, DashboardClient.Measurement<Double> step)
-      throws IOException, InterruptedException {
+  private DashboardClient dashboard(RunningVariant variant) {
+    return new DashboardClient(variant, config.idleConnections());
+  }
+
+  /** Produces for one cycle of the dashboard's requests. */
+  private Usage transfer(RunningVariant variant) throws IOException {
     long startNanos = System.nanoTime();
     double startCpuSeconds = CpuClock.seconds(variant.pid());
     double startEventLoopSeconds = CpuClock.threadSeconds(variant.pid(), EVENT_LOOP_THREAD);
     double gigabytes = 0;
-    while (System.nanoTime() - startNanos < DashboardClient.POLL_INTERVAL.toNanos()) {
-      gigabytes += step.run();
+    while (System.nanoTime() - startNanos < dashboard(variant).cycle().toNanos()) {
+      var result = loadDriver.execute(LoadRequest.Operation.PRODUCE_RAW, variant, REQUEST_BYTES);
+      gigabytes += result.extraValues().getLast() * REQUEST_BYTES / Workload.GIGABYTE;
     }
     return new Usage(
         CpuClock.seconds(variant.pid()) - startCpuSeconds,
         CpuClock.threadSeconds(variant.pid(), EVENT_LOOP_THREAD) - startEventLoopSeconds,
         (System.nanoTime() - startNanos) / 1e9,
         gigabytes);
-  }
-
-  private double transfer(RunningVariant variant, double gigabytes) throws IOException {
-    var records = Workload.DASHBOARD.records();
-    try (var topic =
-        loadDriver.createTopic(Workload.DASHBOARD, variant, records.count(gigabytes))) {
-      topic.execute(LoadRequest.Operation.PRODUCE);
-      topic.execute(LoadRequest.Operation.CONSUME);
-    }
-    return gigabytes;
   }
 
   @Override
