@@ -76,6 +76,7 @@ public final class UpCommand implements Callable<Integer> {
     var managementUrl = "http://127.0.0.1:" + port;
     var orders = bootstrapAddress(config, 0);
     var payments = bootstrapAddress(config, 1);
+    int rollPort = port == 9191 ? 9190 : 9191;
     var managementOption = port == 9190 ? "" : " --management-url " + managementUrl;
     return """
 
@@ -93,7 +94,8 @@ public final class UpCommand implements Callable<Integer> {
           kcat -b %s -C -t greetings -e
           curl -s %s/api/v1/virtual-clusters
           curl -sN %s/api/v1/events
-          %s roll run -c %s --reason 'test restart'
+          %s roll run -c %s --reason 'test restart' --management-port %d
+            (follow the roll at http://127.0.0.1:%d)
 
         Press Ctrl-C to stop."""
         .formatted(
@@ -111,7 +113,9 @@ public final class UpCommand implements Callable<Integer> {
             managementUrl,
             managementUrl,
             System.getProperty("sluice.command", "sluice"),
-            PlaygroundRollConfigWriter.write(kafka));
+            PlaygroundRollConfigWriter.write(kafka),
+            rollPort,
+            rollPort);
   }
 
   /** Writes the file that a reload reads to the cluster's directory and returns its path. */

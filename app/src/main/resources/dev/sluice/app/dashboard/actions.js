@@ -2,7 +2,7 @@
 
 import { clusterPath, post } from "./api.js";
 import { confirm } from "./dialog.js";
-import { renderImpact } from "./impact.js";
+import { renderImpact, renderImpactWarning } from "./impact.js";
 import { refreshNow } from "./live.js";
 import { element, notice, showToast } from "./page.js";
 
@@ -38,13 +38,13 @@ export function renderActions({ name, state }) {
 async function confirmAndRun({ action, label, hasDryRun, description }, name) {
   const path = `${clusterPath(name)}/${action}`;
   // A failed preview must not prevent an operator from acting.
-  const impact =
-    hasDryRun &&
-    (await post(`${path}?dryRun=true`).then(
-      (result) => renderImpact(result, "Effect on connections"),
-      (error) => notice("warning", `Cannot preview the effect on clients: ${error.message}`),
-    ));
-  if (!(await confirm(`${label} ${name}?`, label, element("p", {}, description), impact))) {
+  const preview = hasDryRun
+    ? await post(`${path}?dryRun=true`).then(
+        (impact) => [renderImpactWarning(impact), renderImpact(impact, "Effect on connections")],
+        (error) => [notice("warning", `Cannot preview the effect on clients: ${error.message}`)],
+      )
+    : [];
+  if (!(await confirm(`${label} ${name}?`, label, element("p", {}, description), ...preview))) {
     return;
   }
   try {

@@ -7,6 +7,7 @@ const RECONNECT_MS = 3000;
 /** Refreshes do not overlap, so a request that never completed would stop them. */
 const GET_TIMEOUT_MS = 30_000;
 const TOKEN_KEY = "sluice-token";
+const TOKEN_REQUIRED = "A token is required. Reload the page to enter it.";
 
 /** A failed request, with the response's status and body. */
 export class ApiError extends Error {
@@ -21,12 +22,15 @@ export class ApiError extends Error {
 let prompt;
 /** After the user cancels the prompt, background requests do not open it again. */
 let declined = false;
+let submitted = false;
 
-async function promptForToken(reason) {
-  const token = await showTokenDialog(reason);
+async function promptForToken() {
+  const rejected = submitted || sessionStorage.getItem(TOKEN_KEY) !== null;
+  const token = await showTokenDialog(rejected);
   declined = token === undefined;
+  submitted = !declined;
   if (declined) {
-    showToast("A token is required. Reload the page to enter it.");
+    showToast(TOKEN_REQUIRED);
   }
   // fetch() would reject a header with other characters, on every later request too.
   if (token && /^[ -~]+$/.test(token)) {
@@ -46,12 +50,14 @@ async function send(method, path, timeoutMs) {
     } catch {
       throw new ApiError(0, "Cannot connect to Sluice. Check that it is still running.");
     }
-    if (response.status !== 401 || declined) {
+    if (response.status !== 401) {
       return response;
     }
-    const { detail } = await response.json();
+    if (declined) {
+      throw new ApiError(401, TOKEN_REQUIRED);
+    }
     if (token === sessionStorage.getItem(TOKEN_KEY)) {
-      await (prompt ??= promptForToken(detail));
+      await (prompt ??= promptForToken());
     }
   }
 }

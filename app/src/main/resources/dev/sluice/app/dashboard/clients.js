@@ -7,6 +7,7 @@ import { byId, clientText, element, emptyState, formatBytes, formatCount, format
 import { clampOffset, renderCells, renderHead, renderPager, renderToggle, RowHold } from "./table.js";
 
 const PAGE_SIZE = 20;
+const MAX_PAGE_SIZE = 1000;
 const SEARCH_DELAY_MS = 200;
 
 /** The proxy reads every connection to build a page, so a long list is refreshed less often: every 20 seconds with 10,000 connections. */
@@ -60,7 +61,7 @@ export async function refreshClients() {
     changeQuery({ offset });
     return;
   }
-  if (pageQuery !== requested) {
+  if (pageQuery !== requested || response.total === 0) {
     hold.reset();
   }
   page = response;
@@ -112,7 +113,8 @@ function renderCloseButton(connection) {
     : element("button", { type: "button", "data-action": "close", "aria-label": `Close the connection from ${connection.address}`, onclick }, "Close");
 }
 
-async function confirmAndClose(connectionsPath, { id, clientId, principal, address }) {
+async function confirmAndClose(connectionsPath, connection) {
+  const { id, clientId, principal, address } = connection;
   const byPrincipal = principal && new URLSearchParams({ principal });
   const count = byPrincipal ? (await get(`${connectionsPath}?${byPrincipal}&limit=1`)).matched : 0;
   const radio = (value, checked) => element("input", { type: "radio", name: "scope", value, checked });
@@ -131,12 +133,23 @@ async function confirmAndClose(connectionsPath, { id, clientId, principal, addre
       ),
     notice(undefined, "Sluice waits for in-flight requests before it closes a connection. The client can connect again."),
   );
-  if (confirmed) {
+  if (!confirmed) {
+    return;
+  }
+  if (all.checked || (await isOpen(connectionsPath, connection))) {
     const { connections } = await post(all.checked ? `${connectionsPath}/close?${byPrincipal}` : `${connectionsPath}/${id}/close`);
     showToast(`Closing ${pluralize(connections, "connection")}.`);
-    nextRefreshAt = 0;
-    refreshNow();
+  } else {
+    showToast(`The connection from ${address} is already closed.`);
   }
+  nextRefreshAt = 0;
+  refreshNow();
+}
+
+/** The ID alone does not identify a connection, because a restarted proxy assigns the same IDs again. */
+async function isOpen(connectionsPath, { id, address }) {
+  const { connections } = await get(`${connectionsPath}?${new URLSearchParams({ search: address, limit: MAX_PAGE_SIZE })}`);
+  return connections.some((each) => each.id === id && each.address === address);
 }
 
 byId("clients-search").addEventListener("input", ({ target }) => {

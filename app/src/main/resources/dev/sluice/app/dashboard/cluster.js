@@ -5,9 +5,9 @@ import { clusterPath, get } from "./api.js";
 import { showCharts } from "./charts.js";
 import { openClients, refreshClients } from "./clients.js";
 import { findMarkers, renderHistory } from "./history.js";
-import { announce, badge, byId, element, emptyState, formatAge, muted, updateChildren } from "./page.js";
+import { announce, badge, byId, element, emptyState, formatAge, muted, notice, updateChildren } from "./page.js";
 import { renderPath } from "./path.js";
-import { findProblems, renderDrain, renderProblem } from "./status.js";
+import { describeRemovedApiRequests, describeState, findProblems, renderDrain, renderProblem } from "./status.js";
 
 /** The name of the virtual cluster that is shown, and what was last seen of it. */
 let shown;
@@ -39,7 +39,7 @@ export async function refreshCluster() {
     page.configVersion = config.error ? undefined : configVersion;
   }
   if (page.state && page.state !== cluster.state) {
-    announce(`${cluster.name} is ${cluster.state}.`);
+    announce(describeState(cluster));
   }
   page.state = cluster.state;
 }
@@ -47,18 +47,19 @@ export async function refreshCluster() {
 const loadConfig = (path) => get(`${path}/config`).catch((error) => ({ error }));
 
 function renderHeader(cluster) {
-  const { name, state, since, generation, reason } = cluster;
+  const { name, state, since, reason } = cluster;
   return [
     element(
       "div",
       { class: "page-title" },
       element("h2", {}, name),
       badge(state),
-      element("p", { class: "muted" }, `for ${formatAge(since)} · generation ${generation}${state === "failed" ? "" : ` · ${reason.message}`}`),
+      element("p", { class: "muted" }, `for ${formatAge(since)}${state === "failed" ? "" : ` · ${reason.message}`}`),
       renderActions(cluster),
     ),
     cluster.drain && renderDrain(cluster),
     ...findProblems(cluster).map(renderProblem),
+    cluster.removedApiRequests > 0 && notice(undefined, `${describeRemovedApiRequests(cluster)} The table below flags the clients that are connected. Check the log for earlier ones.`),
   ];
 }
 

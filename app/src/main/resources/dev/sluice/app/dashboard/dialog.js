@@ -1,6 +1,6 @@
 // Modal dialogs that restore keyboard focus when they close.
 
-import { byId, element } from "./page.js";
+import { byId, element, notice } from "./page.js";
 import { rememberFocus } from "./patch.js";
 
 byId("prompt-cancel").addEventListener("click", () => byId("prompt").close("no"));
@@ -30,8 +30,14 @@ function openPrompt(title, body, confirmLabel) {
 }
 
 /** Resolves to the token entered, or to undefined if the user cancels. */
-export async function showTokenDialog(reason) {
+export async function showTokenDialog(rejected) {
   const input = element("input", { type: "password", "aria-label": "token", autocomplete: "off", form: "prompt-form", autofocus: true });
-  const confirmed = await confirm("Management token required", "Submit", element("p", {}, reason), input);
+  const confirmed = await confirm(
+    "Management token required",
+    "Submit",
+    rejected && notice("error", "The token was rejected."),
+    element("p", {}, "Enter the token from this process's management token file."),
+    input,
+  );
   return confirmed ? input.value : undefined;
 }

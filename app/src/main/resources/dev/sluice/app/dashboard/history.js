@@ -1,19 +1,18 @@
 // Renders the transitions of virtual clusters, and picks those that the charts mark.
 
 import { renderDiagram } from "./diagram.js";
-import { element, emptyState, formatDuration, muted, pluralize, timeElement } from "./page.js";
-import { clusterLink } from "./status.js";
+import { element, emptyState, formatDuration, muted, timeElement } from "./page.js";
+import { clusterLink, describeClosedConnections } from "./status.js";
 
 const MAX_ACTIVITY = 6;
 
-/** A restart has the same reasons as a reload. */
 const RELOAD_REASONS = new Set(["switched_in_place", "handed_over", "reload_needs_drain", "configuration_changed"]);
 
-/** Returns the reloads, drains and failures of a virtual cluster, each with a time, a label and the state whose color it has. */
+/** Returns the reloads, restarts, drains and failures of a virtual cluster, each with a time, a label and the state whose color it has. */
 export function findMarkers({ history, previous }) {
   const markers = history.flatMap(({ at, to, reason }) => {
-    if (RELOAD_REASONS.has(reason.code)) {
-      return { at, label: "reload", state: "initializing" };
+    if (reason.code === "restarted" || RELOAD_REASONS.has(reason.code)) {
+      return { at, label: reason.code === "restarted" ? "restart" : "reload", state: "initializing" };
     }
     return to === "draining" || to === "failed" ? { at, label: to === "failed" ? "failure" : "drain", state: to } : [];
   });
@@ -35,26 +34,25 @@ export function renderHistory({ state, history, lastDrain, lastFailure }) {
     lastFailure && state !== "failed" && element("p", { class: "failure" }, "Last failure at ", timeElement(lastFailure.at), `: ${lastFailure.message}`),
     lastDrain && renderLastDrain(lastDrain),
     history.length > 0 ? renderTransitions(history.toReversed()) : emptyState("No state changes yet."),
-    renderDiagram(state),
+    element("figure", {}, element("figcaption", { class: "muted" }, "The states of a virtual cluster. The current state is highlighted."), renderDiagram(state)),
   ];
 }
 
-function renderLastDrain({ mode, since, durationMs, connections, outcomes }) {
-  const summary = Object.entries(outcomes)
-    .map(([outcome, count]) => `${count} ${outcome}`)
-    .join(", ");
+function renderLastDrain({ mode, since, durationMs, connections, lateConnections = 0, outcomes, notForwarded, unanswered }) {
+  const sum = (countsByApi = {}) => Object.values(countsByApi).reduce((a, b) => a + b, 0);
+  const summary = describeClosedConnections(connections + lateConnections, outcomes, sum(notForwarded), sum(unanswered));
   return element(
     "p",
     { class: "last-drain" },
-    element("strong", {}, mode === "drain" ? "Last drain " : "Last generation switch "),
+    element("strong", {}, mode === "drain" ? "Last drain " : "Last reload or restart "),
     timeElement(since),
-    muted(` · ${mode} · ${pluralize(connections, "connection")} in ${formatDuration(durationMs)}${summary && `: ${summary}`}`),
+    muted(` · took ${formatDuration(durationMs)} · ${summary}`),
   );
 }
 
 const renderTransitions = (transitions) => element("ol", { class: "transitions" }, ...transitions.map(renderTransition));
 
-const renderTransition = ({ name, from, to, at, generation, reason }) =>
+const renderTransition = ({ name, from, to, at, reason }) =>
   element(
     "li",
     { "data-key": `${name} ${at} ${reason.code}`, "data-state": to },
@@ -62,7 +60,7 @@ const renderTransition = ({ name, from, to, at, generation, reason }) =>
     element(
       "div",
       {},
-      element("p", {}, name && clusterLink(name), " ", element("strong", {}, from === to ? to : `${from} → ${to}`), muted(` · generation ${generation} · ${reason.code}`)),
+      element("p", {}, name && clusterLink(name), " ", element("strong", {}, from === to ? to : `${from} → ${to}`)),
       element("p", { class: "muted" }, reason.message),
     ),
   );

@@ -1,12 +1,16 @@
 // Renders what an operation would do to the connected clients.
 
-import { clientText, element, escapeControls, formatCount, muted, pluralize, table, tag } from "./page.js";
+import { clientText, element, escapeControls, formatCount, muted, notice, pluralize, table, tag } from "./page.js";
 
 const EFFECTS = {
   keep: { tone: "good", label: "stay connected" },
   reconnect: { tone: "warning", label: "reconnect" },
   disconnect: { tone: "error", label: "disconnect" },
 };
+
+/** Renders the warning of an impact, if it has one. Dialogs show it first, so that it is seen without scrolling. */
+export const renderImpactWarning = ({ warning } = {}, name) =>
+  warning !== undefined && notice("warning", element("strong", {}, name ? `Warning for ${name}: ` : "Warning: "), warning);
 
 export function renderImpact({ connections, clients = [], omittedClients = 0 }, title) {
   const renderCount = ([effect, { tone, label }]) =>

@@ -4,9 +4,9 @@ import { renderActions } from "./actions.js";
 import { CLUSTERS_PATH, get } from "./api.js";
 import { renderActivity } from "./history.js";
 import { refreshNow } from "./live.js";
-import { announce, badge, byId, element, emptyState, formatAge, formatCount, muted, pluralize, showToast, updateChildren } from "./page.js";
+import { announce, badge, byId, element, emptyState, formatAge, formatCount, muted, pluralize, showToast, tag, updateChildren } from "./page.js";
 import { planAndReload, showReloads } from "./reload.js";
-import { clusterLink, describeReachable, findProblems, renderDrain, renderProblem, upstreamTone } from "./status.js";
+import { clusterLink, describeReachable, describeRemovedApiRequests, describeState, findProblems, renderDrain, renderProblem, upstreamTone } from "./status.js";
 import { clampOffset, renderCells, renderHead, renderPager, renderToggle, RowHold } from "./table.js";
 import { combine, formatLatency, formatRate, formatThroughput, sparkline } from "./traffic.js";
 
@@ -16,6 +16,16 @@ const PAGE_SIZE = 25;
 const MAX_REASONS = 3;
 const MAX_BLOCKERS = 2;
 const MAX_ANNOUNCED_CHANGES = 3;
+
+/** The filters besides those by state. */
+const WARNING_FILTERS = {
+  problems: { label: "with problems", matches: ({ problems }) => problems.length > 0 },
+  removed: {
+    label: "not ready for Kafka 4",
+    title: "Since the proxy started, clients have used API versions that Kafka 4 removed (KIP-896)",
+    matches: ({ removedApiRequests }) => removedApiRequests > 0,
+  },
+};
 
 const trendColumn = (name, title, format) => ({
   name,
@@ -32,7 +42,7 @@ const COLUMNS = [
     title: "Name",
     sort: "name",
     value: () => 0,
-    render: ({ name, bootstrapAddresses }) => [clusterLink(name), element("small", { title: bootstrapAddresses.join(", ") }, bootstrapAddresses.join(", "))],
+    render: renderName,
   },
   { name: "state", title: "State", sort: "state", value: urgency, render: ({ state, since }) => [badge(state), element("small", {}, `for ${formatAge(since)}`)] },
   { name: "upstream", title: "Upstream", sort: "upstream", value: ({ upstream }) => UPSTREAM_STATUSES.indexOf(upstream?.status), render: renderUpstream },
@@ -92,11 +102,13 @@ function urgency({ state, problems }) {
 
 function showProxy({ state, ready, reasons }) {
   byId("proxy").dataset.state = state;
-  updateChildren(byId("proxy"), [state]);
+  const serving = clusters.filter((cluster) => cluster.state === "serving").length;
+  const label = state === "partial" ? `${serving} of ${clusters.length} serving` : state;
+  updateChildren(byId("proxy"), [label]);
   // The table shows the details that follow the colon.
   const summary = reasons.length > MAX_REASONS ? `${reasons.length} reasons` : reasons.map((reason) => reason.split(":")[0]).join(", ");
   updateChildren(byId("readiness"), [ready ? "Ready" : `Not ready: ${summary}`]);
-  document.title = `${state} · Sluice`;
+  document.title = `${label} · Sluice`;
 }
 
 /** Announces state changes to screen readers. */
@@ -106,7 +118,7 @@ function announceChanges(latest) {
   if (changed.length > MAX_ANNOUNCED_CHANGES) {
     announce(`${changed.length} virtual clusters have changed their state.`);
   } else if (changed.length > 0) {
-    announce(changed.map(({ name, state }) => `${name} is ${state}.`).join(" "));
+    announce(changed.map(describeState).join(" "));
   }
 }
 
@@ -127,11 +139,11 @@ function renderTotals() {
     tile("throughput", "Throughput", formatThroughput(throughput.at(-1)), "in and out", throughput),
     tile("requests", "Requests", formatRate(requests.at(-1)), `${formatCount(sum("requestsInFlight"))} in flight`, requests),
     tile("latency", "Highest p99 latency", formatLatency(latency.at(-1)), slowest?.name ?? "", latency),
-    tile("connections", "Connections", formatCount(sum("connections")), `to ${pluralize(clusters.length, "virtual cluster")}`, total("connectionCounts")),
+    tile("connections", "Connections", formatCount(sum("connections")), `across ${pluralize(clusters.length, "virtual cluster")}`, total("connectionCounts")),
   ];
 }
 
-const matchesFilter = (cluster, filter) => !filter || (filter === "problems" ? cluster.problems.length > 0 : cluster.state === filter);
+const matchesFilter = (cluster, filter) => !filter || (WARNING_FILTERS[filter]?.matches(cluster) ?? cluster.state === filter);
 
 function changeView(change) {
   view = { ...view, offset: 0, ...change };
@@ -149,7 +161,7 @@ function showClusters() {
   view.offset = clampOffset(view.offset, PAGE_SIZE, matching.length);
   const { held } = hold;
   const rows = hold.rows(matching.slice(view.offset, view.offset + PAGE_SIZE), clusters);
-  updateChildren(byId("counts"), [...STATES, "problems"].map(renderFilter));
+  updateChildren(byId("counts"), [...STATES, ...Object.keys(WARNING_FILTERS)].map(renderFilter));
   updateChildren(byId("clusters"), [
     rows.length > 0
       ? element("table", { "aria-labelledby": "clusters-title" }, renderHead(COLUMNS, view, changeView), ...rows.map(renderCluster))
@@ -164,8 +176,9 @@ function showClusters() {
 function renderFilter(filter) {
   const count = clusters.filter((cluster) => matchesFilter(cluster, filter)).length;
   const pressed = view.filter === filter;
-  const label = `${count} ${filter === "problems" ? "with problems" : filter}`;
-  const attributes = filter === "problems" ? { "data-tone": "warning" } : { "data-state": filter };
+  const warning = WARNING_FILTERS[filter];
+  const label = `${count} ${warning?.label ?? filter}`;
+  const attributes = warning ? { "data-tone": "warning", title: warning.title } : { "data-state": filter };
   return (count > 0 || pressed) && renderToggle(filter, label, pressed, () => changeView({ filter: pressed ? undefined : filter }), attributes);
 }
 
@@ -177,6 +190,15 @@ function renderCluster(cluster) {
     element("tr", {}, ...renderCells(COLUMNS, cluster)),
     notices.length > 0 && element("tr", { class: "notices" }, element("td", { colspan: COLUMNS.length }, ...notices)),
   );
+}
+
+function renderName(cluster) {
+  const addresses = cluster.bootstrapAddresses.join(", ");
+  return [
+    clusterLink(cluster.name),
+    element("small", { title: addresses }, addresses),
+    cluster.removedApiRequests > 0 && tag("not ready for Kafka 4", "warning", describeRemovedApiRequests(cluster)),
+  ];
 }
 
 function renderUpstream({ upstream }) {

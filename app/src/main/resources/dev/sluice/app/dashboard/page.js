@@ -63,6 +63,17 @@ export const formatCount = (count) => count.toLocaleString("en-US");
 /** Formats a count with its noun, such as "2 connections". */
 export const pluralize = (count, noun) => `${formatCount(count)} ${noun}${count === 1 ? "" : "s"}`;
 
+/** Formats integers as ranges, such as "1–3, 7". */
+export function formatRanges(numbers) {
+  const sorted = numbers.toSorted((a, b) => a - b);
+  const starts = sorted.filter((number, index) => sorted[index - 1] !== number - 1);
+  const ends = sorted.filter((number, index) => sorted[index + 1] !== number + 1);
+  return starts.map((start, index) => (start === ends[index] ? start : `${start}–${ends[index]}`)).join(", ");
+}
+
+/** Turns a code of the API, such as "partially_applied", into words. */
+export const formatCode = (code) => code.replaceAll("_", " ");
+
 /** Formats a number with at most three significant digits. */
 export const formatNumber = (value) => String(Number(value.toPrecision(value < 1 ? 2 : 3)));
 

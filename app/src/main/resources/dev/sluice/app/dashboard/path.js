@@ -1,6 +1,6 @@
 // Draws the path of a request: through a gateway and the filters to a broker.
 
-import { element, formatAge, muted, tag } from "./page.js";
+import { element, formatAge, formatRanges, muted, tag } from "./page.js";
 import { certificateExpiry, describeReachable, upstreamTone } from "./status.js";
 
 const CLIENT_AUTH_LABELS = { required: "mutual TLS", requested: "TLS, optional client certificate" };
@@ -11,8 +11,8 @@ export function renderPath({ state, gateways, filters, upstream, targetBootstrap
   return [
     renderStage(
       "Gateways",
-      [retiredPorts.length > 0 && muted(`Retired ports still open: ${retiredPorts.map(({ port }) => port).join(", ")}`)],
-      gateways.map((gateway) => renderGateway(gateway, state)),
+      [],
+      [...gateways.map((gateway) => renderGateway(gateway, state)), ...(retiredPorts.length > 0 ? [renderRetiredPorts(retiredPorts)] : [])],
     ),
     renderStage(
       "Filters",
@@ -53,6 +53,9 @@ function renderGateway({ name, bootstrapAddress, proxyProtocol, tls }, state) {
     ),
   );
 }
+
+const renderRetiredPorts = (ports) =>
+  element("li", { class: "hop absent" }, `Previous ports, still open for clients with stale metadata: ${formatRanges(ports.map(({ port }) => port))}`);
 
 const renderFilter = ({ name, type }) => element("li", { class: "hop" }, line(element("strong", {}, name), tag(type)));
 

@@ -2,12 +2,19 @@
 
 import { getOptional, post } from "./api.js";
 import { confirm, showMessage } from "./dialog.js";
-import { renderImpact } from "./impact.js";
-import { element, emptyState, formatDuration, latestOnly, muted, table, tag, timeElement, updateChildren } from "./page.js";
+import { renderImpact, renderImpactWarning } from "./impact.js";
+import { element, emptyState, formatCode, formatDuration, latestOnly, muted, notice, table, tag, timeElement, updateChildren } from "./page.js";
+import { describeClosedConnections } from "./status.js";
 
 const RELOADS_PATH = "api/v1/reloads/";
 const HISTORY_SIZE = 5;
 const SUCCESS_OUTCOMES = new Set(["applied", "unchanged", "planned"]);
+
+const MODE_LABELS = {
+  in_place: "Keeps connections open",
+  handover: "Closes old connections while accepting new ones",
+  drain: "Closes all connections, then serves again",
+};
 
 /** Completed reloads never change, so they are cached by number. */
 const completedReloads = new Map();
@@ -44,14 +51,38 @@ const renderCollapsed = (reload) =>
   element("details", { "data-key": reload.number }, element("summary", {}, ...renderHeadline(reload)), element("div", {}, ...renderChanges(reload)));
 
 /**
- * Shows the reload plan and applies it if the user confirms.
+ * Shows the reload plan and applies it if the user confirms. A reload reads the file again, so the
+ * plan is shown again if the file changed while the dialog was open.
  *
  * @returns a result message, or undefined if the plan was rejected or the user canceled
  */
 export async function planAndReload() {
-  let plan;
+  let confirmed;
+  for (;;) {
+    const plan = await loadPlan();
+    if (!plan) {
+      return undefined;
+    }
+    if (confirmed && confirmed.configHash === plan.configHash) {
+      const { outcome } = await post("api/v1/reload");
+      return `Reload result: ${formatCode(outcome)}.`;
+    }
+    const changed = (plan.virtualClusters ?? []).filter(({ change }) => change !== "unchanged");
+    if (changed.length === 0) {
+      return "The configuration file matches the running configuration.";
+    }
+    const outdated = confirmed && notice("warning", "The configuration file has changed. Review it again.");
+    if (!(await confirm("Reload the configuration?", "Reload", outdated, ...renderPlan(plan, changed)))) {
+      return undefined;
+    }
+    confirmed = plan;
+  }
+}
+
+/** Returns the result of a dry run, or undefined after showing why the configuration was rejected. */
+async function loadPlan() {
   try {
-    plan = await post("api/v1/reload?dryRun=true");
+    return await post("api/v1/reload?dryRun=true");
   } catch (error) {
     if (!error.body?.outcome) {
       throw error;
@@ -59,31 +90,27 @@ export async function planAndReload() {
     await showMessage("Cannot apply this configuration", element("p", {}, error.message), ...renderReload(error.body));
     return undefined;
   }
-  const changed = (plan.virtualClusters ?? []).filter(({ change }) => change !== "unchanged");
-  if (changed.length === 0) {
-    return "The configuration file matches the running configuration.";
-  }
-  const intent = element("p", {}, `Reloading ${plan.source} would make these changes. Nothing has been applied yet.`);
-  const impacts = changed
+}
+
+const renderPlan = (plan, changed) => [
+  element("p", {}, `Reloading ${plan.source} would make these changes. Nothing has been applied yet.`),
+  ...changed.map(({ name, impact }) => renderImpactWarning(impact, name)),
+  ...renderChanges(plan),
+  ...changed
     .filter(({ impact }) => impact?.clients?.length > 0)
     .sort((a, b) => closedConnections(b.impact) - closedConnections(a.impact))
-    .map(({ name, impact }) => renderImpact(impact, `Clients of ${name}`));
-  if (!(await confirm("Reload the configuration?", "Reload", intent, ...renderChanges(plan), ...impacts))) {
-    return undefined;
-  }
-  const result = await post("api/v1/reload");
-  return `Reload result: ${result.outcome}.`;
-}
+    .map(({ name, impact }) => renderImpact(impact, `Clients of ${name}`)),
+];
 
 const closedConnections = ({ connections }) => connections.reconnect + connections.disconnect;
 
 const renderReload = (reload) => [element("p", {}, ...renderHeadline(reload)), ...renderChanges(reload)];
 
 const renderHeadline = ({ outcome, at, trigger, source, durationMs }) => [
-  element("strong", { "data-outcome": outcome }, tag(outcome, SUCCESS_OUTCOMES.has(outcome) ? "good" : "error")),
+  element("strong", { "data-outcome": outcome }, tag(formatCode(outcome), SUCCESS_OUTCOMES.has(outcome) ? "good" : "error")),
   " ",
   timeElement(at),
-  muted(` · triggered by ${trigger} · from ${source} · ${formatDuration(durationMs)}`),
+  muted(` · triggered by ${formatCode(trigger)} · from ${source} · ${formatDuration(durationMs)}`),
 ];
 
 function renderChanges(reload) {
@@ -107,7 +134,7 @@ function renderChanges(reload) {
     changed.length > 0 &&
       table(
         "changes by virtual cluster",
-        ["virtual cluster", "change", "reason", "mode", "outcome", "duration", "connections"],
+        ["virtual cluster", "change", "reason", "method", "outcome", "duration", "connections"],
         changed.map(clusterRow),
       ),
     unchangedCount > 0 && element("p", { class: "muted" }, unchangedCount === 1 ? "1 virtual cluster is unchanged." : `${unchangedCount} virtual clusters are unchanged.`),
@@ -115,16 +142,14 @@ function renderChanges(reload) {
 }
 
 function clusterRow({ name, change, changedSections = [], message, reason, mode, outcome, succeeded, durationMs, connections = {} }) {
+  const { before, not_forwarded: notForwarded, unanswered, ...outcomes } = connections;
   return [
     name,
-    [change, changedSections.join(", ")].filter(Boolean).join(": "),
+    [formatCode(change), changedSections.join(", ")].filter(Boolean).join(": "),
     element("span", { class: succeeded === false ? "failure" : "" }, message ?? reason),
-    mode ?? "",
-    outcome,
+    MODE_LABELS[mode],
+    outcome && formatCode(outcome),
     durationMs === undefined ? "" : formatDuration(durationMs),
-    Object.entries(connections)
-      .filter(([, count]) => count > 0)
-      .map(([label, count]) => `${count} ${label}`)
-      .join(", "),
+    before > 0 ? describeClosedConnections(before, outcomes, notForwarded, unanswered) : "",
   ];
 }

@@ -45,6 +45,7 @@ const STAGE_LABELS = {
   not_running: "start",
   not_ready: "not ready",
   reconfigure: "config update",
+  combined: "broker and controller",
   active_controller: "active controller",
 };
 
@@ -227,6 +228,7 @@ function renderTiles(roll) {
   const doneCount = included.filter(({ status }) => status === "done").length;
   const doneBatches = batches.filter(({ status }) => status === "done").length;
   const blockedCount = new Set(blockers.map(({ nodeId }) => nodeId)).size;
+  const batchCount = batches.filter(({ status }) => status !== "blocked").length;
   const plannedCount = batches.filter(({ status }) => status === "planned").length;
   const progress = element("progress", { max: included.length || 1, value: doneCount, "aria-label": "Nodes done" });
   return element(
@@ -236,9 +238,14 @@ function renderTiles(roll) {
     tile(
       "batches",
       "Batches done",
-      String(doneBatches),
-      [plannedCount > 0 && `${plannedCount} planned`, blockedCount > 0 && `${pluralize(blockedCount, "node")} blocked`].filter(Boolean).join(", ") ||
-        "None planned",
+      batchCount > 0 ? `${doneBatches} of ${batchCount}` : "0",
+      [
+        batches.some(({ status }) => status === "active") && "1 in progress",
+        plannedCount > 0 && `${plannedCount} to follow`,
+        blockedCount > 0 && `${pluralize(blockedCount, "node")} blocked`,
+      ]
+        .filter(Boolean)
+        .join(", ") || "None left",
     ),
     tile("elapsed", "Elapsed", seconds(report.durationSeconds), `Started at ${formatTime(report.startedAt)}`),
     tile("time-left", "Time left", ...describeTimeLeft(roll)),

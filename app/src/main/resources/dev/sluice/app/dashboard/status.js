@@ -1,6 +1,6 @@
 // Describes the health of a virtual cluster and what needs an operator's attention.
 
-import { element, escapeControls, formatDuration, formatTime, notice, pluralize } from "./page.js";
+import { element, escapeControls, formatCode, formatCount, formatDuration, formatRanges, formatTime, notice, pluralize } from "./page.js";
 
 /** The same period as in `sluice status`. */
 const EXPIRY_WARNING_MS = 14 * 86_400_000;
@@ -13,6 +13,35 @@ const DRAIN_PURPOSE_LABELS = {
   removal: "Draining for removal",
   shutdown: "Draining for shutdown",
 };
+
+const CONNECTION_OUTCOME_LABELS = {
+  switched: "kept open",
+  quiesced: "closed cleanly",
+  rejected_then_quiesced: "closed after a retriable error",
+  closed_unread: "closed between requests",
+  forced: "force-closed at the timeout",
+  upstream_lost: "closed by the broker",
+  client_closed: "closed by the client",
+};
+
+/** Describes what a drain, reload or restart did to the connections, and then to their requests. */
+export function describeClosedConnections(count, outcomes, notForwarded, unanswered) {
+  const parts = Object.entries(outcomes)
+    .filter(([, each]) => each > 0)
+    .map(([outcome, each]) => `${formatCount(each)} ${CONNECTION_OUTCOME_LABELS[outcome] ?? formatCode(outcome)}`);
+  return [
+    `${pluralize(count, "connection")}${parts.length > 0 ? `: ${parts.join(", ")}` : ""}.`,
+    notForwarded > 0 && `Clients can safely resend ${pluralize(notForwarded, "request")} that Kafka did not receive.`,
+    unanswered > 0 && `Clients got no response to ${pluralize(unanswered, "request")} that Kafka may have processed.`,
+  ]
+    .filter(Boolean)
+    .join(" ");
+}
+
+export const describeState = ({ name, state }) => (state === "failed" ? `${name} has failed.` : `${name} is ${state}.`);
+
+export const describeRemovedApiRequests = ({ removedApiRequests }) =>
+  `Since the proxy started, clients have sent ${pluralize(removedApiRequests, "request")} in API versions that Kafka 4 removed (KIP-896).`;
 
 export const clusterLink = (name) => element("a", { href: `#/clusters/${name}` }, name);
 
@@ -50,7 +79,7 @@ export function findProblems(cluster) {
     add("warning", `Cannot discover the brokers: ${upstream.discoveryError}`);
   }
   if (unmappedNodeIds.length > 0) {
-    add("warning", `Clients cannot reach these brokers: ${unmappedNodeIds.join(", ")}. Increase nodePortCount or, if the gateway already has nodeIdRanges, add the IDs at their end.`);
+    add("warning", `Clients cannot reach these brokers: ${formatRanges(unmappedNodeIds)}. Increase nodePortCount or, if the gateway already has nodeIdRanges, add the IDs at their end.`);
   }
   for (const { name, tls } of gateways) {
     const expiry = tls?.certificate && certificateExpiry(tls.certificate);
@@ -68,7 +97,7 @@ export function renderDrain(cluster, maxBlockers = Infinity) {
   const { purpose, mode, deadline, initialConnections = 0, lateConnections = 0, remainingConnections = cluster.connections, blockedBy = [] } =
     cluster.drain;
   const seconds = Math.max(0, Math.round((Date.parse(deadline) - Date.now()) / 1000));
-  const label = purpose ? DRAIN_PURPOSE_LABELS[purpose] : `Draining the previous generation (${mode})`;
+  const label = purpose ? DRAIN_PURPOSE_LABELS[purpose] : mode === "in_place" ? "Switching connections to the new configuration" : "Closing the old connections";
   const total = initialConnections + lateConnections;
   const blockers = blockedBy.slice(0, maxBlockers).map(({ message }) => element("li", {}, `Waiting for ${escapeControls(message)}`));
   return element(

@@ -1,6 +1,6 @@
 // The parts that the tables of virtual clusters and clients share: sorting, paging and filter buttons.
 
-import { element, formatCount, muted } from "./page.js";
+import { byId, element, formatCount, muted } from "./page.js";
 
 /**
  * Renders column headers. A column has a title, and optionally a sort key and a class.
@@ -58,21 +58,24 @@ export class RowHold {
   #rows = [];
   #keyOf;
 
-  /** @param onRelease called when the pointer leaves the table */
+  /** @param onRelease called when the pointer leaves the table or a dialog closes */
   constructor(container, keyOf, onRelease) {
     this.#keyOf = keyOf;
-    container.addEventListener("pointerenter", () => (this.#pointing = true));
-    container.addEventListener("pointerleave", () => {
+    const release = () => {
       this.#pointing = false;
       onRelease();
-    });
+    };
+    // A closing dialog leaves the pointer over the table, which fires pointerenter although the user aims at nothing.
+    container.addEventListener("pointermove", () => (this.#pointing = true));
+    container.addEventListener("pointerleave", release);
+    byId("prompt").addEventListener("close", () => this.#pointing && release());
   }
 
   get held() {
     return this.#pointing && this.#rows.length > 0;
   }
 
-  /** Lets the rows move once, because the user asked for other rows. */
+  /** Lets the rows move once, because the user asked for other rows or none is left. */
   reset() {
     this.#rows = [];
   }

@@ -117,7 +117,7 @@ class DashboardAccessibilityTest {
     fixture.writeConfig("7s", fixture.basePort());
     tabTo("Plan a reload…");
     browser.press(HeadlessBrowser.Key.ENTER);
-    browser.awaitText("#prompt[open]", "A token is required.");
+    browser.awaitText("#prompt[open]", "Enter the token");
     awaitFocus("token");
     browser.type("let me in");
     browser.press(HeadlessBrowser.Key.ENTER);

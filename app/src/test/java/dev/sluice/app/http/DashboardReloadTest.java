@@ -37,9 +37,13 @@ class DashboardReloadTest {
   @Test
   void shouldShowPlannedAppliedRejectedAndFailedReloads() throws Exception {
     browser.awaitText("#reload-body", "No reloads since the proxy started.");
-    fixture.writeConfig("7s", fixture.basePort());
+    fixture.writeConfig("6s", fixture.basePort());
     planReload("Reload the configuration?");
-    assertThat(browser.text("#prompt-body tbody")).contains("orders", "drainTimeout", "in_place");
+    fixture.writeConfig("7s", fixture.basePort());
+    browser.click("#prompt-confirm");
+    browser.awaitText("#prompt[open]", "The configuration file has changed. Review it again.");
+    assertThat(browser.text("#prompt-body tbody"))
+        .contains("orders", "drainTimeout", "Keeps connections open");
     assertThat(browser.text("#prompt-body")).contains("1 virtual cluster is unchanged.");
     assertThat(generation()).as("generation after the dry run").isEqualTo("1");
     browser.screenshot(SCREENSHOT_DIR.resolve("reload-plan.png"));
@@ -63,7 +67,7 @@ class DashboardReloadTest {
       browser.awaitText("#reload-body strong", "failed");
     }
     assertThat(browser.text("#reload-body tbody"))
-        .contains("kept_old_config", "" + (fixture.basePort() + 4));
+        .contains("kept old config", "" + (fixture.basePort() + 4));
     assertThat(generation()).as("generation after the failed reload").isEqualTo("2");
     browser.awaitText("#reload-body summary", "applied");
     browser.click("#reload-body summary");
@@ -71,6 +75,13 @@ class DashboardReloadTest {
     browser.screenshot(SCREENSHOT_DIR.resolve("reloads.png"));
     browser.setColorScheme("dark");
     browser.screenshot(SCREENSHOT_DIR.resolve("reloads-dark.png"));
+
+    planReload("Reload the configuration?");
+    browser.click("#prompt-confirm");
+    browser.awaitText("#reload-body strong", "applied");
+    browser.click("[data-cluster=orders] a");
+    browser.awaitText("#path .path-hops", fixture.basePort() + "–" + (fixture.basePort() + 1));
+    browser.screenshot(SCREENSHOT_DIR.resolve("previous-ports.png"));
   }
 
   private void planReload(String title) throws Exception {

@@ -76,6 +76,8 @@ class DashboardRollTest {
       var firstBatch = runNextBatch(server);
       browser.awaitText(".roll-batch[data-status=active]", "Batch 1");
       assertThat(browser.text("[data-key=time-left]")).contains("No estimate yet");
+      assertThat(browser.text("[data-key=batches]"))
+          .contains("0 of " + browser.texts(".roll-batch").size(), "1 in progress");
       assertThat(browser.texts(".roll-rack h4 span:first-child"))
           .containsExactly("Controllers", "Rack <b>", "Rack zone-1", "Rack zone-2", "No rack");
       assertThat(browser.texts("[aria-label='Rack zone-1'] b"))

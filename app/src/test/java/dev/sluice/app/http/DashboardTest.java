@@ -81,7 +81,7 @@ class DashboardTest {
 
     browser.awaitText("[data-cluster=payments]", "failed");
     browser.awaitText("[data-cluster=payments] .notice", Integer.toString(basePort + 2));
-    browser.awaitText("#proxy", "partial");
+    browser.awaitText("#proxy", "1 of 2 serving");
     browser.awaitText("#live[data-live=yes]", "live");
     assertThat(browser.text("#clusters tbody"))
         .as("failed clusters are listed first")
@@ -93,11 +93,12 @@ class DashboardTest {
     browser.click("#prompt button[value=yes]");
 
     browser.awaitText("[data-cluster=payments] .badge", "serving");
-    browser.awaitText("#proxy", "serving");
+    browser.awaitText("#proxy[data-state=serving]", "serving");
     browser.awaitText("[data-cluster=payments] .column-upstream", "0 of 1 reachable");
     browser.click("[data-cluster=payments] a");
     browser.awaitText("#cluster:not([hidden]) #path", "connection refused");
     browser.awaitText("#history", "failed → initializing");
+    assertThat(browser.text("#history")).contains("The states of a").doesNotContain("_");
     assertThat(browser.text(".diagram .current")).isEqualTo("serving");
     assertThat(diagramTransitions()).containsExactlyInAnyOrderElementsOf(documentedTransitions());
     assertThat(browser.text("#live")).isEqualTo("live");

@@ -33,9 +33,17 @@ public sealed interface LifecycleEvent {
    * The reload is committed and the prepared generation should take over.
    *
    * @param deadline the time by which all connections must have left the previous generation
+   * @param restart whether a restart, rather than a reload, created the generation
    */
-  record SwitchRequested(int generation, SwitchMode mode, Fallback fallback, Instant deadline)
-      implements LifecycleEvent {}
+  record SwitchRequested(
+      int generation, SwitchMode mode, Fallback fallback, Instant deadline, boolean restart)
+      implements LifecycleEvent {
+
+    /** Creates the event for a reload. */
+    public SwitchRequested(int generation, SwitchMode mode, Fallback fallback, Instant deadline) {
+      this(generation, mode, fallback, deadline, false);
+    }
+  }
 
   /** An atomic reload was cancelled because another cluster could not be prepared. */
   record ReloadCancelled(int generation) implements LifecycleEvent {}

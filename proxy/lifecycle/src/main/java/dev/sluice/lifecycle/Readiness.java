@@ -114,8 +114,8 @@ public record Readiness(boolean ready, List<String> reasons) {
         ? Optional.empty()
         : Optional.of(
             snapshot.name()
-                + " is "
-                + snapshot.state().kind().label()
+                + " "
+                + snapshot.state().kind().verbPhrase()
                 + ": "
                 + snapshot.reason().message());
   }

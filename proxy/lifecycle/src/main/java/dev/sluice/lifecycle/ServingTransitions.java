@@ -120,14 +120,14 @@ final class ServingTransitions {
               state,
               request,
               reason(
-                  Code.SWITCHED_IN_PLACE,
+                  request.restart() ? Code.RESTARTED : Code.SWITCHED_IN_PLACE,
                   "Switching existing connections to generation " + next + "."));
       case HANDOVER ->
           takeOver(
               state,
               request,
               reason(
-                  Code.HANDED_OVER,
+                  request.restart() ? Code.RESTARTED : Code.HANDED_OVER,
                   "New connections use generation " + next + "; draining the old connections."));
       case DRAIN -> {
         var purpose = new DrainPurpose.Reload(next, request.fallback());

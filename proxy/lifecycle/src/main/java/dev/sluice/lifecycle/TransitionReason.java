@@ -24,6 +24,7 @@ public record TransitionReason(Code code, String message) {
     RELOAD_CANCELLED,
     SWITCHED_IN_PLACE,
     HANDED_OVER,
+    RESTARTED,
     OLD_CONNECTIONS_DRAINED,
     OLD_CONNECTIONS_FORCE_CLOSED,
     RELOAD_NEEDS_DRAIN,

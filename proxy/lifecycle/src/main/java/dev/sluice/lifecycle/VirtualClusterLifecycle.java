@@ -54,7 +54,7 @@ public record VirtualClusterLifecycle(
   public Update restart(Barrier barrier, Instant at) {
     if (!(state instanceof Stopped stopped)) {
       throw new IllegalStateException(
-          "Cannot start virtual cluster " + name + " because it is " + state.kind().label());
+          "Cannot start virtual cluster " + name + " because it " + state.kind().verbPhrase());
     }
     return start(
         name, barrier, at, Optional.of(new PreviousRun(since, stopped.stopReason(), reason)));

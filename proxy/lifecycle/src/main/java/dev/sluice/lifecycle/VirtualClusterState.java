@@ -49,6 +49,11 @@ public sealed interface VirtualClusterState {
     public String label() {
       return name().toLowerCase(Locale.ROOT);
     }
+
+    /** Returns the words that follow a subject, such as "is serving" or "has failed". */
+    public String verbPhrase() {
+      return (this == FAILED ? "has " : "is ") + label();
+    }
   }
 
   /**

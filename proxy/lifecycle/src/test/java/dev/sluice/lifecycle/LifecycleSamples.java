@@ -92,6 +92,10 @@ public final class LifecycleSamples {
     events.put("switch requested (in place)", switchRequested(SwitchMode.IN_PLACE));
     events.put("switch requested (handover)", switchRequested(SwitchMode.HANDOVER));
     events.put("switch requested (drain)", switchRequested(SwitchMode.DRAIN));
+    events.put(
+        "switch requested (restart)",
+        new LifecycleEvent.SwitchRequested(
+            3, SwitchMode.IN_PLACE, Fallback.ROLL_BACK, DEADLINE, true));
     events.put("reload cancelled (3)", new LifecycleEvent.ReloadCancelled(3));
     events.put("retry requested", new LifecycleEvent.RetryRequested());
     events.put("retry due", new LifecycleEvent.RetryDue(RETRY_TIME));

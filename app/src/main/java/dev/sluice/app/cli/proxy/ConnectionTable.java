@@ -5,10 +5,11 @@ import static dev.sluice.app.console.TableFormatter.untrusted;
 import dev.sluice.app.console.Plurals;
 import dev.sluice.app.console.TableFormatter;
 import dev.sluice.app.proxy.api.ConnectionJson;
+import java.math.BigDecimal;
+import java.math.MathContext;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.stream.Collectors;
 
@@ -25,9 +26,11 @@ final class ConnectionTable {
           "BROKER",
           "AGE",
           "IN FLIGHT",
-          "REQUESTS",
-          "RESPONSES",
+          "BYTES IN",
+          "BYTES OUT",
           "NOTES");
+
+  private static final List<String> BYTE_UNITS = List.of("B", "kB", "MB", "GB", "TB", "PB", "EB");
 
   private ConnectionTable() {}
 
@@ -103,12 +106,12 @@ final class ConnectionTable {
     return String.join("; ", notes);
   }
 
+  /** Uses decimal units and three significant digits, as the dashboard does. */
   private static String formatBytes(long bytes) {
-    if (bytes < 1024) {
-      return bytes + " B";
-    }
-    int exponent = (63 - Long.numberOfLeadingZeros(bytes)) / 10;
-    return String.format(
-        Locale.ROOT, "%.1f %ciB", bytes / Math.pow(1024, exponent), "KMGTPE".charAt(exponent - 1));
+    var rounded = new BigDecimal(bytes, new MathContext(3));
+    int exponent = (rounded.precision() - rounded.scale() - 1) / 3;
+    return rounded.movePointLeft(3 * exponent).stripTrailingZeros().toPlainString()
+        + " "
+        + BYTE_UNITS.get(exponent);
   }
 }

@@ -103,7 +103,7 @@ public final class ReloadTable {
 
   private static String summary(ReloadJson result, int affected, int total) {
     return "Reload "
-        + result.outcome()
+        + result.outcome().replace('_', ' ')
         + ": "
         + affected
         + " of "

@@ -58,6 +58,7 @@ final class StatusTable {
           lines.addAll(blockingConnections(cluster));
           lines.addAll(retiredPorts(cluster));
           lines.addAll(unmappedNodeWarnings(cluster));
+          lines.addAll(removedApiWarning(cluster));
           lines.addAll(TlsStatusFormatter.expiryWarnings(cluster, now));
         });
     return lines;
@@ -149,6 +150,16 @@ final class StatusTable {
               .formatted(cluster.name(), nodeId));
     }
     return warnings;
+  }
+
+  /** Omits the number of requests, so that {@code --watch} does not print every increase. */
+  private static List<String> removedApiWarning(VirtualClusterJson cluster) {
+    if (cluster.removedApiRequests() == 0) {
+      return List.of();
+    }
+    return List.of(
+        "%1$s: since the proxy started, clients have used API versions that Kafka 4.0 removed (KIP-896). List those that are connected with 'sluice connections %1$s --removed-api-versions'."
+            .formatted(cluster.name()));
   }
 
   private static String colorize(String state, String padded) {

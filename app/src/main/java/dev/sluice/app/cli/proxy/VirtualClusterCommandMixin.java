@@ -151,7 +151,12 @@ final class VirtualClusterCommandMixin {
   private void printResult(Operation operation, JsonNode response, Terminal terminal) {
     var status = parse(response);
     var state = status.state();
-    var message = name + " is " + state + ": " + status.reason().message();
+    var message =
+        name
+            + (state.equals("failed") ? " has " : " is ")
+            + state
+            + ": "
+            + status.reason().message();
     boolean succeeded =
         state.equals(operation.targetState()) && !operation.inProgress().test(status);
     if (output.format() != OutputOption.Format.table) {

@@ -57,7 +57,7 @@ final class ReloadErrorResponses {
             default ->
                 "The reload failed for these virtual clusters: "
                     + String.join(", ", failedClusterNames(report))
-                    + ". See virtualClusters for details.";
+                    + ".";
           };
     };
   }

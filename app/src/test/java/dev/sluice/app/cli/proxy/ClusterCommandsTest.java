@@ -84,7 +84,7 @@ class ClusterCommandsTest {
     responses.addAll(List.of(FAILED, INITIALIZING, cluster("failed", "port 9192 is in use")));
 
     assertThat(run("retry")).isEqualTo(ExitStatus.FAILURE);
-    assertThat(err.toString()).contains("orders is failed: port 9192 is in use");
+    assertThat(err.toString()).contains("orders has failed: port 9192 is in use");
   }
 
   @Test
@@ -151,7 +151,7 @@ class ClusterCommandsTest {
     assertThat(lines).hasSize(5).allMatch(line -> line.length() < 250);
     assertThat(lines.get(1).replaceAll(" +", " "))
         .isEqualTo(
-            "7 10.0.0.7:5000 - old - 2 1m1s 1 1.5 KiB 3.0 MiB closing; removed in Kafka 4.0: Fetch v3");
+            "7 10.0.0.7:5000 - old - 2 1m1s 1 1.54 kB 3.15 MB closing; removed in Kafka 4.0: Fetch v3");
     assertThat(lines.get(2)).contains(hostile + "xxx", "x...", "bootstrap");
     assertThat(lines.get(3))
         .isEqualTo("3 of 9 connections matched. Showing 1 to 2; use --offset 2 for more.");

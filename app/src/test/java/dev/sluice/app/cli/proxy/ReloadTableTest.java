@@ -26,7 +26,7 @@ class ReloadTableTest {
             VIRTUAL CLUSTER  CHANGE   OUTCOME          MODE      DURATION  REASON
             orders           changed  switched         in_place  12ms      Changed limits.
             payments         changed  kept_old_config  -         3ms       Port 9192 is in use.
-            Reload partially_applied: 2 of 3 virtual clusters affected, 412ms, from proxy.yaml.""");
+            Reload partially applied: 2 of 3 virtual clusters affected, 412ms, from proxy.yaml.""");
   }
 
   @Test

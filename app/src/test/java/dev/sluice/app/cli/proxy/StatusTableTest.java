@@ -41,6 +41,18 @@ class StatusTableTest {
   }
 
   @Test
+  void shouldWarnAboutRemovedApiVersions() throws Exception {
+    assertThat(
+            format(
+                """
+                {"name":"orders","state":"serving","since":"2026-01-01T00:00:00Z",
+                 "reason":{"message":"Accepting connections."},"removedApiRequests":3}"""))
+        .last()
+        .asString()
+        .contains("since the proxy started", "sluice connections orders --removed-api-versions");
+  }
+
+  @Test
   void shouldWarnAboutUnmappedBroker() throws Exception {
     assertThat(
             format(

@@ -246,7 +246,7 @@ class ManagementServerTest {
 
     var ready = get("/readyz");
     assertThat(ready.statusCode()).isEqualTo(503);
-    assertThat(json(ready).at("/reasons/0").asText()).startsWith("payments is failed: ");
+    assertThat(json(ready).at("/reasons/0").asText()).startsWith("payments has failed: ");
   }
 
   @Test

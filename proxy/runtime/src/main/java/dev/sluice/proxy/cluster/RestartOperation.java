@@ -53,7 +53,7 @@ public final class RestartOperation {
     if (!(state instanceof Serving)) {
       return Optional.of(
           CommandRejections.invalidState(
-              state, "Cannot restart a virtual cluster that is " + state.kind().label() + "."));
+              state, "Cannot restart a virtual cluster that " + state.kind().verbPhrase() + "."));
     }
     return state.isReloading()
         ? Optional.of(CommandRejections.reloadInProgress())
@@ -71,7 +71,7 @@ public final class RestartOperation {
     var deadline = clock.instant().plus(cluster.config().drainTimeout());
     return cluster.handle(
         new LifecycleEvent.SwitchRequested(
-            nextGeneration, mode.switchMode(), Fallback.ROLL_BACK, deadline));
+            nextGeneration, mode.switchMode(), Fallback.ROLL_BACK, deadline, /* restart= */ true));
   }
 
   private static boolean hasChange(VirtualClusterLifecycle lifecycle, GenerationChange change) {

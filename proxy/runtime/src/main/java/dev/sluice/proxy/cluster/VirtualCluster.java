@@ -196,6 +196,7 @@ public final class VirtualCluster {
         current.config,
         connectionCount(),
         metrics.inFlight(),
+        metrics.removedApiRequestCount(),
         drainManager.progress(),
         drainManager.lastReport(),
         generations.advertisedBrokers(current.lifecycle.generation()),
@@ -275,7 +276,7 @@ public final class VirtualCluster {
     if (!(before.state() instanceof VirtualClusterState.Stopped)) {
       return CommandRejections.invalidState(
           before.state(),
-          "Cannot start a virtual cluster that is " + before.state().kind().label() + ".");
+          "Cannot start a virtual cluster that " + before.state().kind().verbPhrase() + ".");
     }
     markStartedLater();
     var update = before.restart(barrier, network.clock().instant());

@@ -23,6 +23,8 @@ import java.util.SortedSet;
  * @param config the configuration of the current generation
  * @param connections the number of open client connections
  * @param requestsInFlight the number of requests whose responses have not been written
+ * @param removedApiRequests the number of requests in API versions that Kafka 4.0 removed (KIP-896)
+ *     since the proxy started
  * @param drain the progress of the active drain or generation switch
  * @param lastDrain the report of the last completed one
  * @param advertisedBrokers the addresses that clients are given for the known brokers, by gateway
@@ -44,6 +46,7 @@ public record VirtualClusterStatus(
     VirtualClusterConfig config,
     int connections,
     int requestsInFlight,
+    long removedApiRequests,
     Optional<DrainProgress> drain,
     Optional<DrainReport> lastDrain,
     Map<String, SortedMap<Integer, Endpoint>> advertisedBrokers,

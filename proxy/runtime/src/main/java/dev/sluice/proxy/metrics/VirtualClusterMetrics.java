@@ -153,6 +153,11 @@ public final class VirtualClusterMetrics {
     counter.increment();
   }
 
+  /** Returns the number of requests in all versions that Kafka 4.0 removed (KIP-896). */
+  public long removedApiRequestCount() {
+    return (long) removedApiRequests.values().stream().mapToDouble(Counter::count).sum();
+  }
+
   /** Records the time from reading a request to passing its response to the client channel. */
   public void recordLatency(short apiKey, long latencyNanos) {
     apiMetrics(apiKey).latency.record(latencyNanos, TimeUnit.NANOSECONDS);

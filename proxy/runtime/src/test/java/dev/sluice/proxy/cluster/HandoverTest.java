@@ -47,7 +47,7 @@ class HandoverTest {
       var result =
           ProxyOperations.awaitResult(
               proxy.proxy().restart(ProxyFixture.NAME, RestartMode.CLOSE_CONNECTIONS));
-      assertThat(result.reason().code()).isEqualTo(TransitionReason.Code.HANDED_OVER);
+      assertThat(result.reason().code()).isEqualTo(TransitionReason.Code.RESTARTED);
       assertThat(client.readToEnd()).isEmpty();
       client.disconnect();
       ProxyOperations.awaitReloadComplete(proxy);

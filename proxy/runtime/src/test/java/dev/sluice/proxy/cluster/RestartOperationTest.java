@@ -32,7 +32,7 @@ class RestartOperationTest {
       var result =
           ProxyOperations.awaitResult(
               proxy.proxy().restart(ProxyFixture.NAME, RestartMode.KEEP_CONNECTIONS));
-      assertThat(result.reason().code()).isEqualTo(TransitionReason.Code.SWITCHED_IN_PLACE);
+      assertThat(result.reason().code()).isEqualTo(TransitionReason.Code.RESTARTED);
       ProxyOperations.awaitReloadComplete(proxy);
       InPlaceSwitchTest.assertRoundTrip(client, 2);
       assertThat(broker.connectionCount()).isEqualTo(2);

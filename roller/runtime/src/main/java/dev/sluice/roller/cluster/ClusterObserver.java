@@ -271,11 +271,7 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     Observed<Map<Integer, Node>> registeredBrokers = brokers.await();
     Observed<Map<Integer, Node>> registeredControllers = controllers.await();
     if (registeredBrokers instanceof Known<Map<Integer, Node>>(var brokersById, _)) {
-      nodesWithRacks.replaceAll(
-          node -> {
-            Node broker = brokersById.get(node.id());
-            return broker == null ? node : node.withRack(Optional.ofNullable(broker.rack()));
-          });
+      nodesWithRacks.replaceAll(node -> withReportedRack(node, brokersById));
     }
     listenerProbe.addDiscoveredAddresses(registeredBrokers, registeredControllers);
     pendingProbes.replaceAll(
@@ -574,6 +570,14 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
                 ? "the process is stopping or starting, but Kafka responds"
                 : "the process is reported as not running, but Kafka responds; if this persists, check the unit name or status command")
         : platform;
+  }
+
+  /** Keeps the last known rack of a fenced broker, which Kafka does not describe before 4.0. */
+  static RollNode withReportedRack(RollNode node, Map<Integer, Node> brokers) {
+    Node broker = brokers.get(node.id());
+    return broker == null || (broker.isFenced() && !broker.hasRack())
+        ? node
+        : node.withRack(Optional.ofNullable(broker.rack()));
   }
 
   /** Treats an unregistered broker as fenced, because it serves no partitions either. */

@@ -67,6 +67,16 @@ class ClusterObserverRolesTest {
   }
 
   @Test
+  void shouldKeepRackOnlyWhileBrokerIsFenced() {
+    var node = COMBINED.withRack(Optional.of("zone-1"));
+
+    assertThat(ClusterObserver.withReportedRack(node, Map.of(3, new Node(3, "", -1, null, true))))
+        .isEqualTo(node);
+    assertThat(ClusterObserver.withReportedRack(node, Map.of(3, new Node(3, "kafka-3", 9092))))
+        .isEqualTo(COMBINED);
+  }
+
+  @Test
   void shouldDistrustStoppedStatusOfRespondingNode() {
     var stopped =
         Observed.known(

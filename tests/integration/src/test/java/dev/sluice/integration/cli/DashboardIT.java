@@ -97,6 +97,7 @@ class DashboardIT {
     browser.click("[data-cluster=orders] a");
     browser.awaitText("#cluster:not([hidden]) #history", "Last drain");
     browser.awaitText("#history", "draining → stopped");
+    assertThat(browser.text(".last-drain")).contains("closed").doesNotContain("_", "quiesced");
     browser.screenshot(SCREENSHOTS_DIR.resolve("stopped-details.png"));
     browser.click("#breadcrumb a");
   }
@@ -107,21 +108,21 @@ class DashboardIT {
       clickAndConfirm("orders", "start");
       browser.awaitText("[data-cluster=orders] .badge", "failed");
       browser.awaitText("[data-cluster=orders] .notice", "Cannot listen: port " + port);
-      browser.awaitText("#proxy", "partial");
+      browser.awaitText("#proxy", "1 of 2 serving");
     }
     clickAndConfirm("orders", "retry");
     browser.awaitText("[data-cluster=orders] .badge", "serving");
-    browser.awaitText("#proxy", "serving");
+    browser.awaitText("#proxy[data-state=serving]", "serving");
   }
 
   private void verifyReloads(RollTestHarness harness) throws Exception {
     writeConfig(harness, "15s", port + PAYMENTS_PORT_OFFSET);
     planAndApplyReload("drainTimeout", "applied");
-    assertThat(browser.text("#reload-body tbody")).contains("in_place", "switched");
+    assertThat(browser.text("#reload-body tbody")).contains("Keeps connections open", "switched");
     try (var _ = new ServerSocket(port + 4, 1, InetAddress.getLoopbackAddress())) {
       writeConfig(harness, "15s", port + 4);
       planAndApplyReload("gateways", "failed");
-      assertThat(browser.text("#reload-body tbody")).contains("kept_old_config", "" + (port + 4));
+      assertThat(browser.text("#reload-body tbody")).contains("kept old config", "" + (port + 4));
       browser.awaitText("#reload-body summary", "applied");
       browser.screenshot(SCREENSHOTS_DIR.resolve("reload-failed.png"));
     }

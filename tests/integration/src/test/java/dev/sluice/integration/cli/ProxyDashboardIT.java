@@ -79,6 +79,10 @@ class ProxyDashboardIT {
 
     browser.awaitPage("http://127.0.0.1:" + gatewayPort(4) + "/");
     browser.awaitText("#prompt[open]", "Management token required");
+    assertThat(browser.text("#prompt")).doesNotContain("rejected", "invalid");
+    browser.type("wrong");
+    browser.press(HeadlessBrowser.Key.ENTER);
+    browser.awaitText("#prompt[open]", "The token was rejected.");
     browser.type(TOKEN);
     browser.press(HeadlessBrowser.Key.ENTER);
     browser.awaitText("#counts", "2 serving");
@@ -184,7 +188,12 @@ class ProxyDashboardIT {
 
       browser.awaitText("#toast", " connections.");
       sendApiVersions(anonymous, "anonymous");
+      browser.pointAt("#clients");
     }
+
+    browser.evaluate("document.dispatchEvent(new Event('visibilitychange'))");
+    browser.awaitText("#clients", "No clients are connected.");
+    browser.pointAt("h1");
   }
 
   @Test
@@ -205,6 +214,11 @@ class ProxyDashboardIT {
       browser.click("#clients-toggles button");
       awaitClientIds("legacy");
     }
+
+    openOverview();
+    browser.awaitText("#counts", "1 not ready for Kafka 4");
+    assertThat(browser.text("[data-cluster=orders]")).contains("not ready for Kafka 4");
+    saveScreenshots("overview-removed-apis");
   }
 
   @Test
@@ -236,6 +250,15 @@ class ProxyDashboardIT {
       assertThat(browser.evaluate("getSelection().toString()").asText()).isEqualTo("worker-11");
       browser.press(HeadlessBrowser.Key.ENTER);
       browser.awaitText("#prompt[open]", "worker-11");
+      // After a restart of the proxy, the same ID would belong to another address.
+      rewriteNextResponse("limit=1000", "body.connections.forEach(each => each.address += '0')");
+      browser.click("#prompt-confirm");
+      browser.awaitText("#toast", "is already closed.");
+      sendApiVersions(sockets.get(1), "worker-11");
+      awaitClientIds("worker-12", "worker-11", "worker-10");
+
+      browser.click("#clients tbody tr:nth-child(2) [data-action=close]");
+      browser.awaitText("#prompt[open]", "worker-11");
       browser.click("#prompt-confirm");
       assertThat(sockets.get(1).getInputStream().read()).isEqualTo(-1);
       sendApiVersions(sockets.get(0), "worker-10");
@@ -252,7 +275,11 @@ class ProxyDashboardIT {
   void shouldPreviewImpactAndMarkRestartInCharts() throws Exception {
     try (var client = connect(gatewayPort(0), HOSTILE_CLIENT_ID)) {
       writeConfig("[ prefix ]");
+      rewriteNextResponse(
+          "dryRun",
+          "body.virtualClusters.find(each => each.impact).impact.warning = 'No response.'");
       browser.click("#reload-plan");
+      browser.awaitText("#prompt[open] .notice", "Warning for orders: No response.");
       browser.awaitText("#prompt[open] .impact", "Clients of orders");
       assertThat(effectOn("checkout")).contains("reconnect");
       saveScreenshots("reload-dialog");
@@ -269,14 +296,32 @@ class ProxyDashboardIT {
       browser.click("#prompt-cancel");
       sendApiVersions(client, "still-connected");
 
+      rewriteNextResponse("dryRun", "body.warning = 'No response.'");
       browser.click("#cluster-header [data-action=restart]");
-      browser.awaitText("#prompt[open]", "Restart orders?");
+      browser.awaitText("#prompt[open] .notice", "Warning: No response.");
       assertThat(effectOn("checkout")).contains("keep");
       browser.click("#prompt-confirm");
-      browser.awaitText("#markers", "reload");
+      browser.awaitText("#markers", "restart");
       assertThat(browser.texts("#charts canvas")).hasSize(4);
       sendApiVersions(client, "still-connected");
     }
+  }
+
+  /** Runs a script on the {@code body} of the next response whose URL contains the given text. */
+  private void rewriteNextResponse(String urlPart, String script) throws Exception {
+    browser.evaluate(
+        """
+        {
+          const plainFetch = window.fetch;
+          window.fetch = async (path, init) => {
+            if (!path.includes('%s')) return plainFetch(path, init);
+            window.fetch = plainFetch;
+            const body = await (await plainFetch(path, init)).json();
+            %s;
+            return Response.json(body);
+          };
+        }"""
+            .formatted(urlPart, script));
   }
 
   private void openCluster(String name) throws Exception {
@@ -315,13 +360,17 @@ class ProxyDashboardIT {
 
   /** Also checks that nothing is wider than a desktop or a phone screen. */
   private void saveScreenshots(String name) throws Exception {
-    for (int width : List.of(390, 1440)) {
-      browser.resize(width, width == 390 ? 3000 : 1500);
-      browser.setColorScheme(width == 390 ? "dark" : "light");
+    for (int width : List.of(375, 1440)) {
+      browser.resize(width, width == 375 ? 3000 : 1500);
+      browser.setColorScheme(width == 375 ? "dark" : "light");
       browser.screenshot(Path.of("target", "screenshots", name + "-" + width + ".png"));
       assertThat(browser.evaluate("document.documentElement.scrollWidth").asInt())
           .as(name)
           .isLessThanOrEqualTo(width);
+      var clipped =
+          browser.evaluate(
+              "[...document.querySelectorAll('.impact .table-scroll')].some(each => each.scrollWidth > each.clientWidth)");
+      assertThat(clipped.asBoolean()).as("the table of clients in %s is clipped", name).isFalse();
     }
   }
 

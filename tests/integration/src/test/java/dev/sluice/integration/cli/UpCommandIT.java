@@ -29,6 +29,7 @@ class UpCommandIT {
       up.awaitOutput("Press Ctrl-C to stop.");
       var managementUrl = up.managementUrl();
 
+      assertThat(up.output()).contains("--management-port 9191", "roll at http://127.0.0.1:9191");
       assertThat(runSluice("status", "--management-url", managementUrl))
           .contains("orders    serving", "payments  serving");
       assertThat(runSluice("reload", "--management-url", managementUrl))
