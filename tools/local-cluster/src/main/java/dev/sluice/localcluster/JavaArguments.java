@@ -5,7 +5,6 @@ import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -73,15 +72,15 @@ final class JavaArguments {
   }
 
   private static List<String> classpathArguments(KafkaClasspath classpath) {
-    // The JVM cannot archive the classes of a JAR that follows a directory.
+    var archiveDir = System.getProperty(CLASS_DATA_DIR_PROPERTY);
+    boolean archived = archiveDir != null && !Files.isDirectory(moduleLocation());
+    // The JVM writes no archive if it has loaded a class from a directory, such as a test's.
     var path =
-        Stream.concat(
-                Stream.of(moduleLocation()),
-                classpath.entries().stream().sorted(Comparator.comparing(Files::isDirectory)))
+        Stream.concat(Stream.of(moduleLocation()), classpath.entries().stream())
+            .filter(entry -> !archived || !Files.isDirectory(entry))
             .map(Path::toString)
             .collect(Collectors.joining(File.pathSeparator));
-    var archiveDir = System.getProperty(CLASS_DATA_DIR_PROPERTY);
-    if (archiveDir == null || Files.isDirectory(moduleLocation())) {
+    if (!archived) {
       return List.of("--class-path", path);
     }
     return List.of(
