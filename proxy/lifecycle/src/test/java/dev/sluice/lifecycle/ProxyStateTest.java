@@ -72,7 +72,7 @@ class ProxyStateTest {
   @Test
   void shouldReportWhyClusterIsNotReady() {
     assertThat(readiness(Policy.ALL, NOW, "serving", "failed (exhausted)").reasons())
-        .containsExactly("failed (exhausted) is failed: Because.");
+        .containsExactly("failed (exhausted) has failed: Because.");
   }
 
   @Test

@@ -60,6 +60,17 @@ class ReloadTransitionsTest {
   }
 
   @Test
+  void shouldTakeOverInTheSameWayForRestart() {
+    tester
+        .when(
+            "serving (next is ready)",
+            new SwitchRequested(3, SwitchMode.IN_PLACE, Fallback.ROLL_BACK, DEADLINE, true))
+        .assertState(
+            new Serving(3, new GenerationChange.Retiring(2, SwitchMode.IN_PLACE, DEADLINE)))
+        .assertActions(new TakeOver(2, 3, SwitchMode.IN_PLACE, DEADLINE));
+  }
+
+  @Test
   void shouldDrainWhenSwitchModeIsDrain() {
     tester
         .when("serving (next is ready)", switchRequested(SwitchMode.DRAIN))

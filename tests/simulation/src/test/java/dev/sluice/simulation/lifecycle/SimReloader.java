@@ -103,7 +103,8 @@ final class SimReloader {
         target.generation,
         simulation.random().oneOf(MODES),
         simulation.random().oneOf(FALLBACKS),
-        simulation.drainDeadline());
+        simulation.drainDeadline(),
+        /* restart= */ target.generation % 3 == 0);
   }
 
   private static boolean isPreparing(Target target) {
