@@ -109,7 +109,7 @@ class ManagementAuthorizerTest {
     try (var browser = HeadlessBrowser.startFor(getClass(), directory)) {
       browser.open(url() + "/");
       for (var token : List.of("wrong", "test-token")) {
-        browser.awaitText("#prompt[open]", "bearer token");
+        browser.awaitText("#prompt[open]", "Enter the token");
         browser.type(token);
         browser.press(HeadlessBrowser.Key.ENTER);
       }

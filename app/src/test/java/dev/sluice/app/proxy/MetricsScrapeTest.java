@@ -56,8 +56,8 @@ class MetricsScrapeTest {
   private static final int IGNORED_CORRELATION_ID = 99;
 
   /**
-   * Metrics that need TLS, requests during a drain or a running virtual cluster. The proxy module's
-   * tests, ManagementTlsTest and UpstreamReadinessTest cover them.
+   * Metrics that need TLS, old clients, requests during a drain or a running virtual cluster. The
+   * proxy module's tests, ManagementTlsTest and UpstreamReadinessTest cover them.
    */
   private static final Set<String> TESTED_ELSEWHERE =
       Set.of(
@@ -65,6 +65,7 @@ class MetricsScrapeTest {
           "sluice_drain_not_forwarded_requests_total",
           "sluice_drain_early_responses_total",
           "sluice_gateway_broker_port",
+          "sluice_removed_api_requests_total",
           "sluice_upstream_broker_reachable",
           "sluice_upstream_broker_last_response_timestamp_seconds",
           "sluice_gateway_certificate_expiration_timestamp_seconds",
