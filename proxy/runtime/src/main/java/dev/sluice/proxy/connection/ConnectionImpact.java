@@ -7,7 +7,8 @@ package dev.sluice.proxy.connection;
  */
 public record ConnectionImpact(Effect effect, String reason) {
 
-  static final ConnectionImpact KEPT = new ConnectionImpact(Effect.KEEP, "switched in place");
+  static final ConnectionImpact KEPT =
+      new ConnectionImpact(Effect.KEEP, "no new connection is needed");
 
   /** The possible effects, from the most disruptive to the least. */
   public enum Effect {
