@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.lifecycle.quiesce.QuiesceReport;
 import dev.sluice.protocol.Endpoint;
+import dev.sluice.protocol.RemovedApiVersion;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.StubBroker;
@@ -54,6 +55,7 @@ class VirtualClusterMetricsTest {
     var metrics = new VirtualClusterMetrics(registry, "one", () -> 0, () -> LimitsConfig.DEFAULT);
     metrics.recordRequest(ApiKeys.FETCH.id, 100);
     metrics.recordLatency(ApiKeys.FETCH.id, 5);
+    metrics.recordRemovedApiRequest(new RemovedApiVersion("Fetch", 3, 4));
     for (var outcome : QuiesceOutcome.values()) {
       metrics.recordQuiesced(quiesceReport(outcome));
     }
