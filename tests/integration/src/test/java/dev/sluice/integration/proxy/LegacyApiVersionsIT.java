@@ -142,6 +142,7 @@ class LegacyApiVersionsIT {
   }
 
   @Test
+  @Tag("acceptance") // Only that profile provides Kafka 4.0.
   void shouldFlagExactlyTheVersionsThatKafka40RemovedFromItsMessageSpecs() throws Exception {
     var before = specs(KafkaVersion.V3_9);
     var after = specs(KafkaVersion.V4_0);
