@@ -50,15 +50,18 @@ class ReloadTriggersIT {
     var file = writeConfig(dir.resolve("proxy.yaml"), 1, false);
     try (var proxy = startProxy(file)) {
       writeConfig(file, 2, false);
-      var dryRun =
-          runSluice(
+      try (var dryRun =
+          SluiceProcess.start(
               "reload",
               "--dry-run",
               "--management-url",
               managementUrl(),
               "--token-file",
-              tokenFile());
-      assertThat(dryRun).contains("orders", "changed", "Reload planned");
+              tokenFile())) {
+        assertThat(dryRun.awaitExit()).as("the broker is silent").isOne();
+        assertThat(dryRun.output())
+            .contains("orders", "changed", "No bootstrap server responds", "Reload planned");
+      }
       assertThat(generation()).isEqualTo(1);
 
       assertThat(
