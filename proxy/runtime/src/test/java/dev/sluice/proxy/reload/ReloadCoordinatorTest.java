@@ -71,6 +71,7 @@ class ReloadCoordinatorTest {
     assertThat(VirtualClusterConfig.class.getRecordComponents())
         .as("new components must be added to ConfigFingerprinter")
         .extracting(java.lang.reflect.RecordComponent::getName)
+        .filteredOn(name -> !name.equals("source")) // Only displayed, so a change needs no reload.
         .containsExactly(
             "name",
             "drain",
