@@ -2,6 +2,7 @@ package dev.sluice.protocol.rewrite;
 
 import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.protocol.Endpoint;
+import dev.sluice.protocol.FrameValidator;
 import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.protocol.MessageCodec;
 import dev.sluice.protocol.MetadataProbeCodec;
@@ -11,9 +12,12 @@ import java.util.HashMap;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +31,15 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe if the address mapping and the listener are.
  */
 public final class BrokerAddressRewriter {
+
+  /**
+   * The size above which only the broker list of a Metadata response is parsed. The list must end
+   * within these bytes, which is enough for thousands of brokers.
+   */
+  public static final int MAX_BROKER_LIST_BYTES = 256 * 1024;
+
+  private static final short METADATA_THROTTLE_VERSION = 3;
+  private static final short METADATA_FLEXIBLE_VERSION = 9;
 
   /** The endpoint type that denotes brokers rather than controllers (KIP-919). */
   private static final byte BROKER_ENDPOINT_TYPE = 1;
@@ -59,6 +72,9 @@ public final class BrokerAddressRewriter {
       throws MalformedFrameException {
     return switch (ApiKeys.forId(key)) {
       case METADATA -> {
+        if (body.readableBytes() > MAX_BROKER_LIST_BYTES) {
+          yield rewriteLargeMetadata(version, body, 0, allocator);
+        }
         var message = new MetadataResponseData();
         yield rewrite(version, body, message, () -> rewriteMetadata(message), allocator);
       }
@@ -87,6 +103,74 @@ public final class BrokerAddressRewriter {
     var header = MessageCodec.decodeResponse(body, headerVersion, message, version);
     mutation.run();
     return MessageCodec.encodeResponse(header, headerVersion, message, version, allocator);
+  }
+
+  /**
+   * Rewrites the broker list of a Metadata response. The topics that follow it contain no
+   * addresses, so they are not parsed, and the caller may stream those that it has not received
+   * yet.
+   *
+   * @param start at least the first {@link #MAX_BROKER_LIST_BYTES} of the response, without the
+   *     length prefix; neither modified nor released
+   * @param pendingBytes the number of bytes of the response that follow {@code start}
+   * @return the replacement for the length prefix and {@code start}, which the caller releases
+   * @throws MalformedFrameException if {@code start} does not contain a valid broker list
+   */
+  public ByteBuf rewriteLargeMetadata(
+      short version, ByteBuf start, int pendingBytes, ByteBufAllocator allocator)
+      throws MalformedFrameException {
+    short key = ApiKeys.METADATA.id;
+    short headerVersion = ApiRegistry.responseHeaderVersion(key, version);
+    var in = new ByteBufferAccessor(start.nioBuffer(start.readerIndex(), MAX_BROKER_LIST_BYTES));
+    var header = new ResponseHeaderData();
+    var message = new MetadataResponseData();
+    try {
+      header.read(in, headerVersion);
+      readBrokerList(in, version, message);
+    } catch (RuntimeException e) {
+      throw new MalformedFrameException(
+          key,
+          version,
+          "cannot parse the broker list in the first " + MAX_BROKER_LIST_BYTES + " bytes",
+          e);
+    }
+    int listEnd = MAX_BROKER_LIST_BYTES - in.remaining();
+    int unchangedBytes = start.readableBytes() - listEnd;
+    rewriteMetadata(message);
+
+    var encoded = MessageCodec.encodeResponse(header, headerVersion, message, version, allocator);
+    try {
+      int encodedBytes = encoded.readableBytes() - bytesAfterBrokerList(version);
+      return allocator
+          .buffer(encodedBytes + unchangedBytes)
+          .writeBytes(encoded, encodedBytes)
+          .writeBytes(start, start.readerIndex() + listEnd, unchangedBytes)
+          .setInt(0, encodedBytes - FrameValidator.LENGTH_BYTES + unchangedBytes + pendingBytes);
+    } finally {
+      encoded.release();
+    }
+  }
+
+  /** Reads the fields up to and including the brokers. */
+  private static void readBrokerList(
+      ByteBufferAccessor in, short version, MetadataResponseData message) {
+    if (version >= METADATA_THROTTLE_VERSION) {
+      message.setThrottleTimeMs(in.readInt());
+    }
+    int count = version >= METADATA_FLEXIBLE_VERSION ? in.readUnsignedVarint() - 1 : in.readInt();
+    if (count < 0) {
+      throw new IllegalArgumentException("Invalid broker count " + count);
+    }
+    for (int i = 0; i < count; i++) {
+      message.brokers().add(new MetadataResponseData.MetadataResponseBroker(in, version));
+    }
+  }
+
+  /** Returns the encoded size of the fields after the brokers when they have default values. */
+  private static int bytesAfterBrokerList(short version) {
+    return new MetadataResponseData().size(new ObjectSerializationCache(), version)
+        - (version >= METADATA_THROTTLE_VERSION ? Integer.BYTES : 0)
+        - (version >= METADATA_FLEXIBLE_VERSION ? Byte.BYTES : Integer.BYTES);
   }
 
   private void rewriteMetadata(MetadataResponseData message) {

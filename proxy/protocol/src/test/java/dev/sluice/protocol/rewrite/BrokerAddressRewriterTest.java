@@ -11,6 +11,7 @@ import dev.sluice.protocol.ReferenceCodec;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
@@ -55,6 +56,39 @@ class BrokerAddressRewriterTest {
     }
     assertThat(reportedAddresses)
         .contains("0 there0:7000 rack0", "1 there1:7001 null", "2 there2:7002 rack2");
+  }
+
+  @Test
+  void shouldRewriteOnlyBrokerAddressesInLargeMetadata() throws MalformedFrameException {
+    for (var version : versions(ApiKeys.METADATA)) {
+      var original = withManyTopics(metadata(version, 0, UNMAPPED_NODE_ID, 1));
+      var expected = original.duplicate();
+      expected.brokers().removeIf(broker -> broker.nodeId() == UNMAPPED_NODE_ID);
+      expected
+          .brokers()
+          .forEach(
+              broker -> broker.setHost("here" + broker.nodeId()).setPort(9000 + broker.nodeId()));
+      assertThat(rewrite(ApiKeys.METADATA, version, original))
+          .as("v%s", version)
+          .isEqualTo(expected);
+    }
+    assertThat(reportedAddresses).contains("0 there0:7000 rack0", "99 there99:7099 null");
+  }
+
+  @Test
+  void shouldRejectOversizedBrokerList() {
+    var original = metadata((short) 12, IntStream.range(0, 20_000).toArray());
+    assertThatThrownBy(() -> rewrite(ApiKeys.METADATA, (short) 12, original))
+        .isInstanceOf(MalformedFrameException.class)
+        .hasMessageContaining("cannot parse the broker list in the first 262144 bytes");
+    assertThat(reportedAddresses).isEmpty();
+  }
+
+  private static MetadataResponseData withManyTopics(MetadataResponseData message) {
+    for (int i = 0; i < BrokerAddressRewriter.MAX_BROKER_LIST_BYTES / 200; i++) {
+      message.topics().add(new MetadataResponseTopic().setName("t".repeat(200) + i));
+    }
+    return message;
   }
 
   @Test

@@ -4,19 +4,24 @@ import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.protocol.DecodeMode;
 import dev.sluice.protocol.FrameValidator;
 import dev.sluice.protocol.MalformedFrameException;
+import dev.sluice.protocol.MessageCodec;
 import dev.sluice.protocol.rewrite.ApiVersionsRewriter;
+import dev.sluice.protocol.rewrite.BrokerAddressRewriter;
 import dev.sluice.protocol.rewrite.NodeEndpointsRewriter;
 import dev.sluice.protocol.rewrite.ThrottleTimeWriter;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.memory.MemoryPurpose;
+import dev.sluice.proxy.net.LimitedRecvByteBufAllocator;
 import io.netty.buffer.ByteBuf;
 import java.util.Objects;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the response frame that is being read from a broker. The matching request determines
  * whether the frame is streamed unchanged, streamed with its trailing endpoints rewritten, buffered
- * for rewriting or filters, or dropped.
+ * for rewriting or filters, or dropped. A large Metadata response is buffered only until its broker
+ * list can be rewritten.
  *
  * <p>One instance is reused for all responses of an upstream connection. Not thread-safe; use only
  * on the connection's event loop.
@@ -26,7 +31,9 @@ final class ResponseFrameReader {
   /** The size of the length prefix and correlation ID, which are needed to start a frame. */
   static final int HEADER_BYTES = FrameValidator.LENGTH_BYTES + FrameValidator.MIN_RESPONSE_BYTES;
 
-  private static final int INITIAL_BUFFER_BYTES = 64 * 1024;
+  /** The bytes of a Metadata frame that are buffered before the rest is streamed. */
+  private static final int METADATA_START_BYTES =
+      FrameValidator.LENGTH_BYTES + BrokerAddressRewriter.MAX_BROKER_LIST_BYTES;
 
   private static final long NONE = -1;
 
@@ -125,7 +132,14 @@ final class ResponseFrameReader {
           MemoryPurpose.RESPONSE, FrameMemory.decodedSize(nextApiKey, frameBytes));
     }
     return ApiRegistry.responseDecodeMode(nextApiKey, nextVersion) != DecodeMode.DECODED
-        || memory.tryReserve(MemoryPurpose.RESPONSE, frameBytes);
+        || memory.tryReserve(MemoryPurpose.RESPONSE, bufferedBytes(nextApiKey, frameBytes));
+  }
+
+  /** Returns the most bytes that are buffered in order to rewrite an unfiltered frame. */
+  private static long bufferedBytes(short apiKey, long frameBytes) {
+    return apiKey == ApiKeys.METADATA.id
+        ? Math.min(frameBytes, METADATA_START_BYTES + LimitedRecvByteBufAllocator.MAX_READ_BYTES)
+        : frameBytes;
   }
 
   private boolean isValidHeader(ByteBuf in, int index) {
@@ -163,7 +177,7 @@ final class ResponseFrameReader {
     }
     switch (decodeMode) {
       case OPAQUE -> {}
-      case DECODED -> buffer = allocateBuffer((int) Math.min(remainingBytes, INITIAL_BUFFER_BYTES));
+      case DECODED -> buffer = allocateBuffer((int) Math.min(remainingBytes, METADATA_START_BYTES));
       case SCANNED -> startScan(in, index, bodyBytes);
     }
     return true;
@@ -268,6 +282,31 @@ final class ResponseFrameReader {
     if (throttleWriter != null && !throttleWriter.isComplete()) {
       throttleWriter.feed(in, from, to);
     }
+  }
+
+  /**
+   * Forwards the buffered start of an incomplete Metadata response once it must contain the broker
+   * list, and streams the rest. All preceding responses must have been forwarded.
+   */
+  void maybeStartStreaming() throws MalformedFrameException {
+    var start = buffer;
+    if (start == null
+        || filtered
+        || apiKey != ApiKeys.METADATA.id
+        || start.readableBytes() < METADATA_START_BYTES) {
+      return;
+    }
+    var rewritten =
+        state
+            .context()
+            .newAddressRewriter(state.gateway())
+            .rewriteLargeMetadata(
+                version, MessageCodec.stripLength(start), (int) remainingBytes, start.alloc());
+    buffer = null;
+    start.release();
+    decodeMode = DecodeMode.OPAQUE;
+    memory.holdUntilResponded(position, rewritten.readableBytes());
+    forward(rewritten);
   }
 
   /** Completes the frame and forwards any withheld or rewritten bytes. */

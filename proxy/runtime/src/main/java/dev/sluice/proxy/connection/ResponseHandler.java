@@ -208,6 +208,8 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
         index += length;
         if (frameReader.remainingBytes() == 0) {
           frameReader.completeFrame();
+        } else {
+          frameReader.maybeStartStreaming();
         }
       }
       if (isBlocked()) {

@@ -99,7 +99,10 @@ public record SharedConnectionContext(
             key -> filters.filterRequiringDecoding(key).isPresent(),
             client.isLibrdkafka(),
             frame.alloc())
-        : new BrokerAddressRewriter(gateway::advertisedAddress, upstream.addressListener())
-            .rewrite(apiKey, version, body, frame.alloc());
+        : newAddressRewriter(gateway).rewrite(apiKey, version, body, frame.alloc());
+  }
+
+  BrokerAddressRewriter newAddressRewriter(NodeAddressMapping gateway) {
+    return new BrokerAddressRewriter(gateway::advertisedAddress, upstream.addressListener());
   }
 }

@@ -21,16 +21,21 @@ import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
 import org.apache.kafka.common.message.FetchResponseData.NodeEndpoint;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that broker addresses never reach clients and that node ports route to their brokers. */
 class AddressRewritingTest {
 
   private static final int FETCH_VERSION = 17;
+  private static final short METADATA_VERSION = 12;
   private static final long PAUSE_NANOS = 500_000;
   private static final String BROKER_HOST = "kafka-1.upstream.internal";
 
@@ -85,6 +90,76 @@ class AddressRewritingTest {
               KafkaFrames.responseBody(ApiKeys.FETCH, FETCH_VERSION, bytes), (short) FETCH_VERSION);
       assertThat(actual.responses()).isEqualTo(original.responses());
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1_100, 1_300, 20_000})
+  void shouldRewriteLargeMetadataBetweenOtherResponses(int topics) throws Exception {
+    var original = largeMetadata(topics);
+    var heartbeats = List.of(KafkaFrames.heartbeat(1), KafkaFrames.heartbeat(3));
+    StubBroker.Script script =
+        peer -> {
+          for (int i = 0; i < 3; i++) {
+            peer.readFrame();
+          }
+          peer.write(
+              KafkaFrames.concat(
+                  KafkaFrames.echoResponse(heartbeats.getFirst()),
+                  KafkaFrames.response(ApiKeys.METADATA, METADATA_VERSION, 2, original),
+                  KafkaFrames.echoResponse(heartbeats.getLast())));
+        };
+    try (var broker = new StubBroker(script);
+        var proxy = ProxyFixture.serving(broker);
+        var client = proxy.connect()) {
+      client.write(
+          KafkaFrames.concat(heartbeats.getFirst(), metadataRequest(), heartbeats.getLast()));
+
+      assertThat(client.readFrame()).isEqualTo(KafkaFrames.echoResponse(heartbeats.getFirst()));
+      var actual =
+          new MetadataResponseData(
+              KafkaFrames.responseBody(ApiKeys.METADATA, METADATA_VERSION, client.readFrame()),
+              METADATA_VERSION);
+      assertThat(client.readFrame()).isEqualTo(KafkaFrames.echoResponse(heartbeats.getLast()));
+      var expected = original.duplicate();
+      expected.brokers().find(1).setHost(proxy.node(1).host()).setPort(proxy.node(1).port());
+      assertThat(actual).isEqualTo(expected);
+    }
+  }
+
+  @Test
+  void shouldStreamLargeMetadataBeforeItIsComplete() throws Exception {
+    var response =
+        KafkaFrames.response(ApiKeys.METADATA, METADATA_VERSION, 2, largeMetadata(5_000));
+    StubBroker.Script script =
+        peer -> {
+          peer.readFrame();
+          peer.write(response, 0, response.length - 1);
+        };
+    try (var broker = new StubBroker(script);
+        var proxy = ProxyFixture.serving(broker);
+        var client = proxy.connect()) {
+      client.write(metadataRequest());
+
+      var received = new String(client.readToEnd(), StandardCharsets.ISO_8859_1);
+      assertThat(received.length()).isGreaterThan(response.length / 2);
+      assertThat(received.contains(BROKER_HOST)).isFalse();
+    }
+  }
+
+  private static byte[] metadataRequest() {
+    return KafkaFrames.request(ApiKeys.METADATA, METADATA_VERSION, 2, new MetadataRequestData());
+  }
+
+  /** Each topic takes about 230 bytes. */
+  private static MetadataResponseData largeMetadata(int topics) {
+    var response = new MetadataResponseData().setClusterId("cluster");
+    response
+        .brokers()
+        .add(new MetadataResponseBroker().setNodeId(1).setHost(BROKER_HOST).setPort(9092));
+    for (int i = 0; i < topics; i++) {
+      response.topics().add(new MetadataResponseTopic().setName("t".repeat(200) + i));
+    }
+    return response;
   }
 
   @Test
