@@ -3,16 +3,20 @@ package dev.sluice.bench;
 import dev.sluice.bench.model.BenchConfig;
 import dev.sluice.bench.model.ProxyVariant;
 import dev.sluice.bench.model.Workload;
+import dev.sluice.bench.model.WorkloadResult;
 import dev.sluice.bench.process.FileDescriptorLimit;
 import dev.sluice.bench.process.VariantBinaries;
 import dev.sluice.bench.report.BenchReport;
 import dev.sluice.bench.report.MachineInfo;
 import dev.sluice.bench.report.PerformancePage;
+import dev.sluice.bench.report.TargetTable;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Random;
@@ -34,9 +38,10 @@ import picocli.CommandLine.Option;
     footer = {
       "",
       "Examples:",
-      "  tools/bench/run                                    all workloads (40 minutes on two cores)",
+      "  tools/bench/run --targets                          the target table (15 minutes on two cores)",
+      "  tools/bench/run                                    all workloads (about an hour)",
       "  tools/bench/run --workloads small,latency          selected workloads",
-      "  tools/bench/run --gb 0.2 --rounds 1 --report none  a quick run (about 5 minutes)",
+      "  tools/bench/run --targets --rounds 3 --report none  a quick run that changes no file",
       "  JAVA_OPTS=... tools/bench/run --variants sluice    with JVM options for the proxy"
     })
 final class BenchCommand implements Callable<Integer> {
@@ -45,40 +50,44 @@ final class BenchCommand implements Callable<Integer> {
   private static final int SEED_BOUND = 1_000_000;
 
   @Option(
+      names = "--targets",
+      description =
+          "Run the workloads and variants of the target table, print that table, and exit with status 1 unless every target is met.")
+  private boolean targets;
+
+  @Option(
       names = "--gb",
       paramLabel = "GB",
-      defaultValue = "1",
-      description = "Record data per phase, in units of 10^9 bytes (default: ${DEFAULT-VALUE}).")
-  private double gigabytes;
+      description =
+          "Record data per phase of a round, in units of 10^9 bytes (default: 0.2 or 1, depending on the workload).")
+  private @Nullable Double gigabytes;
 
   @Option(
       names = "--warmup-gb",
       paramLabel = "GB",
-      defaultValue = "1",
-      description = "Warm-up data per workload and variant (default: ${DEFAULT-VALUE}).")
-  private double warmUpGigabytes;
+      description = "Warm-up data per workload and JVM variant (default: 4 or 1).")
+  private @Nullable Double warmUpGigabytes;
 
   @Option(
       names = "--rounds",
       paramLabel = "COUNT",
-      defaultValue = "7",
       description =
-          "Number of rounds; 7 give a 98%% confidence interval for the median (default: ${DEFAULT-VALUE}).")
-  private int rounds;
+          "Number of rounds; a 95%% confidence interval needs at least 6 (default: 41, 11 or 7).")
+  private @Nullable Integer rounds;
 
   @Option(
       names = "--variants",
       split = ",",
       paramLabel = "VARIANT",
       description = "Variants to compare (default: all): ${COMPLETION-CANDIDATES}.")
-  private List<ProxyVariant> variants = List.of(ProxyVariant.values());
+  private @Nullable List<ProxyVariant> variants;
 
   @Option(
       names = "--workloads",
       split = ",",
       paramLabel = "WORKLOAD",
       description = "Workloads to run (default: all): ${COMPLETION-CANDIDATES}.")
-  private List<Workload> workloads = List.of(Workload.values());
+  private @Nullable List<Workload> workloads;
 
   @Option(
       names = "--seed",
@@ -143,13 +152,26 @@ final class BenchCommand implements Callable<Integer> {
     var config = buildConfig(binaries);
     var report = new BenchReport(config, binaries, revision);
     publish(PerformancePage.HEADER_SECTION, report.header());
+    var results = new ArrayList<WorkloadResult>();
     try (var runner = BenchmarkRunner.start(config, binaries, out)) {
       for (var workload : config.workloads()) {
         String loadBefore = MachineInfo.loadAverages();
-        publish(workload.label(), report.section(runner.run(workload), loadBefore));
+        try {
+          results.add(runner.run(workload));
+        } catch (IOException e) {
+          out.printf("FAILED: workload %s: %s%n", workload.label(), e.getMessage());
+          continue;
+        }
+        publish(workload.label(), report.section(results.getLast(), loadBefore));
       }
     }
-    return CommandLine.ExitCode.OK;
+    boolean succeeded = results.size() == config.workloads().size();
+    if (targets) {
+      var table = new TargetTable(results);
+      publish(PerformancePage.TARGETS_SECTION, report.targets(table));
+      succeeded &= table.allMet();
+    }
+    return succeeded ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
   }
 
   /** Writes a section immediately, so that an interrupted run keeps its results. */
@@ -161,21 +183,27 @@ final class BenchCommand implements Callable<Integer> {
   }
 
   private BenchConfig buildConfig(VariantBinaries binaries) {
-    variants.forEach(
+    var selectedVariants =
+        Objects.requireNonNullElse(
+            variants, targets ? TargetTable.VARIANTS : List.of(ProxyVariant.values()));
+    var selectedWorkloads =
+        Objects.requireNonNullElse(
+            workloads, targets ? TargetTable.workloads() : List.of(Workload.values()));
+    selectedVariants.forEach(
         variant ->
             binaries
                 .unavailableReason(variant)
                 .ifPresent(
                     reason -> out.printf("SKIPPED: variant %s: %s%n", variant.label(), reason)));
     return new BenchConfig(
-        gigabytes,
-        warmUpGigabytes,
-        rounds,
-        variants.stream()
+        Optional.ofNullable(gigabytes),
+        Optional.ofNullable(warmUpGigabytes),
+        Optional.ofNullable(rounds),
+        selectedVariants.stream()
             .distinct()
             .filter(variant -> binaries.unavailableReason(variant).isEmpty())
             .toList(),
-        workloads.stream().distinct().toList(),
+        selectedWorkloads.stream().distinct().toList(),
         FileDescriptorLimit.capConnections(idleConnections),
         lingerMs,
         Optional.ofNullable(seed).orElseGet(() -> (long) new Random().nextInt(SEED_BOUND)),

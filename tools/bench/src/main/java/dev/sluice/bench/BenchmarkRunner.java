@@ -7,32 +7,28 @@ import dev.sluice.bench.model.VariantBackendPair;
 import dev.sluice.bench.model.Workload;
 import dev.sluice.bench.model.WorkloadResult;
 import dev.sluice.bench.process.BenchCluster;
-import dev.sluice.bench.process.JavaCommand;
 import dev.sluice.bench.process.LoadProcess;
-import dev.sluice.bench.process.OwnedProcess;
 import dev.sluice.bench.process.RunningVariant;
+import dev.sluice.bench.process.StubBrokerProcess;
 import dev.sluice.bench.process.VariantBinaries;
 import dev.sluice.bench.process.VariantLauncher;
 import dev.sluice.bench.scenario.ConnectionListScenario;
 import dev.sluice.bench.scenario.DashboardScenario;
+import dev.sluice.bench.scenario.HandshakeScenario;
 import dev.sluice.bench.scenario.IdleConnectionMemoryScenario;
 import dev.sluice.bench.scenario.LatencyScenario;
 import dev.sluice.bench.scenario.LifecycleTimingScenario;
 import dev.sluice.bench.scenario.LoadGeneratorClient;
+import dev.sluice.bench.scenario.MetadataScenario;
 import dev.sluice.bench.scenario.RawProduceScenario;
 import dev.sluice.bench.scenario.Scenario;
 import dev.sluice.bench.scenario.ThroughputScenario;
-import dev.sluice.bench.stub.StubBrokerMain;
-import dev.sluice.localcluster.FreePorts;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Random;
 import java.util.stream.Collectors;
 
@@ -50,7 +46,7 @@ final class BenchmarkRunner implements AutoCloseable {
   private final Random random;
   private final BenchCluster cluster;
   private final LoadProcess loadProcess;
-  private final RunningVariant stub;
+  private final StubBrokerProcess stub;
   private final LoadGeneratorClient loadDriver;
   private final VariantLauncher launcher;
 
@@ -63,10 +59,9 @@ final class BenchmarkRunner implements AutoCloseable {
     this.random = new Random(config.seed());
     this.cluster = cluster;
     this.loadProcess = LoadProcess.start();
-    this.stub = startStub(cluster.dir());
+    this.stub = StubBrokerProcess.start(cluster);
     this.loadDriver = new LoadGeneratorClient(loadProcess, cluster);
-    this.launcher =
-        new VariantLauncher(cluster, stub.bootstrapServers(), binaries, config.variantCpu());
+    this.launcher = new VariantLauncher(cluster, stub, binaries, config.variantCpu());
   }
 
   /** Starts the broker, the stub and the load generator. */
@@ -89,61 +84,65 @@ final class BenchmarkRunner implements AutoCloseable {
     }
   }
 
-  private static RunningVariant startStub(Path dir) throws IOException, InterruptedException {
-    int port = FreePorts.allocate();
-    var command = new ArrayList<>(JavaCommand.of(StubBrokerMain.class));
-    command.add(Integer.toString(port));
-    return RunningVariant.awaitListening(
-        ProxyVariant.DIRECT, OwnedProcess.start(command, dir.resolve("stub.out")), port);
-  }
-
   /** Runs all rounds of a workload and stops its variants, even on failure. */
   WorkloadResult run(Workload workload) throws IOException, InterruptedException {
     out.printf("%n%s: %s%n", workload.label(), workload.title());
-    return new WorkloadResult(
-        workload,
-        switch (workload) {
-          case IDLE ->
-              runWithFreshVariants(
-                  workload,
-                  new IdleConnectionMemoryScenario(loadDriver, config.idleConnections()),
-                  launcher.withJvmOptions(IdleConnectionMemoryScenario.JVM_OPTIONS));
-          case CONNECTIONS ->
-              runWithFreshVariants(
-                  workload,
-                  new ConnectionListScenario(loadDriver, config.idleConnections()),
-                  launcher);
-          case LIFECYCLE ->
-              new LifecycleTimingScenario(loadDriver, launcher, binaries, stub.bootstrapServers())
-                  .run(config);
-          default -> runWithLongLivedVariants(workload);
-        });
+    return switch (workload) {
+      case IDLE ->
+          runWithFreshVariants(
+              workload,
+              new IdleConnectionMemoryScenario(loadDriver, config.idleConnections()),
+              launcher.withJvmOptions(IdleConnectionMemoryScenario.JVM_OPTIONS));
+      case CONNECTIONS ->
+          runWithFreshVariants(
+              workload, new ConnectionListScenario(loadDriver, config.idleConnections()), launcher);
+      case HANDSHAKES -> {
+        var scenario = new HandshakeScenario(loadDriver, config.idleConnections());
+        scenario.warmUp(launcher.start(ProxyVariant.DIRECT, workload));
+        yield runWithFreshVariants(workload, scenario, launcher);
+      }
+      case LIFECYCLE ->
+          new WorkloadResult(
+              workload,
+              new LifecycleTimingScenario(
+                      loadDriver, launcher, binaries, stub.address(workload.backend()))
+                  .run(config));
+      default -> runWithLongLivedVariants(workload);
+    };
   }
 
-  private List<Sample> runWithLongLivedVariants(Workload workload)
+  private WorkloadResult runWithLongLivedVariants(Workload workload)
       throws IOException, InterruptedException {
-    Map<ProxyVariant, RunningVariant> running = new EnumMap<>(ProxyVariant.class);
+    var schedule = config.schedule(workload);
+    var running = new ArrayList<RunningVariant>();
     var samples = new ArrayList<Sample>();
     try {
       for (var variant : config.variants(workload)) {
-        running.put(variant, launcher.start(new VariantBackendPair(variant, workload.backend())));
+        running.add(launcher.start(variant, workload));
       }
       var scenario = createScenario(workload);
-      for (var variant : running.values()) {
-        scenario.warmUp(variant);
+      for (var variant : running) {
+        scenario.verify(variant);
       }
-      for (int round = 1; round <= config.rounds(); round++) {
-        for (var variant : shuffled(List.copyOf(running.values()))) {
+      for (int round = 1; round <= schedule.warmUpRounds(); round++) {
+        for (var variant : running) {
+          if (round == 1 || variant.variant().isJava()) {
+            scenario.warmUp(variant);
+          }
+        }
+      }
+      for (int round = 1; round <= schedule.rounds(); round++) {
+        for (var variant : shuffled(running)) {
           recordSamples(scenario.measure(round, variant), samples);
         }
       }
-      for (var variant : running.values()) {
+      for (var variant : running) {
         scenario.tearDown(variant);
       }
+      return new WorkloadResult(workload, samples, scenario.notes());
     } finally {
-      running.values().forEach(RunningVariant::close);
+      running.forEach(RunningVariant::close);
     }
-    return samples;
   }
 
   private Scenario createScenario(Workload workload) throws IOException {
@@ -156,23 +155,25 @@ final class BenchmarkRunner implements AutoCloseable {
               out);
       case DASHBOARD -> new DashboardScenario(loadDriver, config);
       case STUB -> new RawProduceScenario(loadDriver);
+      case METADATA ->
+          new MetadataScenario(
+              loadDriver, stub.plaintextPort(), config.schedule(workload).gigabytes());
       default -> new ThroughputScenario(loadDriver, workload, config);
     };
   }
 
-  private List<Sample> runWithFreshVariants(
+  private WorkloadResult runWithFreshVariants(
       Workload workload, Scenario scenario, VariantLauncher variantLauncher)
       throws IOException, InterruptedException {
     var samples = new ArrayList<Sample>();
-    for (int round = 1; round <= config.rounds(); round++) {
+    for (int round = 1; round <= config.schedule(workload).rounds(); round++) {
       for (var variant : shuffled(config.variants(workload))) {
-        try (var running =
-            variantLauncher.start(new VariantBackendPair(variant, workload.backend()))) {
+        try (var running = variantLauncher.start(variant, workload)) {
           recordSamples(scenario.measure(round, running), samples);
         }
       }
     }
-    return samples;
+    return new WorkloadResult(workload, samples, scenario.notes());
   }
 
   private <T> List<T> shuffled(List<T> variants) {
@@ -185,7 +186,7 @@ final class BenchmarkRunner implements AutoCloseable {
     allSamples.addAll(roundSamples);
     if (!roundSamples.isEmpty()) {
       out.printf(
-          "  round %d  %-12s  %s%n",
+          "  round %2d  %-13s  %s%n",
           roundSamples.getFirst().round(),
           roundSamples.getFirst().variant().label(),
           roundSamples.stream()

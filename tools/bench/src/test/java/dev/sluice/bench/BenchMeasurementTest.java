@@ -124,7 +124,7 @@ class BenchMeasurementTest {
     assertThat(new ResultTables(result, "Kroxylicious 0.12.0").markdown())
         .contains("| `sluice status` (s) |")
         .contains("0.30 (0.30–0.30)")
-        .contains("| yes ");
+        .contains("| **median only** ");
   }
 
   @Test
@@ -188,7 +188,10 @@ class BenchMeasurementTest {
             0.5,
             3);
     assertThat(LoadRequest.parse(request.toLine())).isEqualTo(request);
-    var result = new LoadResult(1.5, Double.NaN).withExtraValues(1.0, 2.0);
+    var result =
+        new LoadResult(1.5, Double.NaN)
+            .withExtraValues(1.0, 2.0)
+            .withNegotiatedTls("TLSv1.3 TLS_AES_256_GCM_SHA384");
     assertThat(LoadResult.parse(result.toLine())).isEqualTo(result);
   }
 

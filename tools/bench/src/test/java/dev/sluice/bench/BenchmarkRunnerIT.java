@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -38,9 +39,9 @@ class BenchmarkRunnerIT {
             .toList();
     var config =
         new BenchConfig(
-            GIGABYTES,
-            GIGABYTES,
-            1,
+            Optional.of(GIGABYTES),
+            Optional.of(GIGABYTES),
+            Optional.of(1),
             variants,
             List.of(Workload.values()),
             IDLE_CONNECTIONS,

@@ -1,5 +1,6 @@
 package dev.sluice.bench.load;
 
+import dev.sluice.bench.model.BenchSettings;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.kafka.clients.CommonClientConfigs;
@@ -49,6 +50,8 @@ final class LoadClientConfigs {
     configs.put(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG, request.bootstrapServers());
     if (!request.trustStore().equals(LoadRequest.NONE)) {
       configs.put(CommonClientConfigs.SECURITY_PROTOCOL_CONFIG, "SSL");
+      configs.put(SslConfigs.SSL_ENABLED_PROTOCOLS_CONFIG, BenchSettings.TLS_PROTOCOL);
+      configs.put(SslConfigs.SSL_CIPHER_SUITES_CONFIG, BenchSettings.CIPHER_SUITE);
       configs.put(SslConfigs.SSL_TRUSTSTORE_TYPE_CONFIG, "PEM");
       configs.put(SslConfigs.SSL_TRUSTSTORE_LOCATION_CONFIG, request.trustStore());
     }

@@ -1,5 +1,6 @@
 package dev.sluice.bench.load;
 
+import dev.sluice.bench.model.BenchSettings;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -8,13 +9,18 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.MetricName;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
@@ -30,12 +36,24 @@ final class LoadGenerator {
 
   private static final short REPLICATION_FACTOR = 1;
 
+  /** A key or header value with the size of a UUID. */
+  private static final byte[] IDENTIFIER = new byte[16];
+
   private final IdleConnectionLoad idle = new IdleConnectionLoad();
+  private final MetadataLoad metadata = new MetadataLoad();
 
   LoadResult execute(LoadRequest request) throws Exception {
     return switch (request.operation()) {
       case CREATE -> createTopic(request);
-      case PRODUCE -> produce(request);
+      case PRODUCE -> produce(request, null, List.of());
+      case PRODUCE_WITH_KEY_AND_HEADER ->
+          produce(
+              request,
+              IDENTIFIER,
+              List.of(new RecordHeader(BenchSettings.REQUIRED_HEADER, IDENTIFIER)));
+      case METADATA -> metadata.run(request);
+      case VERIFY_METADATA -> metadata.verify(request);
+      case HANDSHAKES -> HandshakeLoad.run(request);
       case CONSUME -> consume(request);
       case PRODUCE_FIXED_RATE -> FixedRateLoad.run(request);
       case PRODUCE_RAW -> RawProduceLoad.run(request);
@@ -71,7 +89,8 @@ final class LoadGenerator {
     return stopwatch.stop();
   }
 
-  private static LoadResult produce(LoadRequest request) {
+  private static LoadResult produce(
+      LoadRequest request, byte @Nullable [] key, List<Header> headers) {
     byte[] value = new byte[request.records().bytes()];
     new Random(value.length).nextBytes(value);
     int warmUpRecords = request.amount() / WARM_UP_DIVISOR;
@@ -89,7 +108,7 @@ final class LoadGenerator {
           stopwatch = CpuStopwatch.start(request.pid());
         }
         producer.send(
-            new ProducerRecord<>(request.topic(), i % partitions, null, value),
+            new ProducerRecord<>(request.topic(), i % partitions, key, value, headers),
             (_, exception) -> {
               if (exception != null) {
                 failure.compareAndSet(null, exception);
@@ -101,8 +120,19 @@ final class LoadGenerator {
       if (failure.get() != null) {
         throw new IllegalStateException("a record was not acknowledged: " + failure.get());
       }
-      return result.withExtraValues((double) (request.amount() - warmUpRecords) * value.length);
+      return result
+          .withExtraValues((double) (request.amount() - warmUpRecords) * value.length)
+          .withNegotiatedTls(negotiatedTls(producer));
     }
+  }
+
+  private static String negotiatedTls(KafkaProducer<?, ?> producer) {
+    return producer.metrics().keySet().stream()
+        .map(MetricName::tags)
+        .filter(tags -> tags.containsKey("cipher"))
+        .map(tags -> tags.get("protocol") + " " + tags.get("cipher"))
+        .distinct()
+        .collect(Collectors.joining(", "));
   }
 
   private static LoadResult consume(LoadRequest request) {
@@ -116,9 +146,12 @@ final class LoadGenerator {
             new ByteArrayDeserializer(),
             new ByteArrayDeserializer())) {
       consumer.assign(partitions);
-      consumer.seekToBeginning(partitions);
+      partitions.forEach(partition -> consumer.seek(partition, 0));
       consumer.partitionsFor(request.topic());
-      return consume(request, consumer);
+      var result = consume(request, consumer);
+      // Do not wait for the last fetch, which the broker holds for fetch.max.wait.ms.
+      consumer.close(CloseOptions.timeout(Duration.ZERO));
+      return result;
     }
   }
 

@@ -29,6 +29,8 @@ public record LoadRequest(
     CREATE,
     /** Produces {@code amount} records. Returns the number of bytes measured. */
     PRODUCE,
+    /** Like {@link #PRODUCE}, but each record has a key and a header. */
+    PRODUCE_WITH_KEY_AND_HEADER,
     /** Consumes {@code amount} records. Returns the number of bytes measured. */
     CONSUME,
     /**
@@ -41,6 +43,14 @@ public record LoadRequest(
      * count.
      */
     PRODUCE_RAW,
+    /** Requests the metadata of all topics {@code amount} times. */
+    METADATA,
+    /**
+     * Checks the topics in a Metadata response. Returns the broker's port and the size in bytes.
+     */
+    VERIFY_METADATA,
+    /** Connects {@code amount} TLS clients at once. Returns the number that failed. */
+    HANDSHAKES,
     /** Opens idle connections until there are {@code amount}. */
     OPEN,
     /**

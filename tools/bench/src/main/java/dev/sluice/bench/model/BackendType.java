@@ -9,5 +9,15 @@ public enum BackendType {
   /** A Kafka broker, with TLS on both sides of the variant. */
   TLS_BROKER,
   /** A stub broker that responds immediately. */
-  STUB
+  STUB,
+  /** The stub broker, with TLS on both sides of the variant. */
+  TLS_STUB;
+
+  public boolean isTls() {
+    return this == TLS_BROKER || this == TLS_STUB;
+  }
+
+  public boolean isStub() {
+    return this == STUB || this == TLS_STUB;
+  }
 }

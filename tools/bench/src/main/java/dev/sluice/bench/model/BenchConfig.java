@@ -2,15 +2,16 @@ package dev.sluice.bench.model;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.stream.Collectors;
 
 /**
  * The parameters of a benchmark run.
  *
- * @param gigabytes the volume of record values in each phase
- * @param warmUpGigabytes the unmeasured volume sent through each variant first
- * @param rounds the number of measured rounds, at least 1
+ * @param gigabytes overrides the volume of each workload's {@link Workload.Schedule}
+ * @param warmUpGigabytes overrides the warm-up volume
+ * @param rounds overrides the number of rounds
  * @param variants the selected variants that are available on this machine
  * @param idleConnections the connection count for the idle and drain measurements
  * @param fixedRateLingerMs the producer's {@code linger.ms} in the latency workload
@@ -18,9 +19,9 @@ import java.util.stream.Collectors;
  * @param variantCpu the CPU to which variants are pinned, if any
  */
 public record BenchConfig(
-    double gigabytes,
-    double warmUpGigabytes,
-    int rounds,
+    Optional<Double> gigabytes,
+    Optional<Double> warmUpGigabytes,
+    Optional<Integer> rounds,
     List<ProxyVariant> variants,
     List<Workload> workloads,
     int idleConnections,
@@ -33,11 +34,20 @@ public record BenchConfig(
   public BenchConfig {
     variants = List.copyOf(variants);
     workloads = List.copyOf(workloads);
-    if (!(gigabytes > 0) || !(warmUpGigabytes > 0) || rounds < 1) {
-      throw new IllegalArgumentException(
-          "--gb (%s), --warmup-gb (%s) and --rounds (%d) must be positive"
-              .formatted(gigabytes, warmUpGigabytes, rounds));
+    if (!(gigabytes.orElse(1.0) > 0)
+        || !(warmUpGigabytes.orElse(1.0) > 0)
+        || rounds.orElse(1) < 1) {
+      throw new IllegalArgumentException("--gb, --warmup-gb and --rounds must be positive");
     }
+  }
+
+  /** Returns a workload's schedule with the overrides applied. */
+  public Workload.Schedule schedule(Workload workload) {
+    var defaults = workload.defaultSchedule();
+    return new Workload.Schedule(
+        rounds.orElse(defaults.rounds()),
+        gigabytes.orElse(defaults.gigabytes()),
+        warmUpGigabytes.orElse(defaults.warmUpGigabytes()));
   }
 
   /** Returns the selected variants that apply to a workload. */
@@ -47,7 +57,7 @@ public record BenchConfig(
 
   /** Returns the number of direct throughput measurements used to choose the fixed rate. */
   public int calibrationRounds() {
-    return Math.min(rounds, MAX_CALIBRATION_ROUNDS);
+    return Math.min(schedule(Workload.LATENCY).rounds(), MAX_CALIBRATION_ROUNDS);
   }
 
   /** Returns the command line that reproduces a workload. */
@@ -56,9 +66,9 @@ public record BenchConfig(
         Locale.ROOT,
         "tools/bench/run --workloads %s --gb %s --warmup-gb %s --rounds %d --connections %d --linger-ms %d --variants %s --seed %d",
         workload.label(),
-        gigabytes,
-        warmUpGigabytes,
-        rounds,
+        schedule(workload).gigabytes(),
+        schedule(workload).warmUpGigabytes(),
+        schedule(workload).rounds(),
         idleConnections,
         fixedRateLingerMs,
         variants(workload).stream().map(ProxyVariant::label).collect(Collectors.joining(",")),

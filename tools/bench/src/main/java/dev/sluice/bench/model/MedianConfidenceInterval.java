@@ -48,6 +48,11 @@ public record MedianConfidenceInterval(
     return Math.max(0, 1 - 2 * outside / Math.pow(2, count));
   }
 
+  /** Returns whether there were enough samples for a confidence of 95%. */
+  public boolean isConclusive() {
+    return confidence >= TARGET_CONFIDENCE;
+  }
+
   /** Formats the interval like {@code 0.85 (0.81–0.92)}. */
   public String format(int decimals) {
     String pattern = "%." + decimals + "f";

@@ -12,17 +12,36 @@ public enum ProxyVariant {
   RELAY,
   /** Sluice without filters. */
   SLUICE,
-  /** Sluice with one filter that handles only Metadata. */
+  /** Sluice without filters, restricted to the JDK's TLS engine. */
+  SLUICE_JDK,
+  /** Sluice with the workload's filter. */
   FILTERED,
   /** Another build of Sluice, without filters. */
   BASELINE,
   /** HAProxy in TCP mode. */
   HAPROXY,
+  /** HAProxy in TCP mode with buffers of 256 KiB. */
+  HAPROXY_TUNED,
   /** Kroxylicious without filters. */
   KROXYLICIOUS;
 
   public String label() {
-    return name().toLowerCase(Locale.ROOT);
+    return name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+
+  /** Returns the label, which is also the name on the command line. */
+  @Override
+  public String toString() {
+    return label();
+  }
+
+  /** Returns whether the variant is this build of Sluice. */
+  public boolean isSluice() {
+    return this == SLUICE || this == SLUICE_JDK || this == FILTERED;
+  }
+
+  public boolean isHaproxy() {
+    return this == HAPROXY || this == HAPROXY_TUNED;
   }
 
   public boolean hasProcess() {
@@ -30,7 +49,7 @@ public enum ProxyVariant {
   }
 
   public boolean isJava() {
-    return hasProcess() && this != HAPROXY;
+    return hasProcess() && !isHaproxy();
   }
 
   /**
@@ -38,6 +57,6 @@ public enum ProxyVariant {
    * port.
    */
   boolean isTcpRelay() {
-    return this == RELAY || this == HAPROXY;
+    return this == RELAY || isHaproxy();
   }
 }

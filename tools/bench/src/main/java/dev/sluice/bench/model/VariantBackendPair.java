@@ -5,7 +5,7 @@ public record VariantBackendPair(ProxyVariant variant, BackendType backend) {
 
   /** Returns whether the broker needs a listener that advertises the variant's port. */
   public boolean needsListener() {
-    return variant.isTcpRelay() && backend != BackendType.STUB;
+    return variant.isTcpRelay() && !backend.isStub();
   }
 
   public String listenerName() {

@@ -5,9 +5,11 @@ import static dev.sluice.bench.model.ProxyVariant.DIRECT;
 import static dev.sluice.bench.model.ProxyVariant.DIRECT2;
 import static dev.sluice.bench.model.ProxyVariant.FILTERED;
 import static dev.sluice.bench.model.ProxyVariant.HAPROXY;
+import static dev.sluice.bench.model.ProxyVariant.HAPROXY_TUNED;
 import static dev.sluice.bench.model.ProxyVariant.KROXYLICIOUS;
 import static dev.sluice.bench.model.ProxyVariant.RELAY;
 import static dev.sluice.bench.model.ProxyVariant.SLUICE;
+import static dev.sluice.bench.model.ProxyVariant.SLUICE_JDK;
 
 import java.util.List;
 import java.util.Locale;
@@ -20,7 +22,7 @@ public enum Workload {
       "1,000-byte records in batches of 64 KiB",
       new RecordProfile(1_000, 1, 1),
       BackendType.BROKER,
-      List.of(DIRECT, DIRECT2, RELAY, SLUICE, BASELINE, HAPROXY, KROXYLICIOUS)),
+      List.of(DIRECT, DIRECT2, RELAY, SLUICE, BASELINE, HAPROXY, HAPROXY_TUNED, KROXYLICIOUS)),
   /** Every record is a batch. */
   LARGE(
       "1 MiB records",
@@ -38,13 +40,31 @@ public enum Workload {
       "1,000-byte records, TLS to clients and to the broker",
       new RecordProfile(1_000, 1, 0.4),
       BackendType.TLS_BROKER,
-      List.of(DIRECT, SLUICE, BASELINE, HAPROXY, KROXYLICIOUS)),
-  /** The overhead of a filter that does not handle Produce or Fetch. */
-  FILTER(
-      "1,000-byte records, one filter that decodes Metadata only",
+      List.of(DIRECT, SLUICE, SLUICE_JDK, BASELINE, HAPROXY, HAPROXY_TUNED, KROXYLICIOUS)),
+  /** The cost of a filter that rewrites every Produce and Fetch message. */
+  PREFIX(
+      "1,000-byte records, `TopicPrefix`",
       new RecordProfile(1_000, 1, 1),
       BackendType.BROKER,
       List.of(SLUICE, FILTERED)),
+  /** The cost of a filter that inspects every produced record. */
+  VALIDATION(
+      "uncompressed 1,000-byte records, `ProduceValidation` requires a key and a header and limits the size",
+      new RecordProfile(1_000, 1, 1),
+      BackendType.BROKER,
+      List.of(SLUICE, FILTERED)),
+  /** The cost of rewriting the broker addresses in a large response. */
+  METADATA(
+      "stub broker, Metadata responses with 10,000 topics of 10 partitions",
+      RecordProfile.NONE,
+      BackendType.STUB,
+      List.of(RELAY, SLUICE, BASELINE)),
+  /** The reconnection of all clients after an instance has been replaced. */
+  HANDSHAKES(
+      "2,000 clients connect at once to a new process, TLS to clients and to the stub broker",
+      RecordProfile.NONE,
+      BackendType.TLS_STUB,
+      List.of(DIRECT, SLUICE, SLUICE_JDK, BASELINE, HAPROXY, HAPROXY_TUNED)),
   /** Open-loop latency, measured from the scheduled send time. */
   LATENCY(
       "open loop at 35% of direct throughput, 1,000-byte records",
@@ -82,7 +102,7 @@ public enum Workload {
   /**
    * The records that a workload produces.
    *
-   * @param bytes the size of each value; records have no key
+   * @param bytes the size of each value
    * @param partitions the number of partitions, written round-robin
    * @param volumeFraction the fraction of the configured volume, reduced for slow workloads
    */
@@ -92,6 +112,23 @@ public enum Workload {
     /** Returns the record count for a configured volume, at least one per partition. */
     public int count(double gigabytes) {
       return (int) Math.max(partitions, Math.round(gigabytes * volumeFraction * GIGABYTE / bytes));
+    }
+  }
+
+  /**
+   * The amount of load that each variant receives.
+   *
+   * @param rounds the number of measured rounds, at least 1
+   * @param gigabytes the volume of record values in each phase of a round
+   * @param warmUpGigabytes the unmeasured volume that is sent first
+   */
+  public record Schedule(int rounds, double gigabytes, double warmUpGigabytes) {
+    /**
+     * Returns the number of unmeasured rounds. They have the size of measured rounds, so that the
+     * JIT compiler also sees connections open and close.
+     */
+    public int warmUpRounds() {
+      return (int) Math.max(1, Math.round(warmUpGigabytes / gigabytes));
     }
   }
 
@@ -123,6 +160,15 @@ public enum Workload {
 
   public BackendType backend() {
     return backend;
+  }
+
+  /** Returns many short rounds, unless a round takes seconds whatever its volume. */
+  Schedule defaultSchedule() {
+    return switch (this) {
+      case SMALL, LARGE, TLS, PREFIX, VALIDATION, METADATA -> new Schedule(41, 0.2, 4);
+      case HANDSHAKES -> new Schedule(11, 1, 1);
+      case TINY, LATENCY, STUB, IDLE, CONNECTIONS, DASHBOARD, LIFECYCLE -> new Schedule(7, 1, 1);
+    };
   }
 
   /** Returns the variants that apply to this workload. */

@@ -8,11 +8,18 @@ import java.util.function.DoubleBinaryOperator;
 
 /**
  * The samples of one workload. Variants are compared within a round, where conditions are similar.
+ *
+ * @param notes what was verified about the conditions of the measurement
  */
-public record WorkloadResult(Workload workload, List<Sample> samples) {
+public record WorkloadResult(Workload workload, List<Sample> samples, List<String> notes) {
+
+  public WorkloadResult(Workload workload, List<Sample> samples) {
+    this(workload, samples, List.of());
+  }
 
   public WorkloadResult {
     samples = List.copyOf(samples);
+    notes = List.copyOf(notes);
   }
 
   /** Returns the median of a variant's samples, or empty if it has none. */
@@ -41,6 +48,14 @@ public record WorkloadResult(Workload workload, List<Sample> samples) {
       }
     }
     return values.isEmpty() ? Optional.empty() : Optional.of(MedianConfidenceInterval.of(values));
+  }
+
+  /** Returns the sum of a variant's samples, or empty if it has none. */
+  public Optional<Double> total(ProxyVariant variant, BenchMetric metric) {
+    return samples.stream()
+        .filter(sample -> sample.variant() == variant && sample.metric() == metric)
+        .map(Sample::value)
+        .reduce(Double::sum);
   }
 
   public Optional<MedianConfidenceInterval> ratio(

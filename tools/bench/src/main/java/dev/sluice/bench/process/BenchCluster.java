@@ -1,6 +1,7 @@
 package dev.sluice.bench.process;
 
 import dev.sluice.bench.model.BackendType;
+import dev.sluice.bench.model.BenchSettings;
 import dev.sluice.bench.model.ProxyVariant;
 import dev.sluice.bench.model.VariantBackendPair;
 import dev.sluice.localcluster.FreePorts;
@@ -88,13 +89,24 @@ public final class BenchCluster implements AutoCloseable {
         });
     broker.updateProperties(
         Map.of(
-            "listeners", bound.toString(),
-            "advertised.listeners", advertised.toString(),
-            "listener.security.protocol.map", protocols.toString(),
-            "ssl.keystore.type", "PKCS12",
-            "ssl.keystore.location", certificates.keyStore().toString(),
-            "ssl.keystore.password", BenchCertificates.PASSWORD,
-            "ssl.key.password", BenchCertificates.PASSWORD));
+            "listeners",
+            bound.toString(),
+            "advertised.listeners",
+            advertised.toString(),
+            "listener.security.protocol.map",
+            protocols.toString(),
+            "ssl.enabled.protocols",
+            BenchSettings.TLS_PROTOCOL,
+            "ssl.cipher.suites",
+            BenchSettings.CIPHER_SUITE,
+            "ssl.keystore.type",
+            "PKCS12",
+            "ssl.keystore.location",
+            certificates.keyStore().toString(),
+            "ssl.keystore.password",
+            BenchCertificates.PASSWORD,
+            "ssl.key.password",
+            BenchCertificates.PASSWORD));
     broker.restart();
   }
 

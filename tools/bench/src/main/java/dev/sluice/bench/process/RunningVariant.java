@@ -4,6 +4,7 @@ import dev.sluice.bench.model.ProxyVariant;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
@@ -14,41 +15,60 @@ import org.jspecify.annotations.Nullable;
  *
  * @param process the measured process, or null for a direct connection
  * @param managementPort the port of the management API, if the variant is Sluice
+ * @param secondsUntilReady the startup time, or NaN for a direct connection
  */
 public record RunningVariant(
     ProxyVariant variant,
     String bootstrapServers,
     @Nullable OwnedProcess process,
-    int managementPort)
+    int managementPort,
+    double secondsUntilReady)
     implements AutoCloseable {
 
   private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
+  private static final double NANOS_PER_SECOND = 1e9;
 
   public RunningVariant(
       ProxyVariant variant, String bootstrapServers, @Nullable OwnedProcess process) {
-    this(variant, bootstrapServers, process, 0);
+    this(variant, bootstrapServers, process, 0, Double.NaN);
   }
 
-  RunningVariant withManagementPort(int port) {
-    return new RunningVariant(variant, bootstrapServers, process, port);
-  }
-
-  /** Waits until the process listens on the port. */
-  public static RunningVariant awaitListening(ProxyVariant variant, OwnedProcess process, int port)
+  /**
+   * Waits until {@code /readyz} succeeds, or until the process listens if it has no management API.
+   *
+   * @param managementPort the port of the management API, or 0
+   */
+  static RunningVariant awaitReady(
+      ProxyVariant variant, OwnedProcess process, int port, int managementPort)
       throws InterruptedException, IOException {
-    long deadline = System.nanoTime() + START_TIMEOUT.toNanos();
-    while (!isListening(port)) {
+    long startNanos = System.nanoTime();
+    long deadline = startNanos + START_TIMEOUT.toNanos();
+    while (!(managementPort == 0 ? isListening(port) : isReady(managementPort))) {
       if (!process.isAlive() || System.nanoTime() > deadline) {
         String logTail = process.logTail();
         process.close();
         throw new IOException(
-            "%s did not listen on port %d within %ds. Log: %s"
+            "%s was not ready on port %d within %ds. Log: %s"
                 .formatted(variant.label(), port, START_TIMEOUT.toSeconds(), logTail));
       }
       Thread.sleep(POLL_INTERVAL);
     }
-    return new RunningVariant(variant, "127.0.0.1:" + port, process);
+    return new RunningVariant(
+        variant,
+        "127.0.0.1:" + port,
+        process,
+        managementPort,
+        (System.nanoTime() - startNanos) / NANOS_PER_SECOND);
+  }
+
+  private static boolean isReady(int managementPort) {
+    try (var _ =
+        URI.create("http://127.0.0.1:" + managementPort + "/readyz").toURL().openStream()) {
+      return true;
+    } catch (IOException _) {
+      return false; // The port is not open yet, or the status is 503.
+    }
   }
 
   private static boolean isListening(int port) {

@@ -78,14 +78,13 @@ public record VariantBinaries(
     if (variant == ProxyVariant.BASELINE && baseline.filter(Files::isExecutable).isEmpty()) {
       return Optional.of("--baseline does not name the bin/sluice of another build");
     }
-    if (variant == ProxyVariant.HAPROXY && haproxy.isEmpty()) {
+    if (variant.isHaproxy() && haproxy.isEmpty()) {
       return Optional.of("haproxy is not installed");
     }
     if (variant == ProxyVariant.KROXYLICIOUS && kroxylicious.isEmpty()) {
       return Optional.of("Kroxylicious is not installed; run tools/bench/peers/fetch");
     }
-    if ((variant == ProxyVariant.SLUICE || variant == ProxyVariant.FILTERED)
-        && !Files.isExecutable(sluice)) {
+    if (variant.isSluice() && !Files.isExecutable(sluice)) {
       return Optional.of("there is no distribution at " + sluice + "; build module app");
     }
     return Optional.empty();

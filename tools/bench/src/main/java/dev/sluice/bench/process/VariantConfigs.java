@@ -1,6 +1,7 @@
 package dev.sluice.bench.process;
 
-import dev.sluice.bench.model.BackendType;
+import dev.sluice.bench.model.BenchSettings;
+import dev.sluice.bench.model.Workload;
 import dev.sluice.localcluster.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -10,10 +11,10 @@ import java.nio.file.Path;
  * Writes the variants' configuration files, with one worker thread where configurable.
  *
  * @param upstream the backend address as {@code host:port}
- * @param backend determines whether the variant uses TLS on both sides
+ * @param workload determines the filter and whether the variant uses TLS on both sides
  */
 record VariantConfigs(
-    BenchCluster cluster, String upstream, BackendType backend, int managementPort) {
+    BenchCluster cluster, String upstream, Workload workload, int managementPort) {
 
   /** More than any workload opens. */
   private static final int MAX_CONNECTIONS = 20_000;
@@ -32,9 +33,7 @@ record VariantConfigs(
         """
             .formatted(
                 managementPort,
-                filtered
-                    ? "filterDefinitions: [ { name: audit, type: AuditLog, config: { apis: [ Metadata ] } } ]"
-                    : "",
+                filtered ? "filterDefinitions: [ { name: measured, %s } ]".formatted(filter()) : "",
                 MAX_CONNECTIONS,
                 upstream,
                 isTls()
@@ -43,16 +42,28 @@ record VariantConfigs(
                     : "",
                 gateway(port),
                 isTls() ? gatewayTls() : "",
-                filtered ? "    filters: [ audit ]" : "");
+                filtered ? "    filters: [ measured ]" : "");
     return Files.writeString(file(filtered ? "filtered.yaml" : "sluice.yaml"), text);
   }
 
-  Path writeHaproxyConfig(int port) throws IOException {
+  private String filter() {
+    return switch (workload) {
+      case PREFIX ->
+          "type: TopicPrefix, config: { prefix: %s }".formatted(BenchSettings.TOPIC_PREFIX);
+      case VALIDATION ->
+          "type: ProduceValidation, config: { keyRequired: true, requiredHeaders: [ %s ], maxRecordSize: 4KiB }"
+              .formatted(BenchSettings.REQUIRED_HEADER);
+      default -> throw new IllegalStateException("Workload " + workload.label() + " has no filter");
+    };
+  }
+
+  Path writeHaproxyConfig(int port, boolean tuned) throws IOException {
     String text =
         """
         global
           nbthread 1
           maxconn %d
+          %s
         defaults
           mode tcp
           timeout connect 10s
@@ -64,11 +75,12 @@ record VariantConfigs(
         """
             .formatted(
                 FileDescriptorLimit.capConnections(MAX_CONNECTIONS),
+                tuned ? "tune.bufsize 262144" : "",
                 port,
-                isTls() ? " ssl crt " + certificates().combinedPem() : "",
+                isTls() ? " ssl prefer-client-ciphers crt " + certificates().combinedPem() : "",
                 upstream,
                 isTls() ? " ssl verify required ca-file " + certificates().caCertificate() : "");
-    return Files.writeString(file("haproxy.cfg"), text);
+    return Files.writeString(file(tuned ? "haproxy-tuned.cfg" : "haproxy.cfg"), text);
   }
 
   /** Configures no filters and the default number of worker threads. */
@@ -110,7 +122,7 @@ record VariantConfigs(
   }
 
   private boolean isTls() {
-    return backend == BackendType.TLS_BROKER;
+    return workload.backend().isTls();
   }
 
   private BenchCertificates certificates() {
@@ -118,6 +130,6 @@ record VariantConfigs(
   }
 
   private Path file(String name) {
-    return cluster.dir().resolve(backend.name() + "-" + name);
+    return cluster.dir().resolve(workload.label() + "-" + name);
   }
 }

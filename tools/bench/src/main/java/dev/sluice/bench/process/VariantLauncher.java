@@ -1,8 +1,8 @@
 package dev.sluice.bench.process;
 
-import dev.sluice.bench.model.BackendType;
 import dev.sluice.bench.model.ProxyVariant;
 import dev.sluice.bench.model.VariantBackendPair;
+import dev.sluice.bench.model.Workload;
 import dev.sluice.bench.stub.RelayMain;
 import dev.sluice.localcluster.FreePorts;
 import java.io.IOException;
@@ -16,13 +16,12 @@ import java.util.OptionalInt;
  * Starts variant processes.
  *
  * @param cluster the broker, whose directory also holds the variants' files
- * @param stubAddress the stub broker's {@code host:port}
  * @param cpu the CPU to which variants are pinned, if any
  * @param jvmOptions additional options for JVM variants
  */
 public record VariantLauncher(
     BenchCluster cluster,
-    String stubAddress,
+    StubBrokerProcess stub,
     VariantBinaries binaries,
     OptionalInt cpu,
     List<String> jvmOptions) {
@@ -34,27 +33,28 @@ public record VariantLauncher(
   }
 
   public VariantLauncher(
-      BenchCluster cluster, String stubAddress, VariantBinaries binaries, OptionalInt cpu) {
-    this(cluster, stubAddress, binaries, cpu, List.of());
+      BenchCluster cluster, StubBrokerProcess stub, VariantBinaries binaries, OptionalInt cpu) {
+    this(cluster, stub, binaries, cpu, List.of());
   }
 
   public VariantLauncher withJvmOptions(List<String> options) {
-    return new VariantLauncher(cluster, stubAddress, binaries, cpu, options);
+    return new VariantLauncher(cluster, stub, binaries, cpu, options);
   }
 
-  public RunningVariant start(VariantBackendPair binding) throws IOException, InterruptedException {
-    var configs =
-        new VariantConfigs(cluster, addressFor(binding), binding.backend(), FreePorts.allocate());
-    if (!binding.variant().hasProcess()) {
-      return new RunningVariant(binding.variant(), configs.upstream(), null);
+  /** Starts a variant and waits until it is ready. */
+  public RunningVariant start(ProxyVariant variant, Workload workload)
+      throws IOException, InterruptedException {
+    var binding = new VariantBackendPair(variant, workload.backend());
+    var configs = new VariantConfigs(cluster, addressFor(binding), workload, FreePorts.allocate());
+    if (!variant.hasProcess()) {
+      return new RunningVariant(variant, configs.upstream(), null);
     }
     int port = cluster.variantPort(binding);
-    var output =
-        cluster.dir().resolve(binding.variant().label() + "-" + binding.backend().name() + ".out");
-    var process =
-        OwnedProcess.start(pinToVariantCpu(command(binding.variant(), configs, port)), output);
-    return RunningVariant.awaitListening(binding.variant(), process, port)
-        .withManagementPort(configs.managementPort());
+    var output = cluster.dir().resolve(variant.label() + "-" + workload.label() + ".out");
+    var process = OwnedProcess.start(pinToVariantCpu(command(variant, configs, port)), output);
+    boolean hasManagementApi = variant.isSluice() || variant == ProxyVariant.BASELINE;
+    return RunningVariant.awaitReady(
+        variant, process, port, hasManagementApi ? configs.managementPort() : 0);
   }
 
   private List<String> command(ProxyVariant variant, VariantConfigs configs, int port)
@@ -62,14 +62,17 @@ public record VariantLauncher(
     return switch (variant) {
       case RELAY -> relayCommand(configs, port);
       case SLUICE -> sluiceCommand(binaries.sluice(), configs, port, false);
+      case SLUICE_JDK ->
+          withJvmOptions(List.of("-Dio.netty.handler.ssl.noOpenSsl=true"))
+              .sluiceCommand(binaries.sluice(), configs, port, false);
       case BASELINE -> sluiceCommand(binaries.baseline().orElseThrow(), configs, port, false);
       case FILTERED -> sluiceCommand(binaries.sluice(), configs, port, true);
-      case HAPROXY ->
+      case HAPROXY, HAPROXY_TUNED ->
           List.of(
               binaries.haproxy().orElseThrow().toString(),
               "-db",
               "-f",
-              configs.writeHaproxyConfig(port).toString());
+              configs.writeHaproxyConfig(port, variant == ProxyVariant.HAPROXY_TUNED).toString());
       case KROXYLICIOUS -> kroxyliciousCommand(configs, port);
       case DIRECT, DIRECT2 ->
           throw new IllegalArgumentException("A direct connection has no process to launch");
@@ -77,7 +80,9 @@ public record VariantLauncher(
   }
 
   private String addressFor(VariantBackendPair binding) {
-    return binding.backend() == BackendType.STUB ? stubAddress : cluster.addressFor(binding);
+    return binding.backend().isStub()
+        ? stub.address(binding.backend())
+        : cluster.addressFor(binding);
   }
 
   public List<String> pinToVariantCpu(List<String> command) {

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.Properties;
+import java.util.stream.Collectors;
 
 /** Formats the environment and results of a benchmark run as Markdown. */
 public record BenchReport(BenchConfig config, VariantBinaries binaries, String revision) {
@@ -45,18 +46,29 @@ public record BenchReport(BenchConfig config, VariantBinaries binaries, String r
         `%s`: **%s**
 
         %s
-        * %s, Sluice %s; load average %s before and %s after (the benchmark itself adds 1 to 2)
+        %s* %s, Sluice %s; load average %s before and %s after (the benchmark itself adds 1 to 2)
         * `%s`
         """
         .formatted(
             result.workload().label(),
             result.workload().title(),
             new ResultTables(result, binaries.kroxyliciousVersion()).markdown(),
+            result.notes().stream().map(note -> "* " + note + "\n").collect(Collectors.joining()),
             today(),
             revision,
             loadBefore,
             MachineInfo.loadAverages(),
             config.command(result.workload()));
+  }
+
+  /** Formats the target table. The sections of its workloads have the details. */
+  public String targets(TargetTable table) {
+    return """
+        %s
+        * %s, Sluice %s; medians of the ratios within each round, with confidence intervals
+        * `tools/bench/run --targets`
+        """
+        .formatted(table.markdown(), today(), revision);
   }
 
   private static LocalDate today() {

@@ -13,6 +13,9 @@ public final class PerformancePage {
   /** The section that describes the machine and software versions. */
   public static final String HEADER_SECTION = "head";
 
+  /** The section with the {@link TargetTable}. */
+  public static final String TARGETS_SECTION = "targets";
+
   private PerformancePage() {}
 
   public static void write(Path page, String section, String report) throws IOException {

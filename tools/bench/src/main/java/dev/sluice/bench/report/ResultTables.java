@@ -5,7 +5,6 @@ import dev.sluice.bench.model.ProxyVariant;
 import dev.sluice.bench.model.WorkloadResult;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -127,19 +126,13 @@ public final class ResultTables {
   }
 
   private MarkdownTable goalsTable() {
-    var table = new MarkdownTable(List.of("goal", "limit", "measured", "met"));
+    var table = new MarkdownTable(PerformanceGoal.HEADERS);
     for (var goal : PerformanceGoal.ALL) {
       if (goal.workload() == result.workload()) {
-        goal.measurement()
-            .apply(result)
-            .ifPresent(
-                value ->
-                    table.addRow(
-                        List.of(
-                            withVersion(goal.description()),
-                            (goal.atMost() ? "≤ " : "≥ ") + formatThreshold(goal.threshold()),
-                            value.format(RATIO_DECIMALS),
-                            goal.isMetBy(value) ? "yes" : "**no**")));
+        var measured = goal.measurement().apply(result);
+        if (measured.isPresent()) {
+          table.addRow(goal.row(measured).stream().map(this::withVersion).toList());
+        }
       }
     }
     return table;
@@ -148,11 +141,5 @@ public final class ResultTables {
   /** Names the measured Kroxylicious release, because results may not apply to newer ones. */
   private String withVersion(String label) {
     return label.replace(ProxyVariant.KROXYLICIOUS.label(), kroxyliciousVersion);
-  }
-
-  private static String formatThreshold(double threshold) {
-    return threshold == Math.rint(threshold)
-        ? String.format(Locale.ROOT, "%.0f", threshold)
-        : String.format(Locale.ROOT, "%s", threshold);
   }
 }

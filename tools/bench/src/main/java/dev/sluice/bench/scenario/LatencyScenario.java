@@ -39,7 +39,7 @@ public final class LatencyScenario implements Scenario {
       throws IOException {
     var rates = new ArrayList<Double>();
     for (int i = 0; i < config.calibrationRounds(); i++) {
-      int records = Workload.LATENCY.records().count(config.gigabytes());
+      int records = Workload.LATENCY.records().count(config.schedule(Workload.LATENCY).gigabytes());
       try (var topic = loadDriver.createTopic(Workload.LATENCY, direct, records)) {
         var result = topic.execute(LoadRequest.Operation.PRODUCE);
         rates.add(

@@ -6,6 +6,7 @@ import dev.sluice.bench.model.BenchMetric;
 import dev.sluice.bench.model.MedianConfidenceInterval;
 import dev.sluice.bench.model.ProxyVariant;
 import dev.sluice.bench.model.Sample;
+import dev.sluice.bench.model.Workload;
 import dev.sluice.bench.process.BenchProxyProcess;
 import dev.sluice.bench.process.RunningVariant;
 import dev.sluice.bench.process.VariantBinaries;
@@ -39,7 +40,7 @@ public record LifecycleTimingScenario(
 
   public List<Sample> run(BenchConfig config) throws IOException, InterruptedException {
     var allSamples = new ArrayList<Sample>();
-    for (int round = 1; round <= config.rounds(); round++) {
+    for (int round = 1; round <= config.schedule(Workload.LIFECYCLE).rounds(); round++) {
       var samples = new SampleCollector(round, ProxyVariant.SLUICE);
       measureSingleCluster(samples, config.idleConnections());
       measureManyClusters(samples);

@@ -4,6 +4,8 @@ import dev.sluice.bench.load.CpuClock;
 import dev.sluice.bench.load.LoadRequest;
 import dev.sluice.bench.load.LoadResult;
 import dev.sluice.bench.model.BackendType;
+import dev.sluice.bench.model.BenchSettings;
+import dev.sluice.bench.model.ProxyVariant;
 import dev.sluice.bench.model.Workload;
 import dev.sluice.bench.process.BenchCluster;
 import dev.sluice.bench.process.LoadProcess;
@@ -47,7 +49,9 @@ public final class LoadGeneratorClient {
             LoadRequest.DEFAULT_LINGER_MS));
   }
 
+  /** Creates a topic on the broker, with the prefix that the variant is expected to add. */
   Topic createTopic(Workload workload, RunningVariant variant, int records) throws IOException {
+    boolean prefixed = workload == Workload.PREFIX && variant.variant() == ProxyVariant.FILTERED;
     boolean secure = workload.backend() == BackendType.TLS_BROKER;
     var request =
         new LoadRequest(
@@ -60,17 +64,18 @@ public final class LoadGeneratorClient {
             records,
             0,
             LoadRequest.DEFAULT_LINGER_MS);
-    loadProcess.execute(bypassVariant(request));
-    return new Topic(request);
+    var direct = bypassVariant(request, prefixed ? BenchSettings.TOPIC_PREFIX : "");
+    loadProcess.execute(direct);
+    return new Topic(request, direct);
   }
 
-  private LoadRequest bypassVariant(LoadRequest request) {
+  private LoadRequest bypassVariant(LoadRequest request, String topicPrefix) {
     return new LoadRequest(
         request.operation(),
         cluster.bootstrapServers(),
         LoadRequest.NONE,
         0,
-        request.topic(),
+        topicPrefix + request.topic(),
         request.records(),
         request.amount(),
         request.recordsPerSecond(),
@@ -80,9 +85,16 @@ public final class LoadGeneratorClient {
   /** A topic that is deleted when closed. */
   final class Topic implements AutoCloseable {
     private final LoadRequest request;
+    private final LoadRequest direct;
 
-    private Topic(LoadRequest request) {
+    private Topic(LoadRequest request, LoadRequest direct) {
       this.request = request;
+      this.direct = direct;
+    }
+
+    /** Executes an operation on the broker, with the topic's name there. */
+    LoadResult executeDirectly(LoadRequest.Operation operation) throws IOException {
+      return loadProcess.execute(direct.withOperation(operation));
     }
 
     LoadResult execute(LoadRequest.Operation operation) throws IOException {
@@ -96,7 +108,7 @@ public final class LoadGeneratorClient {
 
     @Override
     public void close() throws IOException {
-      loadProcess.execute(bypassVariant(request.withOperation(LoadRequest.Operation.DELETE)));
+      executeDirectly(LoadRequest.Operation.DELETE);
     }
   }
 }

@@ -7,11 +7,14 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.requests.RequestHeader;
 
 /**
- * Reads each request header, discards the body and sends a cached response. Heartbeat responses are
- * delayed by {@link #HEARTBEAT_DELAY_MS}.
+ * Reads each request header and sends a cached response. Only Metadata requests are decoded.
+ * Heartbeat responses are delayed by {@link #HEARTBEAT_DELAY_MS}.
  */
 final class StubBrokerHandler extends ChannelInboundHandlerAdapter {
 
@@ -24,11 +27,16 @@ final class StubBrokerHandler extends ChannelInboundHandlerAdapter {
   private static final int VERSION_OFFSET = 6;
   private static final int CORRELATION_ID_OFFSET = 8;
 
-  private record ApiAndVersion(short key, short version) {}
+  private static final int MAX_METADATA_REQUEST_BYTES = 64 << 10;
+
+  private record ResponseKey(int port, short api, short version, boolean allTopics) {}
+
+  /** Shared by all connections, which run on one event loop. */
+  private static final Map<ResponseKey, ByteBuf> RESPONSES = new HashMap<>();
 
   private final int port;
-  private final Map<ApiAndVersion, ByteBuf> responseCache = new HashMap<>();
   private final ByteBuf header = Unpooled.buffer(HEADER_BYTES, HEADER_BYTES);
+  private final ByteBuf metadataBody = Unpooled.buffer(0, MAX_METADATA_REQUEST_BYTES);
 
   private long remainingBytes;
 
@@ -42,7 +50,11 @@ final class StubBrokerHandler extends ChannelInboundHandlerAdapter {
     while (chunk.isReadable()) {
       if (remainingBytes > 0) {
         int skipped = (int) Math.min(remainingBytes, chunk.readableBytes());
-        chunk.skipBytes(skipped);
+        if (header.getShort(API_KEY_OFFSET) == ApiKeys.METADATA.id) {
+          metadataBody.writeBytes(chunk, skipped);
+        } else {
+          chunk.skipBytes(skipped);
+        }
         remainingBytes -= skipped;
         if (remainingBytes == 0) {
           respond(ctx);
@@ -58,23 +70,34 @@ final class StubBrokerHandler extends ChannelInboundHandlerAdapter {
   }
 
   private void respond(ChannelHandlerContext ctx) {
-    var api = new ApiAndVersion(header.getShort(API_KEY_OFFSET), header.getShort(VERSION_OFFSET));
+    short api = header.getShort(API_KEY_OFFSET);
+    boolean allTopics = api == ApiKeys.METADATA.id && requestsAllTopics();
+    var cached =
+        RESPONSES.computeIfAbsent(
+            new ResponseKey(port, api, header.getShort(VERSION_OFFSET), allTopics),
+            key ->
+                Unpooled.wrappedBuffer(
+                    StubFrames.responseFor(ApiKeys.forId(api), key.version(), port, allTopics)));
     var response =
-        responseCache
-            .computeIfAbsent(
-                api,
-                _ ->
-                    Unpooled.wrappedBuffer(
-                        StubFrames.responseFor(ApiKeys.forId(api.key()), api.version(), port)))
-            .copy()
+        ctx.alloc()
+            .buffer(cached.readableBytes())
+            .writeBytes(cached.duplicate())
             .setInt(StubFrames.LENGTH_BYTES, header.getInt(CORRELATION_ID_OFFSET));
     header.clear();
-    if (api.key() == ApiKeys.HEARTBEAT.id) {
+    if (api == ApiKeys.HEARTBEAT.id) {
       ctx.executor()
           .schedule(() -> ctx.writeAndFlush(response), HEARTBEAT_DELAY_MS, TimeUnit.MILLISECONDS);
     } else {
       ctx.write(response);
     }
+  }
+
+  private boolean requestsAllTopics() {
+    var frame =
+        Unpooled.copiedBuffer(header, metadataBody).skipBytes(StubFrames.LENGTH_BYTES).nioBuffer();
+    metadataBody.clear();
+    short version = RequestHeader.parse(frame).apiVersion();
+    return new MetadataRequestData(new ByteBufferAccessor(frame), version).topics() == null;
   }
 
   @Override
