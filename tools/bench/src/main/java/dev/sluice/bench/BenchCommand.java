@@ -59,20 +59,21 @@ final class BenchCommand implements Callable<Integer> {
       names = "--gb",
       paramLabel = "GB",
       description =
-          "Record data per phase of a round, in units of 10^9 bytes (default: 0.2 or 1, depending on the workload).")
+          "Record data per phase of a round, in units of 10^9 bytes (default: 0.1 or 1, depending on the workload).")
   private @Nullable Double gigabytes;
 
   @Option(
       names = "--warmup-gb",
       paramLabel = "GB",
-      description = "Warm-up data per workload and JVM variant (default: 4 or 1).")
+      description =
+          "Warm-up data per workload and JVM variant (default: 4 but at most 20 seconds, or 1).")
   private @Nullable Double warmUpGigabytes;
 
   @Option(
       names = "--rounds",
       paramLabel = "COUNT",
       description =
-          "Number of rounds; a 95%% confidence interval needs at least 6 (default: 41, 11 or 7).")
+          "Number of rounds; a 95%% confidence interval needs at least 6 (default: at least 7, and more if they are short).")
   private @Nullable Integer rounds;
 
   @Option(

@@ -3,6 +3,7 @@ package dev.sluice.bench;
 import dev.sluice.bench.model.BenchConfig;
 import dev.sluice.bench.model.ProxyVariant;
 import dev.sluice.bench.model.Sample;
+import dev.sluice.bench.model.Schedule;
 import dev.sluice.bench.model.VariantBackendPair;
 import dev.sluice.bench.model.Workload;
 import dev.sluice.bench.model.WorkloadResult;
@@ -124,14 +125,11 @@ final class BenchmarkRunner implements AutoCloseable {
       for (var variant : running) {
         scenario.verify(variant);
       }
-      for (int round = 1; round <= schedule.warmUpRounds(); round++) {
-        for (var variant : running) {
-          if (round == 1 || variant.variant().isJava()) {
-            scenario.warmUp(variant);
-          }
-        }
-      }
-      for (int round = 1; round <= schedule.rounds(); round++) {
+      int warmUpRounds = warmUp(scenario, running, schedule);
+      long startNanos = System.nanoTime();
+      int round = 0;
+      while (schedule.needsRound(round, secondsSince(startNanos) / running.size())) {
+        round++;
         for (var variant : shuffled(running)) {
           recordSamples(scenario.measure(round, variant), samples);
         }
@@ -139,10 +137,31 @@ final class BenchmarkRunner implements AutoCloseable {
       for (var variant : running) {
         scenario.tearDown(variant);
       }
-      return new WorkloadResult(workload, samples, scenario.notes());
+      var notes = new ArrayList<>(scenario.notes());
+      notes.add(
+          "rounds: %d measured, %d for the warm-up of each JVM".formatted(round, warmUpRounds));
+      return new WorkloadResult(workload, samples, notes);
     } finally {
       running.forEach(RunningVariant::close);
     }
+  }
+
+  /** Returns the number of rounds. Variants without a JIT compiler take part only in the first. */
+  private static int warmUp(Scenario scenario, List<RunningVariant> running, Schedule schedule)
+      throws IOException, InterruptedException {
+    var jvms = running.stream().filter(variant -> variant.variant().isJava()).toList();
+    long startNanos = System.nanoTime();
+    int round = 0;
+    while (schedule.needsWarmUpRound(round, secondsSince(startNanos) / Math.max(1, jvms.size()))) {
+      for (var variant : round++ == 0 ? running : jvms) {
+        scenario.warmUp(variant);
+      }
+    }
+    return round;
+  }
+
+  private static double secondsSince(long startNanos) {
+    return (System.nanoTime() - startNanos) / 1e9;
   }
 
   private Scenario createScenario(Workload workload) throws IOException {
@@ -166,14 +185,22 @@ final class BenchmarkRunner implements AutoCloseable {
       Workload workload, Scenario scenario, VariantLauncher variantLauncher)
       throws IOException, InterruptedException {
     var samples = new ArrayList<Sample>();
-    for (int round = 1; round <= config.schedule(workload).rounds(); round++) {
-      for (var variant : shuffled(config.variants(workload))) {
+    var variants = config.variants(workload);
+    long startNanos = System.nanoTime();
+    int round = 0;
+    while (config
+        .schedule(workload)
+        .needsRound(round, secondsSince(startNanos) / variants.size())) {
+      round++;
+      for (var variant : shuffled(variants)) {
         try (var running = variantLauncher.start(variant, workload)) {
           recordSamples(scenario.measure(round, running), samples);
         }
       }
     }
-    return new WorkloadResult(workload, samples, scenario.notes());
+    var notes = new ArrayList<>(scenario.notes());
+    notes.add("rounds: " + round);
+    return new WorkloadResult(workload, samples, notes);
   }
 
   private <T> List<T> shuffled(List<T> variants) {

@@ -13,14 +13,21 @@ import dev.sluice.bench.model.BenchMetric;
 import dev.sluice.bench.model.MedianConfidenceInterval;
 import dev.sluice.bench.model.ProxyVariant;
 import dev.sluice.bench.model.Sample;
+import dev.sluice.bench.model.Schedule;
 import dev.sluice.bench.model.Workload;
 import dev.sluice.bench.model.WorkloadResult;
 import dev.sluice.bench.process.FileDescriptorLimit;
 import dev.sluice.bench.process.ResidentMemoryReader;
 import dev.sluice.bench.report.PerformancePage;
 import dev.sluice.bench.report.ResultTables;
+import dev.sluice.bench.report.TargetTable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class BenchMeasurementTest {
@@ -86,6 +93,68 @@ class BenchMeasurementTest {
         .contains("≤ 1.25")
         .contains("**no**")
         .doesNotContain("relay");
+  }
+
+  @Test
+  void shouldMeetTargetOnlyIfItsWholeIntervalDoes() {
+    assertThat(metadataTarget(1.1, 1.2, 1.3, 1.4, 1.5, 1.6, 1.7))
+        .contains("1.40 (1.10–1.70)", "| yes ");
+    assertThat(metadataTarget(1.1, 1.2, 1.3, 1.4, 1.5, 1.6, 2.1)).contains("**median only**");
+    assertThat(metadataTarget(1.1, 1.2, 1.3)).contains("**median only**");
+    assertThat(metadataTarget(1.1, 1.2, 1.3, 2.1, 2.1, 2.1, 2.1)).contains("**no**");
+    assertThat(metadataTarget()).contains("**not measured**");
+  }
+
+  private static String metadataTarget(double... ratios) {
+    var samples = new ArrayList<Sample>();
+    for (int i = 0; i < ratios.length; i++) {
+      samples.add(new Sample(i + 1, ProxyVariant.RELAY, BenchMetric.METADATA_CPU, 1));
+      samples.add(new Sample(i + 1, ProxyVariant.SLUICE, BenchMetric.METADATA_CPU, ratios[i]));
+    }
+    return targetRow(new WorkloadResult(Workload.METADATA, samples), "Metadata");
+  }
+
+  private static String targetRow(WorkloadResult result, String text) {
+    var table = new TargetTable(List.of(result));
+    assertThat(table.allMet()).as("the other targets were not measured").isFalse();
+    return table.markdown().lines().filter(line -> line.contains(text)).findFirst().orElseThrow();
+  }
+
+  @Test
+  void shouldMissTargetIfOneClientFailsInOneRound() {
+    var samples =
+        IntStream.rangeClosed(1, 21)
+            .mapToObj(
+                round ->
+                    new Sample(
+                        round,
+                        ProxyVariant.SLUICE,
+                        BenchMetric.HANDSHAKE_FAILURES,
+                        round == 4 ? 1 : 0))
+            .toList();
+    assertThat(targetRow(new WorkloadResult(Workload.HANDSHAKES, samples), "failures"))
+        .contains("**no**");
+  }
+
+  @Test
+  void shouldRunMinimumRoundsAndThenUntilTimeLimit() {
+    var schedule = new Schedule(0.1, 40, 20, 7, 18);
+    assertThat(schedule.needsRound(6, 100)).isTrue();
+    assertThat(schedule.needsRound(50, 17)).isTrue();
+    assertThat(schedule.needsRound(7, 18)).isFalse();
+    assertThat(schedule.needsWarmUpRound(39, 19)).isTrue();
+    assertThat(schedule.needsWarmUpRound(40, 19)).isFalse();
+    assertThat(schedule.needsWarmUpRound(1, 20)).isFalse();
+  }
+
+  @Test
+  void shouldFindMarkersOfEverySectionInPerformancePage() throws IOException {
+    assertThat(Files.readString(Path.of("../../docs/design/performance.md")))
+        .contains(PerformancePage.marker(PerformancePage.TARGETS_SECTION, "begin"))
+        .contains(
+            Stream.of(Workload.values())
+                .map(workload -> PerformancePage.marker(workload.label(), "begin"))
+                .toList());
   }
 
   @Test

@@ -41,6 +41,7 @@ final class LoadGenerator {
 
   private final IdleConnectionLoad idle = new IdleConnectionLoad();
   private final MetadataLoad metadata = new MetadataLoad();
+  private @Nullable Admin admin;
 
   LoadResult execute(LoadRequest request) throws Exception {
     return switch (request.operation()) {
@@ -70,23 +71,30 @@ final class LoadGenerator {
     return stopwatch.stop();
   }
 
-  private static LoadResult createTopic(LoadRequest request)
+  private LoadResult createTopic(LoadRequest request)
       throws InterruptedException, ExecutionException, TimeoutException {
     var stopwatch = CpuStopwatch.start(request.pid());
-    try (var admin = Admin.create(LoadClientConfigs.admin(request))) {
-      var topic = new NewTopic(request.topic(), request.records().partitions(), REPLICATION_FACTOR);
-      admin.createTopics(List.of(topic)).all().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-    }
+    var topic = new NewTopic(request.topic(), request.records().partitions(), REPLICATION_FACTOR);
+    admin(request).createTopics(List.of(topic)).all().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     return stopwatch.stop();
   }
 
-  private static LoadResult deleteTopic(LoadRequest request)
+  private LoadResult deleteTopic(LoadRequest request)
       throws InterruptedException, ExecutionException, TimeoutException {
     var stopwatch = CpuStopwatch.start(request.pid());
-    try (var admin = Admin.create(LoadClientConfigs.admin(request))) {
-      admin.deleteTopics(List.of(request.topic())).all().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-    }
+    admin(request)
+        .deleteTopics(List.of(request.topic()))
+        .all()
+        .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     return stopwatch.stop();
+  }
+
+  /** Topics are always managed directly on the one broker, so one client serves all requests. */
+  private Admin admin(LoadRequest request) {
+    if (admin == null) {
+      admin = Admin.create(LoadClientConfigs.admin(request));
+    }
+    return admin;
   }
 
   private static LoadResult produce(
@@ -105,6 +113,7 @@ final class LoadGenerator {
       var stopwatch = CpuStopwatch.start(request.pid());
       for (int i = 0; i < request.amount(); i++) {
         if (i == warmUpRecords) {
+          producer.flush(); // Buffered records would otherwise be sent during the measurement.
           stopwatch = CpuStopwatch.start(request.pid());
         }
         producer.send(

@@ -9,9 +9,9 @@ import java.util.stream.Collectors;
 /**
  * The parameters of a benchmark run.
  *
- * @param gigabytes overrides the volume of each workload's {@link Workload.Schedule}
- * @param warmUpGigabytes overrides the warm-up volume
- * @param rounds overrides the number of rounds
+ * @param gigabytes overrides the volume of each workload's {@link Schedule}
+ * @param warmUpGigabytes overrides the warm-up volume and its time limit
+ * @param rounds overrides the number of rounds and their time limit
  * @param variants the selected variants that are available on this machine
  * @param idleConnections the connection count for the idle and drain measurements
  * @param fixedRateLingerMs the producer's {@code linger.ms} in the latency workload
@@ -42,12 +42,17 @@ public record BenchConfig(
   }
 
   /** Returns a workload's schedule with the overrides applied. */
-  public Workload.Schedule schedule(Workload workload) {
+  public Schedule schedule(Workload workload) {
     var defaults = workload.defaultSchedule();
-    return new Workload.Schedule(
-        rounds.orElse(defaults.rounds()),
-        gigabytes.orElse(defaults.gigabytes()),
-        warmUpGigabytes.orElse(defaults.warmUpGigabytes()));
+    double roundGigabytes = gigabytes.orElse(defaults.gigabytes());
+    return new Schedule(
+        roundGigabytes,
+        warmUpGigabytes
+            .map(total -> (int) Math.max(1, Math.round(total / roundGigabytes)))
+            .orElse(defaults.warmUpRounds()),
+        warmUpGigabytes.isPresent() ? Double.POSITIVE_INFINITY : defaults.warmUpSeconds(),
+        rounds.orElse(defaults.minRounds()),
+        rounds.isPresent() ? 0 : defaults.seconds());
   }
 
   /** Returns the selected variants that apply to a workload. */
@@ -57,18 +62,18 @@ public record BenchConfig(
 
   /** Returns the number of direct throughput measurements used to choose the fixed rate. */
   public int calibrationRounds() {
-    return Math.min(schedule(Workload.LATENCY).rounds(), MAX_CALIBRATION_ROUNDS);
+    return Math.min(schedule(Workload.LATENCY).minRounds(), MAX_CALIBRATION_ROUNDS);
   }
 
   /** Returns the command line that reproduces a workload. */
   public String command(Workload workload) {
     return String.format(
         Locale.ROOT,
-        "tools/bench/run --workloads %s --gb %s --warmup-gb %s --rounds %d --connections %d --linger-ms %d --variants %s --seed %d",
+        "tools/bench/run --workloads %s%s%s%s --connections %d --linger-ms %d --variants %s --seed %d",
         workload.label(),
-        schedule(workload).gigabytes(),
-        schedule(workload).warmUpGigabytes(),
-        schedule(workload).rounds(),
+        gigabytes.map(value -> " --gb " + value).orElse(""),
+        warmUpGigabytes.map(value -> " --warmup-gb " + value).orElse(""),
+        rounds.map(value -> " --rounds " + value).orElse(""),
         idleConnections,
         fixedRateLingerMs,
         variants(workload).stream().map(ProxyVariant::label).collect(Collectors.joining(",")),

@@ -38,7 +38,7 @@ public enum Workload {
   /** TLS on both the client and broker side. */
   TLS(
       "1,000-byte records, TLS to clients and to the broker",
-      new RecordProfile(1_000, 1, 0.4),
+      new RecordProfile(1_000, 1, 0.5),
       BackendType.TLS_BROKER,
       List.of(DIRECT, SLUICE, SLUICE_JDK, BASELINE, HAPROXY, HAPROXY_TUNED, KROXYLICIOUS)),
   /** The cost of a filter that rewrites every Produce and Fetch message. */
@@ -115,23 +115,6 @@ public enum Workload {
     }
   }
 
-  /**
-   * The amount of load that each variant receives.
-   *
-   * @param rounds the number of measured rounds, at least 1
-   * @param gigabytes the volume of record values in each phase of a round
-   * @param warmUpGigabytes the unmeasured volume that is sent first
-   */
-  public record Schedule(int rounds, double gigabytes, double warmUpGigabytes) {
-    /**
-     * Returns the number of unmeasured rounds. They have the size of measured rounds, so that the
-     * JIT compiler also sees connections open and close.
-     */
-    public int warmUpRounds() {
-      return (int) Math.max(1, Math.round(warmUpGigabytes / gigabytes));
-    }
-  }
-
   public static final double GIGABYTE = 1e9;
 
   private final String title;
@@ -165,9 +148,10 @@ public enum Workload {
   /** Returns many short rounds, unless a round takes seconds whatever its volume. */
   Schedule defaultSchedule() {
     return switch (this) {
-      case SMALL, LARGE, TLS, PREFIX, VALIDATION, METADATA -> new Schedule(41, 0.2, 4);
-      case HANDSHAKES -> new Schedule(11, 1, 1);
-      case TINY, LATENCY, STUB, IDLE, CONNECTIONS, DASHBOARD, LIFECYCLE -> new Schedule(7, 1, 1);
+      case SMALL, LARGE, TLS, PREFIX, VALIDATION, METADATA -> new Schedule(0.1, 40, 20, 7, 18);
+      case HANDSHAKES -> new Schedule(1, 0, 0, 7, 30);
+      case TINY, LATENCY, STUB, IDLE, CONNECTIONS, DASHBOARD, LIFECYCLE ->
+          new Schedule(1, 1, 0, 7, 0);
     };
   }
 

@@ -14,7 +14,7 @@ public final class HandshakeScenario implements Scenario {
   private static final int CLIENTS = 2_000;
 
   /** Enough for the JIT compiler to finish with the load generator and the stub broker. */
-  private static final int WARM_UP_ROUNDS = 10;
+  private static final int WARM_UP_ROUNDS = 8;
 
   private final LoadGeneratorClient loadDriver;
   private final int clients;

@@ -40,7 +40,7 @@ public record LifecycleTimingScenario(
 
   public List<Sample> run(BenchConfig config) throws IOException, InterruptedException {
     var allSamples = new ArrayList<Sample>();
-    for (int round = 1; round <= config.schedule(Workload.LIFECYCLE).rounds(); round++) {
+    for (int round = 1; round <= config.schedule(Workload.LIFECYCLE).minRounds(); round++) {
       var samples = new SampleCollector(round, ProxyVariant.SLUICE);
       measureSingleCluster(samples, config.idleConnections());
       measureManyClusters(samples);

@@ -13,8 +13,8 @@ import java.util.Locale;
 /** Measures the cost of a Metadata response with 100,000 partitions. */
 public final class MetadataScenario implements Scenario {
 
-  /** A response has about 5 MB, and a round transfers the configured volume about twice. */
-  private static final int RESPONSES_PER_GIGABYTE = 400;
+  /** Makes a round about as long as one that produces and consumes the configured volume. */
+  private static final int RESPONSES_PER_GIGABYTE = 500;
 
   private static final double MILLIS_PER_SECOND = 1e3;
 
