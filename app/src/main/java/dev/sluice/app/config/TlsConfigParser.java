@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * Parses the {@code tls} section of a gateway, a target cluster, a recovery probe or the management
@@ -125,20 +126,29 @@ public final class TlsConfigParser {
   }
 
   public Optional<PasswordSource> parsePassword(ConfigTreeNode section) {
-    return parseFile(section, "passwordFile")
+    return parseFile(section, "passwordFile", FileReference::describeSecretFile)
         .<PasswordSource>map(PasswordSource.FromFile::new)
         .or(() -> section.getString("password").map(PasswordSource.Inline::new));
   }
 
   /** Returns the file that a key names, with a warning if it is unreadable. */
   public Optional<FileReference> parseFile(ConfigTreeNode section, String key) {
+    return parseFile(section, key, Path::toString);
+  }
+
+  private Optional<FileReference> parseFile(
+      ConfigTreeNode section, String key, Function<Path, String> description) {
     var file = section.getPath(key, directory).map(FileReference::read);
     file.filter(reference -> !reference.isReadable())
         .ifPresent(
             reference ->
                 section.warning(
                     key,
-                    "cannot read file " + reference.path() + "; " + consequence + " without it"));
+                    "cannot read file "
+                        + description.apply(reference.path())
+                        + "; "
+                        + consequence
+                        + " without it"));
     return file;
   }
 

@@ -3,6 +3,7 @@ package dev.sluice.app.proxy.config;
 import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.app.config.TlsConfigParser;
 import dev.sluice.lifecycle.Readiness.Policy;
+import dev.sluice.proxy.tls.FileReference;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -58,7 +59,8 @@ final class ManagementConfigParser {
   private static Optional<Path> tokenFile(ConfigTreeNode section, Path directory) {
     var file = section.getPath("tokenFile", directory);
     if (file.isPresent() && !Files.isReadable(file.get())) {
-      section.error("tokenFile", "cannot read file " + file.get());
+      section.error(
+          "tokenFile", "cannot read file " + FileReference.describeSecretFile(file.get()));
     }
     return file;
   }

@@ -204,6 +204,26 @@ class TlsConfigParserTest {
   }
 
   @Test
+  void shouldNotRevealSecretGivenInPlaceOfFileName() throws IOException {
+    createFiles("a.p12");
+    var store = "storeFile: a.p12, storePassword: { passwordFile: " + SECRET + " }";
+    var result = load(BASE_CONFIG.formatted(", tls: { trust: { " + store + " } }"));
+    var token = "management: { tokenFile: " + SECRET + " }\n" + BASE_CONFIG.formatted("");
+
+    for (var messages :
+        List.of(
+            formatIssues(result),
+            TlsConfigValidator.validate(((Accepted) result).config()),
+            issues(token))) {
+      assertThat(messages)
+          .singleElement()
+          .asString()
+          .containsAnyOf("passwordFile", "tokenFile")
+          .doesNotContain(SECRET);
+    }
+  }
+
+  @Test
   void shouldReportMissingConflictingAndUnknownKeys() {
     assertThat(issues(BASE_CONFIG.formatted(", tls: { key: { certificateFile: a.crt } }")))
         .anyMatch(line -> line.contains("certificateFile and privateKeyFile must be set together"));

@@ -72,6 +72,14 @@ public record FileReference(Path path, String digest) {
     }
   }
 
+  /**
+   * Returns the name of a password or token file for a message. If no such file exists, the name
+   * may be the secret itself, so it is hidden. Blocking.
+   */
+  public static String describeSecretFile(Path path) {
+    return Files.exists(path) ? path.toString() : "[hidden]";
+  }
+
   /** Returns whether the file was readable when the reference was created. */
   public boolean isReadable() {
     return !digest.equals(UNREADABLE);

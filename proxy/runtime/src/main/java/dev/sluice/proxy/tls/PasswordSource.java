@@ -43,7 +43,8 @@ public sealed interface PasswordSource {
     try (var lines = Files.lines(file.path(), StandardCharsets.UTF_8)) {
       return lines.findFirst().orElse("").toCharArray();
     } catch (IOException | RuntimeException _) {
-      throw TlsMaterialException.unreadable(configKey + ".passwordFile", file.path());
+      throw TlsMaterialException.unreadable(
+          configKey + ".passwordFile", file.path(), FileReference.describeSecretFile(file.path()));
     }
   }
 }
