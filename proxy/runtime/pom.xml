@@ -93,6 +93,10 @@
     </dependency>
     <dependency>
       <groupId>io.netty</groupId>
+      <artifactId>netty-tcnative-classes</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.netty</groupId>
       <artifactId>netty-tcnative-boringssl-static</artifactId>
       <scope>runtime</scope>
     </dependency>
@@ -177,6 +181,22 @@
           <!-- Tracks every buffer for leaks. -->
           <argLine>${tests.jvm} -Dio.netty.leakDetection.level=paranoid -Dio.netty.customResourceLeakDetector=dev.sluice.proxy.LeakRecorder</argLine>
         </configuration>
+        <executions>
+          <execution>
+            <id>jdk-tls-engine</id>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <groups>tls</groups>
+              <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
+              <reportNameSuffix>jdk-tls-engine</reportNameSuffix>
+              <systemPropertyVariables>
+                <io.netty.handler.ssl.noOpenSsl>true</io.netty.handler.ssl.noOpenSsl>
+              </systemPropertyVariables>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

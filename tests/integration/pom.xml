@@ -275,6 +275,35 @@
   <profiles>
     <profile>
       <id>acceptance</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>jdk-tls-engine</id>
+                <goals>
+                  <goal>integration-test</goal>
+                  <goal>verify</goal>
+                </goals>
+                <configuration>
+                  <groups>tls</groups>
+                  <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
+                  <reportNameSuffix>jdk-tls-engine</reportNameSuffix>
+                  <summaryFile>${project.build.directory}/failsafe-reports/failsafe-summary-jdk-tls-engine.xml</summaryFile>
+                  <systemPropertyVariables>
+                    <io.netty.handler.ssl.noOpenSsl>true</io.netty.handler.ssl.noOpenSsl>
+                  </systemPropertyVariables>
+                  <environmentVariables>
+                    <JAVA_OPTS>${tests.jit} -Dio.netty.handler.ssl.noOpenSsl=true</JAVA_OPTS>
+                  </environmentVariables>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
       <!-- Build order only. -->
       <dependencies>
         <dependency>

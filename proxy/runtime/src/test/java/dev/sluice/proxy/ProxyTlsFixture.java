@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
 /** Creates certificates, TLS configurations and TLS sockets from one test CA. */
 public final class ProxyTlsFixture {
 
+  /** Whether the proxy is expected to use BoringSSL. Tests tagged "tls" also run without it. */
+  public static final boolean BORINGSSL = !Boolean.getBoolean("io.netty.handler.ssl.noOpenSsl");
+
   private final Path dir;
   private final TestCertificateAuthority authority;
   private int fileCount;

@@ -15,6 +15,7 @@ import io.netty.util.concurrent.Promise;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,7 +55,9 @@ final class TlsContextsFactory {
     try {
       @Nullable SslContext upstreamContext = null;
       if (config.upstreamTls().isPresent()) {
-        upstreamContext = SslContextLoader.forClient(config.upstreamTls().get());
+        upstreamContext =
+            SslContextLoader.forBrokers(
+                config.upstreamTls().get(), jdkEngineLogger(config, location));
         warnIfCrlIsOlder(
             config, location, upstreamContext, serving.map(TlsContexts::upstreamContext));
       }
@@ -62,7 +65,8 @@ final class TlsContextsFactory {
       for (var gateway : config.gateways()) {
         location = "gateway " + gateway.name();
         if (gateway.tls().isPresent()) {
-          var context = SslContextLoader.forServer(gateway.tls().get());
+          var context =
+              SslContextLoader.forGateway(gateway.tls().get(), jdkEngineLogger(config, location));
           // A reload must not introduce an expired certificate, but it may keep one.
           var expiry = context.certificate().notAfter();
           if (expiry.isBefore(Instant.now())
@@ -85,6 +89,13 @@ final class TlsContextsFactory {
     } catch (RuntimeException e) {
       promise.setFailure(e);
     }
+  }
+
+  private static Consumer<String> jdkEngineLogger(VirtualClusterConfig config, String location) {
+    return reason ->
+        LOG.atInfo()
+            .addKeyValue("virtualCluster", config.name())
+            .log("{}: Using the JDK's TLS engine, because {}", location, reason);
   }
 
   /**

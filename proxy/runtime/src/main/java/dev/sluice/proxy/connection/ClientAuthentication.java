@@ -16,8 +16,6 @@ import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import javax.net.ssl.ExtendedSSLSession;
-import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
@@ -76,7 +74,8 @@ final class ClientAuthentication {
       var verified = VerifiedSession.of(state.clientChannel());
       if (verified.isPresent()) {
         var session = verified.get().session();
-        clientInfo.setIdentity(identity().withTls(peerChain(session), sniHostName(session)));
+        clientInfo.setIdentity(
+            identity().withTls(peerChain(session), verified.get().sniHostName()));
       }
     }
     if (!failed && state.context().upstream().allowsAnonymousClients()) {
@@ -90,15 +89,6 @@ final class ClientAuthentication {
     } catch (SSLPeerUnverifiedException _) {
       return List.of();
     }
-  }
-
-  private static Optional<String> sniHostName(SSLSession session) {
-    return session instanceof ExtendedSSLSession extended
-        ? extended.getRequestedServerNames().stream()
-            .filter(SNIHostName.class::isInstance)
-            .map(name -> ((SNIHostName) name).getAsciiName())
-            .findFirst()
-        : Optional.empty();
   }
 
   /** Returns whether the broker has accepted a handshake, but not yet the login. */

@@ -15,6 +15,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.socket.SocketChannel;
+import io.netty.handler.ssl.SslClosedEngineException;
 import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
 import java.util.Collections;
@@ -115,7 +116,11 @@ final class ResponseWriter {
     if (future.cause() instanceof OutOfMemoryError failure) {
       listener.onClientError(failure);
     }
-    if (!future.isSuccess() || state.isDeregistered()) {
+    // With BoringSSL or TLS 1.2, a client's close_notify also ends the output. Its remaining
+    // requests must not wait for responses that can never be written.
+    boolean discarded =
+        future.cause() instanceof SslClosedEngineException && state.isClientInputClosed();
+    if (!(future.isSuccess() || discarded) || state.isDeregistered()) {
       return;
     }
     inFlight.markWrittenUpTo(position);

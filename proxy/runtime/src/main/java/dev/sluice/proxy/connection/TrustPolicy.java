@@ -21,7 +21,7 @@ public record TrustPolicy(SharedConnectionContext context, GatewayEndpoints endp
 
   /**
    * Returns why a client is not trusted, if it is not. A handshake in progress passes, so it must
-   * be checked again when it completes.
+   * be checked again when it completes. That check also covers resumed sessions.
    */
   Optional<String> checkClient(SocketChannel client, GatewayEndpoint endpoint) {
     var successor = endpoints.successorOf(endpoint);

@@ -1,5 +1,6 @@
 package dev.sluice.proxy.listener;
 
+import dev.sluice.proxy.net.SocketDefaults;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
@@ -18,6 +19,9 @@ interface ListenerSocket {
 
   /** Sets a socket option. Has no effect on a shared or closed socket. */
   default void setOption(ChannelOption<Boolean> option, boolean value) {}
+
+  /** Tunes the socket for TLS or plaintext clients. A shared socket always serves TLS. */
+  default void setTls(boolean tls) {}
 
   /** Returns whether accepting is paused after a failure. */
   boolean isPaused();
@@ -47,6 +51,11 @@ interface ListenerSocket {
         if (socket.isOpen()) {
           socket.config().setOption(option, value);
         }
+      }
+
+      @Override
+      public void setTls(boolean tls) {
+        SocketDefaults.setMaxSegmentSize(socket, tls);
       }
 
       @Override

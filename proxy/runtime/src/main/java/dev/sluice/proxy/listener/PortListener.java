@@ -97,6 +97,7 @@ final class PortListener {
   /** Completes the bind with a socket that is not accepting yet. */
   void onBound(ListenerSocket socket) {
     listenerSocket = socket;
+    tuneSocket();
     bindPromise.setSuccess(null);
   }
 
@@ -221,8 +222,15 @@ final class PortListener {
   /** Passes all queued and new connections to the given acceptor. */
   void startAccepting(GatewayEndpoint newEndpoint, Acceptor newAcceptor) {
     endpoint = newEndpoint;
+    tuneSocket();
     rejectingPending = false;
     setAcceptor(newAcceptor);
+  }
+
+  private void tuneSocket() {
+    if (listenerSocket != null) {
+      listenerSocket.setTls(endpoint.gateway().config().tls().isPresent());
+    }
   }
 
   private void setAcceptor(Acceptor newAcceptor) {

@@ -10,10 +10,11 @@ import io.netty.channel.socket.ServerSocketChannel;
 import io.netty.channel.socket.SocketChannel;
 import java.util.function.Consumer;
 
-/** Configures the server sockets that accept client connections. */
+/**
+ * Configures the server sockets that accept client connections. Their backlog is the system's
+ * maximum, because all clients reconnect at once when an instance is replaced.
+ */
 final class ServerBootstrapFactory {
-
-  private static final int BACKLOG = 1024;
 
   private ServerBootstrapFactory() {}
 
@@ -38,7 +39,6 @@ final class ServerBootstrapFactory {
     return bootstrap
         .group(network.workerGroup())
         .option(ChannelOption.SO_REUSEADDR, true)
-        .option(ChannelOption.SO_BACKLOG, BACKLOG)
         .option(ChannelOption.AUTO_READ, false)
         .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
         .childOption(ChannelOption.SO_KEEPALIVE, true)

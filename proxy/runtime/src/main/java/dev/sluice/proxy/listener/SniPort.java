@@ -4,6 +4,7 @@ import dev.sluice.proxy.config.SniHostPattern;
 import dev.sluice.proxy.metrics.LogRateLimiter;
 import dev.sluice.proxy.metrics.SniRejectReason;
 import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.proxy.net.SocketDefaults;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelFuture;
@@ -105,6 +106,7 @@ final class SniPort {
     overlapping = List.of();
     if (future.isSuccess()) {
       socket = future.channel();
+      SocketDefaults.setMaxSegmentSize(socket, true);
       if (reusedPort) {
         countOverlappingBind(0);
       }

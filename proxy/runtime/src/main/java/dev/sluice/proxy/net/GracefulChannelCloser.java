@@ -3,6 +3,7 @@ package dev.sluice.proxy.net;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.SocketChannel;
+import io.netty.handler.ssl.SslHandler;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
@@ -140,12 +141,11 @@ public final class GracefulChannelCloser {
 
   /** Sends close_notify if TLS is in use, followed by a TCP FIN. */
   private void sendEof() {
-    var sslHandler = SocketChannels.sslHandler(channel);
-    if (sslHandler == null) {
+    var tls = channel.pipeline().context(SslHandler.class);
+    if (tls == null) {
       channel.shutdownOutput();
     } else {
-      sslHandler
-          .closeOutbound()
+      CloseNotifyWriter.write(tls)
           .addListener(
               _ -> {
                 if (channel.isOpen()) {

@@ -10,6 +10,8 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
+import java.util.Locale;
+import java.util.regex.Pattern;
 import javax.crypto.BadPaddingException;
 import javax.crypto.ShortBufferException;
 import javax.net.ssl.SSLException;
@@ -17,6 +19,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Static helpers that close plaintext or TLS channels and classify their events and errors. */
 public final class SocketChannels {
+
+  /** Matches {@code error:10000418:SSL routines:OPENSSL_internal:TLSV1_ALERT_UNKNOWN_CA}. */
+  private static final Pattern BORINGSSL_ERROR =
+      Pattern.compile("error:\\p{XDigit}+:[^:]*:[^:]*:(\\w+?_ALERT_)?(\\w+)");
+
+  /** The message with which Netty wraps the exception of a trust manager. */
+  private static final String BORINGSSL_WRAPPER = "General OpenSslEngine problem";
 
   private SocketChannels() {}
 
@@ -86,11 +95,29 @@ public final class SocketChannels {
     };
   }
 
-  private static String handshakeFailureReason(Throwable failure) {
+  /** Returns the message of a TLS error, in similar words for both engines. */
+  public static String errorMessage(Throwable failure) {
     var message = String.valueOf(failure.getMessage());
+    var error = BORINGSSL_ERROR.matcher(message);
+    if (!error.matches()) {
+      return message;
+    }
+    var reason = error.group(2).toLowerCase(Locale.ROOT);
+    return error.group(1) == null ? reason.replace('_', ' ') : "Received fatal alert: " + reason;
+  }
+
+  private static String handshakeFailureReason(Throwable failure) {
+    var message = errorMessage(failure);
     var cause = failure.getCause();
-    if (cause instanceof ShortBufferException || cause instanceof BadPaddingException) {
-      // With TLS 1.3, OpenSSL rejects a certificate with an unencrypted alert, which the JDK tries
+    if (cause != null && message.equals(BORINGSSL_WRAPPER)) {
+      return errorMessage(cause);
+    }
+    if (cause instanceof ShortBufferException
+        || cause instanceof BadPaddingException
+        || message.equals("bad decrypt")
+        || message.equals("bad packet length")) {
+      // With TLS 1.3, OpenSSL rejects a certificate with an unencrypted alert, which the engine
+      // tries
       // to decrypt.
       return "cannot decrypt the peer's reply, which usually means that it rejected the proxy's certificate; check the peer's trusted CAs and the certificate's hostnames and expiry";
     }

@@ -5,8 +5,14 @@ import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.Optional;
+import javax.net.ssl.ExtendedSSLSession;
+import javax.net.ssl.SNIHostName;
+import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The session of a channel's first TLS handshake, and the trust settings that last accepted it. A
@@ -18,10 +24,14 @@ public final class VerifiedSession {
       AttributeKey.valueOf(VerifiedSession.class, "session");
 
   private final SSLSession session;
-  private volatile String trustDigest;
+  private final Optional<String> sniHostName;
 
-  private VerifiedSession(SSLSession session, String trustDigest) {
+  /** Null if the certificate must be validated again. */
+  private volatile @Nullable String trustDigest;
+
+  private VerifiedSession(SSLSession session, @Nullable String trustDigest) {
     this.session = session;
+    this.sniHostName = readSniHostName(session); // BoringSSL forgets it on close_notify.
     this.trustDigest = trustDigest;
   }
 
@@ -33,11 +43,35 @@ public final class VerifiedSession {
         .addListener(
             handshake -> {
               if (handshake.isSuccess()) {
+                var session = handler.engine().getSession();
                 channel
                     .attr(KEY)
-                    .set(new VerifiedSession(handler.engine().getSession(), trustDigest));
+                    .set(new VerifiedSession(session, hasExpired(session) ? null : trustDigest));
               }
             });
+  }
+
+  /** Neither engine validates the certificate of a resumed session, which may be days old. */
+  private static boolean hasExpired(SSLSession session) {
+    try {
+      return session.getPeerCertificates()[0] instanceof X509Certificate certificate
+          && certificate.getNotAfter().toInstant().isBefore(Instant.now());
+    } catch (SSLPeerUnverifiedException _) {
+      return false;
+    }
+  }
+
+  private static Optional<String> readSniHostName(SSLSession session) {
+    try {
+      for (var name : ((ExtendedSSLSession) session).getRequestedServerNames()) {
+        if (name instanceof SNIHostName host) {
+          return Optional.of(host.getAsciiName());
+        }
+      }
+      return Optional.empty();
+    } catch (IllegalArgumentException _) {
+      return Optional.empty(); // Only the JDK rejects a malformed name during the handshake.
+    }
   }
 
   /** Returns a channel's session, or empty for plaintext and during the handshake. */
@@ -47,6 +81,11 @@ public final class VerifiedSession {
 
   public SSLSession session() {
     return session;
+  }
+
+  /** Returns the host name that the client requested, if it sent a valid one. */
+  public Optional<String> sniHostName() {
+    return sniHostName;
   }
 
   /** Returns why a context does not allow the protocol or cipher suite, if it does not. */

@@ -1,7 +1,7 @@
 package dev.sluice.proxy.tls;
 
 import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
-import io.netty.handler.ssl.JdkSslContext;
+import io.netty.handler.ssl.SslContext;
 import java.util.List;
 import javax.net.ssl.SSLContext;
 
@@ -13,7 +13,7 @@ import javax.net.ssl.SSLContext;
  * @param certificate the certificate presented to clients
  */
 public record ServerTlsContext(
-    JdkSslContext context,
+    SslContext context,
     List<String> protocols,
     ClientAuth clientAuth,
     CertificateInfo certificate) {
@@ -24,7 +24,7 @@ public record ServerTlsContext(
 
   /** Returns the JDK context, for servers that do not use Netty. */
   public SSLContext jdkContext() {
-    return context.context();
+    return SslContextLoader.jdkContextOf(context).context();
   }
 
   /** Returns the JSSE names of the enabled cipher suites. */

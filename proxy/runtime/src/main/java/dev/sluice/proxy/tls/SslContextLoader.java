@@ -7,21 +7,27 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import io.netty.util.AttributeKey;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.NoSuchAlgorithmException;
+import java.security.PrivateKey;
 import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
-import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +35,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each context has its own session cache and ticket keys, so a session cannot be resumed with
  * other settings than those that verified it.
+ *
+ * <p>Only {@link #forGateway} and {@link #forBrokers} use BoringSSL. Such a context frees its
+ * native memory when it is garbage-collected, and a connection's engine when its handler is
+ * removed.
  */
 public final class SslContextLoader {
 
@@ -36,35 +46,68 @@ public final class SslContextLoader {
   private static final String TRUST_PREFIX = "tls.trust";
   private static final List<String> DEFAULT_PROTOCOLS = List.of("TLSv1.3", "TLSv1.2");
 
+  private static final AttributeKey<JdkSslContext> JDK_CONTEXT =
+      AttributeKey.valueOf(SslContextLoader.class, "jdkContext");
+
   private final TlsConfig config;
+  private final SSLContext jdkDefault;
   private final SSLParameters supported;
 
-  private SslContextLoader(TlsConfig config) {
+  /** Null if the caller needs the JDK's engine. */
+  private final @Nullable Consumer<String> onJdkRequired;
+
+  private SslContextLoader(TlsConfig config, @Nullable Consumer<String> onJdkRequired) {
     this.config = config;
+    this.onJdkRequired = onJdkRequired;
     try {
-      this.supported = SSLContext.getDefault().getSupportedSSLParameters();
+      this.jdkDefault = SSLContext.getDefault();
+      this.supported = jdkDefault.getSupportedSSLParameters();
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("The default TLS context is not available", e);
     }
   }
 
   /**
-   * Builds a server context.
+   * Builds a server context that uses BoringSSL if possible.
+   *
+   * @param config a configuration that has a key
+   * @param onJdkRequired receives the reason if BoringSSL is available but cannot be used
+   */
+  public static ServerTlsContext forGateway(TlsConfig config, Consumer<String> onJdkRequired)
+      throws TlsMaterialException {
+    return new SslContextLoader(config, onJdkRequired).buildServerContext();
+  }
+
+  /** Like {@link #forGateway}, for the client context of broker connections. */
+  public static SslContext forBrokers(TlsConfig config, Consumer<String> onJdkRequired)
+      throws TlsMaterialException {
+    return new SslContextLoader(config, onJdkRequired).buildClientContext();
+  }
+
+  /** Returns the context with the same settings and the JDK's engine, which needs no release. */
+  public static JdkSslContext jdkContextOf(SslContext context) {
+    return context instanceof JdkSslContext jdk
+        ? jdk
+        : Objects.requireNonNull(context.attributes().attr(JDK_CONTEXT).get());
+  }
+
+  /**
+   * Builds a server context that uses the JDK's engine.
    *
    * @param config a configuration that has a key
    */
   public static ServerTlsContext forServer(TlsConfig config) throws TlsMaterialException {
-    return new SslContextLoader(config).buildServerContext();
+    return new SslContextLoader(config, null).buildServerContext();
   }
 
-  /** Builds a client context for broker connections. */
+  /** Builds a client context that uses the JDK's engine and verifies host names. */
   public static SslContext forClient(TlsConfig config) throws TlsMaterialException {
-    return new SslContextLoader(config).buildClientContext();
+    return new SslContextLoader(config, null).buildClientContext();
   }
 
   /** Builds a JDK client context. The caller is responsible for host name verification. */
   public static SSLContext forJdkClient(TlsConfig config) throws TlsMaterialException {
-    return new SslContextLoader(config).buildClientContext().context();
+    return jdkContextOf(forClient(config)).context();
   }
 
   /** Loads the certificate that belongs to a private key. */
@@ -88,39 +131,43 @@ public final class SslContextLoader {
                   case REQUIRED -> ClientAuth.REQUIRE;
                 });
     return new ServerTlsContext(
-        build(builder, config.clientAuth() != TrustConfig.ClientAuth.NONE),
+        build(builder, keyAndChain.key(), config.clientAuth() != TrustConfig.ClientAuth.NONE),
         protocols(),
         config.clientAuth(),
         CertificateInfo.of(keyAndChain.chain().getFirst()));
   }
 
-  private JdkSslContext buildClientContext() throws TlsMaterialException {
+  private SslContext buildClientContext() throws TlsMaterialException {
     var builder = SslContextBuilder.forClient();
+    PrivateKey key = null;
     if (config.key().isPresent()) {
       var keyAndChain = loadKeyAndChain(config.key().get());
-      builder.keyManager(keyAndChain.key(), keyAndChain.chain());
+      key = keyAndChain.key();
+      builder.keyManager(key, keyAndChain.chain());
     }
     builder.endpointIdentificationAlgorithm(config.verifiesPeer() ? "HTTPS" : null);
-    return build(builder, config.verifiesPeer());
+    return build(builder, key, config.verifiesPeer());
   }
 
-  private JdkSslContext build(SslContextBuilder builder, boolean verifiesPeer)
+  private SslContext build(
+      SslContextBuilder builder, @Nullable PrivateKey key, boolean verifiesPeer)
       throws TlsMaterialException {
     builder.sslProvider(SslProvider.JDK).protocols(protocols());
-    if (!config.cipherSuites().equals(AllowDenyList.DEFAULT)) {
+    if (config.cipherSuites().equals(AllowDenyList.DEFAULT)) {
+      builder.ciphers(null, (_, defaults, available) -> defaultCipherSuites(defaults, available));
+    } else {
       builder.ciphers(cipherSuites(), IdentityCipherSuiteFilter.INSTANCE);
     }
     try {
       var trustManager =
           switch (config.trust()) {
-            case TrustConfig.Platform() -> verifiesPeer ? trustManager(null) : null;
+            case TrustConfig.Platform() -> trustManager(verifiesPeer ? null : emptyKeyStore());
             case TrustConfig.Insecure() ->
-                InsecureTrustManagerFactory.INSTANCE.getTrustManagers()[0];
+                (X509ExtendedTrustManager)
+                    InsecureTrustManagerFactory.INSTANCE.getTrustManagers()[0];
             case TrustConfig.Store store -> loadTrustManager(store);
           };
-      if (trustManager != null) {
-        builder.trustManager(trustManager);
-      }
+      builder.trustManager(trustManager);
       // The JDK provider always builds this type.
       var context = (JdkSslContext) builder.build();
       var verifier =
@@ -128,12 +175,65 @@ public final class SslContextLoader {
               context,
               protocols(),
               context.isClient() || config.clientAuth() == TrustConfig.ClientAuth.REQUIRED,
-              verifiesPeer ? (X509TrustManager) trustManager : null);
+              verifiesPeer ? trustManager : null);
       context.attributes().attr(PeerVerifier.KEY).set(verifier);
-      return context;
+      return maybeUseBoringSsl(builder, context, key, trustManager);
     } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
       throw new TlsMaterialException("tls: Cannot create the TLS context: " + e.getMessage());
     }
+  }
+
+  /** Returns a BoringSSL context with the settings of the JDK's, or else the JDK's. */
+  private SslContext maybeUseBoringSsl(
+      SslContextBuilder builder,
+      JdkSslContext jdk,
+      @Nullable PrivateKey key,
+      X509ExtendedTrustManager trustManager)
+      throws TlsMaterialException {
+    if (onJdkRequired == null || !TlsEngineSelector.isBoringSslAvailable()) {
+      return jdk;
+    }
+    var protocols = protocols();
+    var trusted =
+        config.trust() instanceof TrustConfig.Store
+                && (jdk.isClient() || config.clientAuth() != TrustConfig.ClientAuth.NONE)
+            ? List.of(trustManager.getAcceptedIssuers())
+            : List.<X509Certificate>of();
+    var obstacle =
+        TlsEngineSelector.findUnsupportedSetting(config, protocols, key, trusted)
+            .or(() -> TlsEngineSelector.findJvmRestriction(jdkDefault, protocols));
+    if (obstacle.isPresent()) {
+      onJdkRequired.accept(obstacle.get());
+      return jdk;
+    }
+    try {
+      var context =
+          builder
+              .sslProvider(SslProvider.OPENSSL)
+              .trustManager(new BoringSslTrustManager(trustManager))
+              .ciphers(jdk.cipherSuites(), IdentityCipherSuiteFilter.INSTANCE)
+              .build();
+      context.attributes().attr(PeerVerifier.KEY).set(PeerVerifier.of(jdk));
+      context.attributes().attr(JDK_CONTEXT).set(jdk);
+      return context;
+    } catch (SSLException | IllegalArgumentException e) {
+      onJdkRequired.accept("BoringSSL rejected the settings: " + e.getMessage());
+      return jdk;
+    }
+  }
+
+  /** Netty's defaults lack one of the TLS 1.3 suites that BoringSSL always enables. */
+  private static String[] defaultCipherSuites(List<String> defaults, Set<String> available) {
+    return Stream.concat(defaults.stream(), TlsEngineSelector.TLS13_CIPHER_SUITES.stream())
+        .distinct()
+        .filter(available::contains)
+        .toArray(String[]::new);
+  }
+
+  private static KeyStore emptyKeyStore() throws GeneralSecurityException, IOException {
+    var store = KeyStore.getInstance("PKCS12");
+    store.load(null, null);
+    return store;
   }
 
   private static KeyAndChain loadKeyAndChain(PrivateKeyConfig keyConfig)
@@ -184,8 +284,7 @@ public final class SslContextLoader {
     if (trust.crlFile().isPresent()) {
       crls.addAll(RevocationLists.read(trust.crlFile().get().path()));
     }
-    var store = KeyStore.getInstance("PKCS12");
-    store.load(null, null);
+    var store = emptyKeyStore();
     for (int i = 0; i < certificates.size(); i++) {
       store.setCertificateEntry(Integer.toString(i), certificates.get(i));
     }
@@ -211,13 +310,8 @@ public final class SslContextLoader {
 
   private List<String> cipherSuites() throws TlsMaterialException {
     var available = Arrays.asList(supported.getCipherSuites());
-    try {
-      var defaults =
-          Arrays.asList(SSLContext.getDefault().getDefaultSSLParameters().getCipherSuites());
-      return select("tls.cipherSuites", config.cipherSuites(), available, defaults);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("The default TLS context is not available", e);
-    }
+    var defaults = Arrays.asList(jdkDefault.getDefaultSSLParameters().getCipherSuites());
+    return select("tls.cipherSuites", config.cipherSuites(), available, defaults);
   }
 
   private static List<String> select(

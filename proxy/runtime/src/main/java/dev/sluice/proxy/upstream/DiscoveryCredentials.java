@@ -3,6 +3,7 @@ package dev.sluice.proxy.upstream;
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.tls.PeerVerifier;
+import dev.sluice.proxy.tls.SslContextLoader;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.SslContext;
 import java.io.ByteArrayInputStream;
@@ -246,7 +247,9 @@ public final class DiscoveryCredentials {
 
     @Override
     public SSLEngine createClientSslEngine(String host, int port, String endpointIdentification) {
-      return Objects.requireNonNull(context).newEngine(ByteBufAllocator.DEFAULT, host, port);
+      // Kafka's client would not release a native engine.
+      return SslContextLoader.jdkContextOf(Objects.requireNonNull(context))
+          .newEngine(ByteBufAllocator.DEFAULT, host, port);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.sluice.proxy.upstream;
 
+import dev.sluice.proxy.net.SocketChannels;
 import java.net.ConnectException;
 
 /** Indicates that no broker connection succeeded and at least one failed in TLS negotiation. */
@@ -13,6 +14,7 @@ final class UpstreamTlsException extends ConnectException {
 
   /** With TLS 1.3, a broker rejects the client certificate only after the handshake. */
   static UpstreamTlsException rejectedAfterHandshake(Throwable cause) {
-    return new UpstreamTlsException("the broker rejected the connection: " + cause.getMessage());
+    return new UpstreamTlsException(
+        "the broker rejected the connection: " + SocketChannels.errorMessage(cause));
   }
 }

@@ -33,6 +33,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
 import org.apache.kafka.common.message.LeaveGroupRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
@@ -147,6 +148,7 @@ class ConnectionFailureTest {
   }
 
   @Test
+  @Tag("tls")
   void shouldCloseWhenResponseCannotBeEncrypted(@TempDir Path dir) throws Exception {
     var tls = new ProxyTlsFixture(dir);
     var requestReceived = new CountDownLatch(1);

@@ -138,6 +138,7 @@ class IdleClientDrainTest {
     "SHUTDOWN, false",
     "SHUTDOWN, true"
   })
+  @Tag("tls")
   void shouldCloseIdleConnectionsInEveryOperation(Operation operation, boolean useTls)
       throws Exception {
     try (var broker = StubBroker.echo();
@@ -213,6 +214,7 @@ class IdleClientDrainTest {
   @ParameterizedTest
   @Tag("acceptance")
   @ValueSource(booleans = {false, true})
+  @Tag("tls")
   void shouldDeliverResponseToSlowReaderThatSendsAnotherRequest(boolean useTls) throws Exception {
     var response = KafkaFrames.opaqueResponse(1, 64 * 1024);
     try (var broker = respondingWith(response);
@@ -235,6 +237,7 @@ class IdleClientDrainTest {
   @ParameterizedTest
   @Tag("acceptance")
   @ValueSource(booleans = {false, true})
+  @Tag("tls")
   void shouldForwardOrFailEveryAcksZeroRequestOfIdleClient(boolean useTls) throws Exception {
     var received = new AtomicInteger();
     try (var broker =

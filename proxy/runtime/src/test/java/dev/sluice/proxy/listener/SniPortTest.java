@@ -44,10 +44,12 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests virtual clusters that share a port and are selected by SNI hostname. */
+@Tag("tls")
 class SniPortTest {
 
   private static final String ONE = ProxyFixture.NAME;

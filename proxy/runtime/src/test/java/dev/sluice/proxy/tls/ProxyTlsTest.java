@@ -5,11 +5,13 @@ import static dev.sluice.proxy.ConfigOverrides.withUpstream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.localcluster.IssuedCertificate;
 import dev.sluice.localcluster.TestCertificateAuthority;
@@ -23,12 +25,20 @@ import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.LimitType;
+import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
+import dev.sluice.proxy.reload.ReloadRequest;
 import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.util.ReferenceCounted;
 import java.io.IOException;
+import java.lang.ref.WeakReference;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,17 +46,24 @@ import java.security.cert.Certificate;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests client and upstream TLS at the socket level. Integration tests cover real Kafka clients.
  */
+@Tag("tls")
 class ProxyTlsTest {
 
   private static final int LARGE_RESPONSE_BYTES = 6 * 1024 * 1024;
@@ -78,8 +95,14 @@ class ProxyTlsTest {
   void shouldDeliverResponsesAfterClientHalfClose() throws Exception {
     try (var broker = StubBroker.echo();
         var proxy = startWithGatewayTls(broker, tls.serverConfig(firstCertificate));
-        var client = new TestSocket(tls.connect(proxy.bootstrap()))) {
-      client.write(KafkaFrames.heartbeat(1)).write(KafkaFrames.heartbeat(2)).halfClose();
+        var plain = new Socket(proxy.bootstrap().host(), proxy.bootstrap().port());
+        var client = new TestSocket(tls.wrap(plain, proxy.bootstrap(), null))) {
+      client.write(KafkaFrames.heartbeat(1)).write(KafkaFrames.heartbeat(2));
+      if (ProxyTlsFixture.BORINGSSL) {
+        plain.shutdownOutput(); // After close_notify, BoringSSL writes nothing more.
+      } else {
+        client.halfClose();
+      }
 
       assertThat(client.readToEnd())
           .isEqualTo(
@@ -87,6 +110,119 @@ class ProxyTlsTest {
                   KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)),
                   KafkaFrames.echoResponse(KafkaFrames.heartbeat(2))));
     }
+  }
+
+  @Test
+  void shouldForwardAllRequestsThatPrecedeCloseNotify() throws Exception {
+    int count = LimitsConfig.DEFAULT_MAX_IN_FLIGHT_REQUESTS + 10;
+    var received = new AtomicInteger();
+    try (var broker =
+            new StubBroker(
+                socket -> {
+                  for (int i = 0; i < count; i++) {
+                    socket.write(KafkaFrames.echoResponse(socket.readFrame()));
+                    received.incrementAndGet();
+                  }
+                });
+        var proxy = startWithGatewayTls(broker, tls.serverConfig(firstCertificate));
+        var client = new TestSocket(tls.connect(proxy.bootstrap()))) {
+      var requests = IntStream.range(0, count).mapToObj(KafkaFrames::heartbeat);
+      client.write(KafkaFrames.concat(requests.toArray(byte[][]::new))).halfClose();
+
+      client.readToEnd();
+      await().atMost(TIMEOUT).untilAtomic(received, value -> assertThat(value).isEqualTo(count));
+    }
+  }
+
+  @Test
+  void shouldReadBrokerResponsesAfterSendingCloseNotify() throws Exception {
+    var response = KafkaFrames.opaqueResponse(1, LARGE_RESPONSE_BYTES);
+    StubBroker.Script respondAfterEof =
+        socket -> {
+          socket.readToEnd();
+          socket.write(response);
+        };
+    try (var broker =
+            new StubBroker(
+                tls.listen(firstCertificate), respondAfterEof, StubBroker::advertiseNothing);
+        var proxy = startWithUpstreamTls(broker, tls.clientConfig());
+        var client = proxy.connect()) {
+      client.write(KafkaFrames.heartbeat(1)).halfClose();
+
+      assertThat(Arrays.equals(client.readToEnd(), response)).isTrue();
+    }
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void shouldLimitSegmentSizeOnlyWhileGatewayUsesTls() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy = startWithGatewayTls(broker, tls.serverConfig(firstCertificate))) {
+      var withTls = proxy.status().config();
+      var gateway = withTls.gateways().getFirst().withTls(Optional.empty());
+      assertThat(segmentSize(proxy)).isLessThanOrEqualTo(16 * 1024);
+
+      reload(proxy, withGateways(withTls, List.of(gateway)));
+      assertThat(segmentSize(proxy)).isGreaterThan(16 * 1024);
+
+      reload(proxy, withTls);
+      assertThat(segmentSize(proxy)).isLessThanOrEqualTo(16 * 1024);
+    }
+  }
+
+  private static long segmentSize(ProxyFixture proxy) throws IOException {
+    long bytes;
+    try (var _ = proxy.connect()) {
+      bytes = ((EpollSocketChannel) awaitClientChannel(proxy)).tcpInfo().sndMss();
+    }
+    proxy.awaitNoConnections();
+    return bytes;
+  }
+
+  @Test
+  void shouldFreeNativeMemoryOfClosedConnectionsAndReplacedContexts() throws Exception {
+    assumeTrue(ProxyTlsFixture.BORINGSSL);
+    try (var broker = StubBroker.echo();
+        var proxy = startWithGatewayTls(broker, tls.serverConfig(firstCertificate))) {
+      var context =
+          new WeakReference<>(proxy.status().gatewayTls().firstEntry().getValue().context());
+      for (boolean completeHandshake : List.of(true, false)) {
+        ReferenceCounted engine;
+        try (var plain = new Socket(proxy.bootstrap().host(), proxy.bootstrap().port())) {
+          var handler = awaitClientChannel(proxy).pipeline().get(SslHandler.class);
+          engine = (ReferenceCounted) handler.engine();
+          if (completeHandshake) {
+            var client = new TestSocket(tls.wrap(plain, proxy.bootstrap(), null));
+            client.write(KafkaFrames.heartbeat(1)).readFrame();
+          }
+        }
+        proxy.awaitNoConnections();
+        await().atMost(TIMEOUT).until(() -> engine.refCnt() == 0);
+      }
+
+      reload(proxy, withGatewayTls(proxy, tls.serverConfig(secondCertificate)));
+
+      // A reference from native code would keep the context from being finalized.
+      await()
+          .atMost(TIMEOUT)
+          .until(
+              () -> {
+                System.gc();
+                return context.get() == null;
+              });
+    }
+  }
+
+  private static SocketChannel awaitClientChannel(ProxyFixture proxy) {
+    return await()
+        .atMost(TIMEOUT)
+        .ignoreExceptions()
+        .until(proxy::onlyClientChannel, Objects::nonNull);
+  }
+
+  private static void reload(ProxyFixture proxy, VirtualClusterConfig config) {
+    ProxyOperations.awaitResult(
+        proxy.proxy().reload(new ReloadRequest(List.of(config), ReloadPolicy.DEFAULT)));
   }
 
   @Test
@@ -211,7 +347,7 @@ class ProxyTlsTest {
       assertThat(proxy.log().connectionWarnings())
           .singleElement()
           .asString()
-          .contains("127.0.0.1", "the TLS handshake failed");
+          .contains("127.0.0.1", "the TLS handshake failed", "No subject alternative names");
     }
   }
 

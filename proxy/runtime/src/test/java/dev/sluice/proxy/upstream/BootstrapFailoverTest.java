@@ -39,6 +39,7 @@ import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBrok
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -144,6 +145,7 @@ class BootstrapFailoverTest {
   }
 
   @Test
+  @Tag("tls")
   void shouldSkipServerThatHangsInTlsHandshake() throws Exception {
     var tls = new ProxyTlsFixture(directory);
     first.setHung(true);
@@ -217,6 +219,7 @@ class BootstrapFailoverTest {
   }
 
   @Test
+  @Tag("tls")
   void shouldRejectReloadWithUntrustedCertificateWhileFirstServerHangs() throws Exception {
     var tls = new ProxyTlsFixture(directory);
     try (var broker =
@@ -226,6 +229,7 @@ class BootstrapFailoverTest {
   }
 
   @Test
+  @Tag("tls")
   void shouldRejectTlsReloadForPlaintextListenerWhileFirstServerHangs() throws Exception {
     var response = KafkaFrames.response(ApiKeys.API_VERSIONS, 0, 0, new ApiVersionsResponseData());
     try (var broker =

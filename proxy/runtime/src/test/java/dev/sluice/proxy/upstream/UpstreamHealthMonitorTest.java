@@ -85,6 +85,7 @@ class UpstreamHealthMonitorTest {
   }
 
   @Test
+  @Tag("tls")
   void shouldReportTlsHandshakeFailure(@TempDir Path directory) throws Exception {
     var tls = new ProxyTlsFixture(directory);
     try (var broker =

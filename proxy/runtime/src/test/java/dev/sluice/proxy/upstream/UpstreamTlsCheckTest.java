@@ -18,10 +18,12 @@ import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A reload fails for a wrong upstream TLS configuration, but not for a restarting broker. */
+@Tag("tls")
 class UpstreamTlsCheckTest {
 
   private static final int TLS_HANDSHAKE_RECORD = 0x16;

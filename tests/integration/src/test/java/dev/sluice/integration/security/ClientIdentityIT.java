@@ -38,6 +38,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Checks whom the audit log of a proxy process names for each way to authenticate. */
 @Tag("acceptance")
+@Tag("tls")
 class ClientIdentityIT {
 
   private static final int MAX_CONNECTIONS = 20;

@@ -61,6 +61,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @ExtendWith(SharedClusterExtension.class)
 @Tag("integration")
+@Tag("tls")
 class ProxyProtocolIT {
 
   private static final int NODES = 3;

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @ExtendWith(TlsTestBroker.Extension.class)
 @Tag("integration")
 @Tag("acceptance")
+@Tag("tls")
 class RevocationIT {
 
   @TempDir private Path dir;

@@ -28,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Verifies that SASL authentication and re-authentication pass through to the broker. */
 @ExtendWith(TlsTestBroker.Extension.class)
 @Tag("integration")
+@Tag("tls")
 class SaslPassthroughIT {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Tests TLS between real clients, the proxy and a real broker. */
 @ExtendWith(TlsTestBroker.Extension.class)
 @Tag("integration")
+@Tag("tls")
 class TlsIT {
 
   private static final int RECORDS = 300;
