@@ -22,9 +22,11 @@
  * <p><b>Threading.</b> An instance serves all connections of its virtual cluster and must be
  * thread-safe. {@code onRequest} and {@code onResponse} must not block. The stage that they return
  * may complete on any thread within the filter's timeout. The proxy preserves the order of requests
- * and responses on each connection. Filters never run on an event loop: each virtual cluster has
- * its own filter threads, and a call that occupies one for 500 ms is logged. Work that needs much
- * CPU or memory belongs on the {@link dev.sluice.filter.FilterExecutor}.
+ * and responses on each connection. These methods do not run on an event loop: each virtual cluster
+ * has its own filter threads, and a call that occupies one for 500 ms is logged. Work that needs
+ * much CPU or memory belongs on the {@link dev.sluice.filter.FilterExecutor}. A filter that selects
+ * Produce or Fetch can avoid the cost of those threads by implementing {@link
+ * dev.sluice.filter.InlineFilter}.
  *
  * <p><b>Querying Kafka.</b> The factory context provides a {@link
  * dev.sluice.filter.FilterKafkaClient} that is independent of client connections.

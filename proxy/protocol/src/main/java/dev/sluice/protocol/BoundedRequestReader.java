@@ -41,9 +41,6 @@ public final class BoundedRequestReader extends ByteBufferAccessor {
   /** In those APIs, all arrays together may cost as much as one with this fraction of the limit. */
   private static final int HASHED_LIMIT_DIVISOR = 20;
 
-  /** Shorter arrays are cheap even if all their keys collide. */
-  private static final int MIN_CHECKED_LENGTH = 32;
-
   private static final long CPU_NANOS_PER_ELEMENT = 2000;
   private static final StackWalker STACK =
       StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
@@ -87,7 +84,7 @@ public final class BoundedRequestReader extends ByteBufferAccessor {
   public int remaining() {
     int length = Math.max(0, lastLength);
     count(length);
-    if (hashed && length >= MIN_CHECKED_LENGTH) {
+    if (hashed && length >= HashCollisionCheck.MIN_CHECKED_LENGTH) {
       // Only the calling class reveals which element types the array can have.
       for (var type : HashCollisionCheck.elementTypes(STACK.getCallerClass())) {
         checkCollisions(type, length);

@@ -18,7 +18,11 @@ import org.apache.kafka.common.utils.internals.ImplicitLinkedHashMultiCollection
  * codes and that throw once the request's CPU time is used up. Use one instance per request, on one
  * thread.
  */
-final class HashCollisionCheck {
+public final class HashCollisionCheck {
+
+  /** Shorter arrays are cheap even if all their keys collide. */
+  public static final int MIN_CHECKED_LENGTH = 32;
+
   private static final int HASHES_PER_CLOCK_READ = 1024;
 
   private final long deadlineNanos;
@@ -29,7 +33,7 @@ final class HashCollisionCheck {
   }
 
   /** Returns the element types of the hashed collections in one of Kafka's generated classes. */
-  static List<Class<?>> elementTypes(Class<?> struct) {
+  public static List<Class<?>> elementTypes(Class<?> struct) {
     var types = new ArrayList<Class<?>>();
     for (var field : struct.getDeclaredFields()) {
       if (ImplicitLinkedHashCollection.class.isAssignableFrom(field.getType())) {

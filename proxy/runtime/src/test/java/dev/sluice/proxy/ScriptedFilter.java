@@ -7,6 +7,7 @@ import dev.sluice.filter.Filter;
 import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.FilterFactory;
 import dev.sluice.filter.FilterFactoryContext;
+import dev.sluice.filter.InlineFilter;
 import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.ResponseFilterResult;
 import dev.sluice.filter.Setting;
@@ -24,6 +25,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
+import java.util.function.BiPredicate;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +48,8 @@ public final class ScriptedFilter implements FilterFactory {
   private Runnable close = () -> {};
   private volatile @Nullable FilterFactoryContext factoryContext;
   private boolean rewritesNames;
+  private @Nullable BiPredicate<FilterContext, ApiMessage> inlineRequest;
+  private @Nullable BiPredicate<FilterContext, ApiMessage> inlineResponse;
 
   public ScriptedFilter(ApiSelector selector) {
     this.selector = selector;
@@ -65,6 +69,15 @@ public final class ScriptedFilter implements FilterFactory {
   public ScriptedFilter onResponse(
       BiFunction<FilterContext, ApiMessage, CompletionStage<ResponseFilterResult>> script) {
     onResponse = script;
+    return this;
+  }
+
+  /** Makes the filters {@link InlineFilter}s. */
+  public ScriptedFilter inline(
+      BiPredicate<FilterContext, ApiMessage> request,
+      BiPredicate<FilterContext, ApiMessage> response) {
+    inlineRequest = request;
+    inlineResponse = response;
     return this;
   }
 
@@ -128,35 +141,61 @@ public final class ScriptedFilter implements FilterFactory {
   public Filter create(Settings settings, FilterFactoryContext factoryContext) {
     this.factoryContext = factoryContext;
     createCount.incrementAndGet();
-    return new Filter() {
-      @Override
-      public ApiSelector selector() {
-        return selector;
-      }
+    return inlineRequest == null || inlineResponse == null
+        ? new Instance()
+        : new InlineInstance(inlineRequest, inlineResponse);
+  }
 
-      @Override
-      public void initialize() throws Exception {
-        initialize.call();
-      }
+  private class Instance implements Filter {
+    @Override
+    public ApiSelector selector() {
+      return selector;
+    }
 
-      @Override
-      public CompletionStage<RequestFilterResult> onRequest(
-          FilterContext context, ApiMessage request) {
-        return onRequest.apply(context, request);
-      }
+    @Override
+    public void initialize() throws Exception {
+      initialize.call();
+    }
 
-      @Override
-      public CompletionStage<ResponseFilterResult> onResponse(
-          FilterContext context, ApiMessage response) {
-        responseIds.add(context.header().correlationId());
-        return onResponse.apply(context, response);
-      }
+    @Override
+    public CompletionStage<RequestFilterResult> onRequest(
+        FilterContext context, ApiMessage request) {
+      return onRequest.apply(context, request);
+    }
 
-      @Override
-      public void close() {
-        closeCount.incrementAndGet();
-        close.run();
-      }
-    };
+    @Override
+    public CompletionStage<ResponseFilterResult> onResponse(
+        FilterContext context, ApiMessage response) {
+      responseIds.add(context.header().correlationId());
+      return onResponse.apply(context, response);
+    }
+
+    @Override
+    public void close() {
+      closeCount.incrementAndGet();
+      close.run();
+    }
+  }
+
+  private final class InlineInstance extends Instance implements InlineFilter {
+    private final BiPredicate<FilterContext, ApiMessage> requestScript;
+    private final BiPredicate<FilterContext, ApiMessage> responseScript;
+
+    InlineInstance(
+        BiPredicate<FilterContext, ApiMessage> requestScript,
+        BiPredicate<FilterContext, ApiMessage> responseScript) {
+      this.requestScript = requestScript;
+      this.responseScript = responseScript;
+    }
+
+    @Override
+    public boolean tryFilterRequest(FilterContext context, ApiMessage request) {
+      return requestScript.test(context, request);
+    }
+
+    @Override
+    public boolean tryFilterResponse(FilterContext context, ApiMessage response) {
+      return responseScript.test(context, response);
+    }
   }
 }

@@ -1,18 +1,19 @@
 package dev.sluice.filters.prefix;
 
 import dev.sluice.filter.ApiSelector;
-import dev.sluice.filter.Filter;
 import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.Forward;
+import dev.sluice.filter.InlineFilter;
 import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.ResponseFilterResult;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Restricts a virtual cluster to one tenant's resources. Thread-safe. */
-final class TopicPrefixFilter implements Filter {
+final class TopicPrefixFilter implements InlineFilter {
 
   private final RewriterTable requestRewriters = new RewriterTable();
   private final RewriterTable responseRewriters = new RewriterTable();
@@ -64,6 +65,25 @@ final class TopicPrefixFilter implements Filter {
     }
     producerIdGuard.onRequest(context, request);
     return topicIdGuard.onRequest(context, request);
+  }
+
+  @Override
+  public boolean tryFilterRequest(FilterContext context, ApiMessage request) {
+    return isForwarded(onRequest(context, request), request);
+  }
+
+  @Override
+  public boolean tryFilterResponse(FilterContext context, ApiMessage response) {
+    return isForwarded(onResponse(context, response), response);
+  }
+
+  /** Returns false in particular if a topic ID is not cached, because an inline lookup fails. */
+  @SuppressWarnings("ReferenceEquality") // Only changes in place are forwarded.
+  private static boolean isForwarded(CompletionStage<?> stage, ApiMessage message) {
+    var result = stage.toCompletableFuture();
+    return result.state() == Future.State.SUCCESS
+        && result.resultNow() instanceof Forward(var body)
+        && body == message;
   }
 
   private CompletionStage<RequestFilterResult> onTxnOffsetCommit(

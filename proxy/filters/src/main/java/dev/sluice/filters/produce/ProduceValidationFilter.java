@@ -1,8 +1,9 @@
 package dev.sluice.filters.produce;
 
 import dev.sluice.filter.ApiSelector;
-import dev.sluice.filter.Filter;
 import dev.sluice.filter.FilterContext;
+import dev.sluice.filter.InlineFilter;
+import dev.sluice.filter.RecordsView;
 import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.ResponseFilterResult;
 import java.util.ArrayList;
@@ -22,7 +23,7 @@ import org.apache.kafka.common.protocol.Errors;
  * Rejects the partitions of a Produce request that contain invalid records. Stateless and
  * thread-safe.
  */
-final class ProduceValidationFilter implements Filter {
+final class ProduceValidationFilter implements InlineFilter {
 
   private static final long NO_OFFSET = -1;
 
@@ -38,6 +39,26 @@ final class ProduceValidationFilter implements Filter {
   @Override
   public ApiSelector selector() {
     return ApiSelector.NONE.withRequests(ApiKeys.PRODUCE).withResponses(ApiKeys.PRODUCE);
+  }
+
+  /** Accepts only requests whose records are all uncompressed and valid. */
+  @Override
+  public boolean tryFilterRequest(FilterContext context, ApiMessage request) {
+    var validator = new RecordValidator(rules);
+    for (var topic : ((ProduceRequestData) request).topicData()) {
+      for (var partition : topic.partitionData()) {
+        if (!(partition.records() instanceof RecordsView records)
+            || !validator.isUncompressedAndValid(records)) {
+          return false;
+        }
+      }
+    }
+    return true;
+  }
+
+  @Override
+  public boolean tryFilterResponse(FilterContext context, ApiMessage response) {
+    return context.attachment(RejectedPartitions.class) == null;
   }
 
   @Override

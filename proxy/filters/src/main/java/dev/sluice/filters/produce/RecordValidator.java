@@ -1,5 +1,6 @@
 package dev.sluice.filters.produce;
 
+import dev.sluice.filter.RecordsView;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -15,6 +16,8 @@ import org.apache.kafka.common.record.internal.BaseRecords;
 import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.record.internal.Records;
 import org.apache.kafka.common.utils.internals.BufferSupplier;
 import org.apache.kafka.common.utils.internals.ByteUtils;
 import org.jspecify.annotations.Nullable;
@@ -40,23 +43,28 @@ final class RecordValidator {
   /** Charged for an abandoned batch, of which the codec may have decompressed a whole LZ4 block. */
   private static final int READ_AHEAD_BYTES = 4 << 20;
 
+  private static final int COMPRESSION_MASK = 0x07;
+  private static final int ATTRIBUTES_OFFSET = DefaultRecordBatch.CRC_OFFSET + Integer.BYTES;
+  private static final int READ_BUFFER_BYTES = 4096;
+
   private final RecordRules rules;
-  private final List<byte[]> requiredHeaders;
+  private final List<byte[]> requiredHeaders = new ArrayList<>();
   private final BitSet foundHeaders = new BitSet();
   private final BufferSupplier buffers = BufferSupplier.create();
-  private final byte[] scratch;
+  private byte[] scratch;
   private long budgetBytes;
   private int errorCount;
 
   RecordValidator(RecordRules rules) {
     this.rules = rules;
     this.budgetBytes = rules.maxDecompressedBytes();
-    this.requiredHeaders =
-        rules.requiredHeaders().stream()
-            .map(name -> name.getBytes(StandardCharsets.UTF_8))
-            .toList();
-    this.scratch =
-        new byte[requiredHeaders.stream().mapToInt(name -> name.length).reduce(4096, Math::max)];
+    int scratchBytes = DefaultRecordBatch.RECORD_BATCH_OVERHEAD;
+    for (var name : rules.requiredHeaders()) {
+      var bytes = name.getBytes(StandardCharsets.UTF_8);
+      requiredHeaders.add(bytes);
+      scratchBytes = Math.max(scratchBytes, bytes.length);
+    }
+    this.scratch = new byte[scratchBytes];
   }
 
   /**
@@ -92,6 +100,32 @@ final class RecordValidator {
 
   private static ByteBuffer payload(MemoryRecords records) {
     return records.buffer().slice().position(DefaultRecordBatch.RECORD_BATCH_OVERHEAD).slice();
+  }
+
+  /** Returns true only if {@link #validate} would find no errors. Skips keys and values. */
+  boolean isUncompressedAndValid(RecordsView records) {
+    var stream = records.open();
+    var header = ByteBuffer.wrap(scratch);
+    int headerBytes = DefaultRecordBatch.RECORD_BATCH_OVERHEAD;
+    try {
+      if (stream.readNBytes(scratch, 0, headerBytes) != headerBytes
+          || header.getInt(Records.SIZE_OFFSET) != records.sizeInBytes() - Records.LOG_OVERHEAD
+          || header.get(Records.MAGIC_OFFSET) != RecordBatch.MAGIC_VALUE_V2
+          || (header.getShort(ATTRIBUTES_OFFSET) & COMPRESSION_MASK) != CompressionType.NONE.id) {
+        return false;
+      }
+      int count = header.getInt(DefaultRecordBatch.RECORDS_COUNT_OFFSET);
+      var in = new RecordInput(stream, true);
+      for (int index = 0; index < count; index++) {
+        long size = in.nextRecord();
+        if (violation(size, scanRecord(in)) != null) {
+          return false;
+        }
+      }
+      return count > 0 && stream.read() < 0;
+    } catch (IOException | RuntimeException _) {
+      return false;
+    }
   }
 
   /** Returns a partition's errors. The list is empty only if every record was read and is valid. */
@@ -135,8 +169,11 @@ final class RecordValidator {
       throws IOException {
     int count = batch.countOrNull();
     require(count > 0, "the record count is not positive");
+    if (scratch.length < READ_BUFFER_BYTES) {
+      scratch = new byte[READ_BUFFER_BYTES];
+    }
     try (var stream = batch.recordInputStream(buffers)) {
-      var in = new RecordInput(stream);
+      var in = new RecordInput(stream, false);
       for (int index = 0; index < count; index++) {
         long size = in.nextRecord();
         if (batch.isCompressed()) {
@@ -163,8 +200,8 @@ final class RecordValidator {
     var _ = in.read(); // attributes
     var _ = ByteUtils.readVarlong(in); // timestamp delta
     var _ = ByteUtils.readVarint(in); // offset delta
-    boolean hasKey = in.readField() >= 0;
-    in.readField(); // value
+    boolean hasKey = in.skipField() >= 0;
+    in.skipField(); // value
     int headerCount = ByteUtils.readVarint(in);
     require(headerCount >= 0, "a header count is negative");
     foundHeaders.clear();
@@ -177,7 +214,7 @@ final class RecordValidator {
           foundHeaders.set(i);
         }
       }
-      in.readField(); // header value
+      in.skipField(); // header value
     }
     require(in.remaining == 0, "a record is shorter than its declared length");
     return hasKey;
@@ -222,9 +259,14 @@ final class RecordValidator {
   @SuppressWarnings("InputStreamSlowMultibyteRead") // Only varints are read through InputStream.
   private final class RecordInput extends InputStream {
     private final InputStream in;
+
+    /** Whether the stream skips without allocating, which Kafka's streams do not. */
+    private final boolean seekable;
+
     private int remaining;
 
-    RecordInput(InputStream in) {
+    RecordInput(InputStream in, boolean seekable) {
+      this.seekable = seekable;
       this.in = in;
     }
 
@@ -254,6 +296,19 @@ final class RecordValidator {
       for (int left = length; left > 0; left -= scratch.length) {
         int bytes = Math.min(left, scratch.length);
         require(in.readNBytes(scratch, 0, bytes) == bytes, "a record is truncated");
+      }
+      return length;
+    }
+
+    /** Skips a field and returns its length, which is negative for null. */
+    int skipField() throws IOException {
+      if (!seekable) {
+        return readField();
+      }
+      int length = ByteUtils.readVarint(this);
+      if (length > 0) {
+        consume(length);
+        require(in.skip(length) == length, "a record is truncated");
       }
       return length;
     }

@@ -8,6 +8,7 @@ import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.FilterFactory;
 import dev.sluice.filter.FilterFactoryContext;
 import dev.sluice.filter.Forward;
+import dev.sluice.filter.InlineFilter;
 import dev.sluice.filter.RequestHeader;
 import dev.sluice.filter.Settings;
 import dev.sluice.filter.ShortCircuit;
@@ -45,6 +46,7 @@ import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
+import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -337,6 +339,32 @@ class TopicPrefixFilterTest {
             new ShortCircuit(
                 new ElectLeadersResponseData()
                     .setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code())));
+  }
+
+  @Test
+  void shouldFilterInlineOnlyWhatNeedsNoLookupOrLocalResponse() {
+    var inline = (InlineFilter) filter;
+    var byName = new ProduceRequestData();
+    byName.topicData().add(new ProduceRequestData.TopicProduceData().setName("t"));
+    assertThat(inline.tryFilterRequest(newContext(ApiKeys.PRODUCE, 12), byName)).isTrue();
+    assertThat(byName.topicData().iterator().next().name()).isEqualTo("team-a.t");
+
+    var byId = new ProduceRequestData();
+    byId.topicData().add(new ProduceRequestData.TopicProduceData().setTopicId(ID));
+    var fetched =
+        new FetchResponseData()
+            .setResponses(List.of(new FetchResponseData.FetchableTopicResponse().setTopicId(ID)));
+    assertThat(inline.tryFilterRequest(newContext(ApiKeys.PRODUCE, 13), byId)).isFalse();
+    assertThat(inline.tryFilterResponse(newContext(ApiKeys.FETCH, 13), fetched)).isFalse();
+    filterResponse(newContext(ApiKeys.METADATA, 12), metadata("team-a.t"));
+    assertThat(inline.tryFilterRequest(newContext(ApiKeys.PRODUCE, 13), byId)).isTrue();
+    assertThat(inline.tryFilterResponse(newContext(ApiKeys.FETCH, 13), fetched)).isTrue();
+
+    var follower = new FetchRequestData().setReplicaId(1);
+    assertThat(inline.tryFilterRequest(newContext(ApiKeys.FETCH, 12), follower)).isFalse();
+    var foreign = new FetchResponseData();
+    foreign.responses().add(new FetchResponseData.FetchableTopicResponse().setTopic("team-b.t"));
+    assertThat(inline.tryFilterResponse(newContext(ApiKeys.FETCH, 12), foreign)).isFalse();
   }
 
   private static DescribeAclsResource resource(String name, PatternType pattern) {

@@ -3,16 +3,19 @@ package dev.sluice.filters.produce;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import dev.sluice.filter.Filter;
 import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.FilterFactoryContext;
 import dev.sluice.filter.Forward;
+import dev.sluice.filter.InlineFilter;
+import dev.sluice.filter.RecordsView;
 import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.RequestHeader;
 import dev.sluice.filter.Settings;
 import dev.sluice.filter.ShortCircuit;
+import java.io.ByteArrayInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -36,7 +39,10 @@ import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.record.internal.Records;
+import org.apache.kafka.common.record.internal.RecordsSend;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
 import org.apache.kafka.common.utils.internals.ByteUtils;
 import org.jspecify.annotations.Nullable;
@@ -81,6 +87,8 @@ class ProduceValidationFilterTest {
         .extracting(PartitionProduceData::index)
         .containsExactly(0);
     var response = new ProduceResponseData();
+    assertThat(filter.tryFilterResponse(context, response)).isFalse();
+    assertThat(filter.tryFilterResponse(newContext(), response)).isTrue();
     response
         .responses()
         .add(
@@ -191,6 +199,67 @@ class ProduceValidationFilterTest {
     }
   }
 
+  @Test
+  void shouldAcceptInlineExactlyTheUncompressedRecordsThatAreValid() {
+    var record =
+        new SimpleRecord(
+            0, new byte[1], new byte[70], new Header[] {new RecordHeader("other", null), TRACE});
+    var valid = MemoryRecords.withRecords(Compression.NONE, record, record);
+    var bytes = Utils.toArray(valid.buffer());
+    assertThat(acceptsInline(rules(), bytes)).isTrue();
+    assertThat(acceptsInline(Map.of("maxRecordSize", 70L), bytes)).isFalse();
+    var compressed = MemoryRecords.withRecords(Compression.gzip().build(), record);
+    assertThat(acceptsInline(rules(), Utils.toArray(compressed.buffer()))).isFalse();
+
+    for (int index = 0; index < bytes.length; index++) {
+      assertSameVerdict(Arrays.copyOf(bytes, index));
+      for (int value : new int[] {0, 1, 2, 0x7f, 0x80, 0xff, bytes[index] - 2, bytes[index] + 2}) {
+        var changed = bytes.clone();
+        changed[index] = (byte) value;
+        assertSameVerdict(changed);
+      }
+    }
+    var padded = ByteBuffer.allocate(bytes.length + 1).put(bytes);
+    assertSameVerdict(padded.array());
+    assertSameVerdict(
+        padded.putInt(Records.SIZE_OFFSET, bytes.length + 1 - Records.LOG_OVERHEAD).array());
+  }
+
+  private static void assertSameVerdict(byte[] bytes) {
+    var request = request(MemoryRecords.readableRecords(ByteBuffer.wrap(bytes)));
+    assertThat(acceptsInline(rules(), bytes))
+        .as(HexFormat.of().formatHex(bytes))
+        .isEqualTo(filterRequest(rules(), request, newContext()) instanceof Forward);
+  }
+
+  /** Filters a request whose second partition has the given bytes. */
+  private static boolean acceptsInline(Map<String, Object> settings, byte[] bytes) {
+    var request = request(VALID_RECORDS, VALID_RECORDS);
+    var partitions = request.topicData().iterator().next().partitionData();
+    partitions.getFirst().setRecords(view(Utils.toArray(VALID_RECORDS.buffer())));
+    partitions.getLast().setRecords(view(bytes));
+    return newFilter(settings).tryFilterRequest(newContext(), request);
+  }
+
+  private static RecordsView view(byte[] bytes) {
+    return new RecordsView() {
+      @Override
+      public InputStream open() {
+        return new ByteArrayInputStream(bytes);
+      }
+
+      @Override
+      public int sizeInBytes() {
+        return bytes.length;
+      }
+
+      @Override
+      public RecordsSend<?> toSend() {
+        throw new UnsupportedOperationException();
+      }
+    };
+  }
+
   private static List<PartitionProduceResponse> rejections(MemoryRecords... partitions) {
     var filter = newFilter(Map.of("keyRequired", true));
     var context = newContext();
@@ -269,10 +338,12 @@ class ProduceValidationFilterTest {
         "maxRecordSize", 1_024L, "keyRequired", true, "requiredHeaders", List.of("trace"));
   }
 
-  private static Filter newFilter(Map<String, Object> settings) {
+  private static InlineFilter newFilter(Map<String, Object> settings) {
     var factory = new ProduceValidationFilterFactory();
-    return factory.create(
-        Settings.of(factory.settings(), settings), new FilterFactoryContext("rules", "orders", 1));
+    return (InlineFilter)
+        factory.create(
+            Settings.of(factory.settings(), settings),
+            new FilterFactoryContext("rules", "orders", 1));
   }
 
   private static RequestFilterResult filterRequest(

@@ -4,6 +4,7 @@ import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.net.LimitedRecvByteBufAllocator;
 import dev.sluice.proxy.net.SocketChannels;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.CompositeByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -11,6 +12,9 @@ import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.codec.ByteToMessageDecoder;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -144,20 +148,26 @@ final class BackpressureHandler extends ChannelDuplexHandler {
     undecrypted.set(0);
   }
 
-  /** Adds up the capacities of queued buffers. Consecutive slices of one read count once. */
+  /** Adds up the capacities of queued buffers. Slices of one read count once. */
   private static final class PinnedBytesCounter implements ChannelOutboundBuffer.MessageProcessor {
+    private final Set<ByteBuf> counted = Collections.newSetFromMap(new IdentityHashMap<>(4));
     private long total;
-    private @Nullable ByteBuf previous;
 
     @Override
-    @SuppressWarnings("ReferenceEquality") // ByteBuf.equals compares contents.
     public boolean processMessage(Object message) {
-      if (message instanceof ByteBuf buffer) {
-        var root = StreamedBytes.root(buffer);
-        total += root == previous ? 0 : root.capacity();
-        previous = root;
+      if (message instanceof CompositeByteBuf composite) {
+        composite.forEach(this::count);
+      } else if (message instanceof ByteBuf buffer) {
+        count(buffer);
       }
       return true;
+    }
+
+    private void count(ByteBuf buffer) {
+      var root = StreamedBytes.root(buffer);
+      if (counted.add(root)) {
+        total += root.capacity();
+      }
     }
   }
 }

@@ -10,6 +10,7 @@ import dev.sluice.proxy.connection.ReadController.PauseReason;
 import dev.sluice.proxy.filter.FilterChain;
 import dev.sluice.proxy.filter.FilterChainInvocation;
 import dev.sluice.proxy.filter.FilterException;
+import dev.sluice.proxy.filter.InlineBudget;
 import dev.sluice.proxy.memory.MemoryReservation;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import io.netty.buffer.ByteBuf;
@@ -33,11 +34,12 @@ import org.jspecify.annotations.Nullable;
  * and encoded again. To preserve order, later requests wait while a request is being filtered, and
  * likewise for responses.
  *
- * <p>Messages are decoded from unpooled heap memory, so a filter that completes late can never
- * access a recycled buffer.
+ * <p>A message for {@link dev.sluice.filter.InlineFilter}s is first tried on the event loop,
+ * without copying its records. Otherwise decoding, filters and encoding run on the chain's
+ * executor, from unpooled heap memory, so a filter that completes late can never access a recycled
+ * buffer.
  *
- * <p>Decoding, filters and encoding run on the chain's executor. All state is confined to the
- * connection's event loop.
+ * <p>All state is confined to the connection's event loop.
  */
 final class ConnectionFilters implements FilterChainInvocation.Connection {
 
@@ -73,6 +75,7 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
   private final ConnectionMemory memory;
   private final ReadController reads;
   private final Listener listener;
+  private final InlineBudget inlineBudget = new InlineBudget();
 
   /** Invocations that await a response, by request position. */
   private @Nullable Map<Long, FilterChainInvocation> invocations;
@@ -123,12 +126,117 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
     return chain().interceptsResponse(apiKey, version);
   }
 
+  /** Returns an accumulator if the intercepted request may be filtered inline, or else null. */
+  @Nullable FrameAccumulator newRequestAccumulator(short apiKey, short version, long frameBytes) {
+    return chain().allowsInlineRequest(apiKey, version) ? newAccumulator(frameBytes) : null;
+  }
+
+  /** Returns an accumulator if the intercepted response may be filtered inline, or else null. */
+  @Nullable FrameAccumulator newResponseAccumulator(short apiKey, short version, long frameBytes) {
+    return chain().allowsInlineResponse(apiKey, version) ? newAccumulator(frameBytes) : null;
+  }
+
+  private FrameAccumulator newAccumulator(long frameBytes) {
+    return new FrameAccumulator(
+        state.clientChannel().alloc(), state.context().memory(), frameBytes);
+  }
+
+  /** Called when the connection leaves the event loop to others. */
+  void onReadComplete() {
+    inlineBudget.reset();
+  }
+
+  /**
+   * Filters the latest request on the event loop if possible, and otherwise submits it.
+   *
+   * @param frame the frame from {@link #newRequestAccumulator}; released by this method
+   */
+  void filterRequest(ByteBuf frame, boolean acksZero, RequestCallback callback) {
+    try {
+      var filtered =
+          state.isIntercepted()
+              ? null
+              : FilterChainInvocation.tryFilterRequestInline(chain(), this, frame, inlineBudget);
+      if (filtered == null) {
+        submitRequest(unpin(frame), acksZero, callback);
+        return;
+      }
+      pendingPosition = NONE;
+      callback.onForward(
+          filtered.frame(),
+          acksZero
+              ? 0
+              : keepForResponse(
+                  inFlight.nextPosition() - 1, filtered.invocation(), filtered.elements()));
+    } finally {
+      frame.release();
+    }
+  }
+
+  /**
+   * Filters the next response on the event loop if possible, and otherwise submits it.
+   *
+   * @param frame the frame from {@link #newResponseAccumulator}; released by this method
+   * @return the filtered frame, or null if the callback is going to receive it
+   */
+  @Nullable ByteBuf filterResponse(long position, ByteBuf frame, Consumer<ByteBuf> callback) {
+    try {
+      var invocation = takeInvocation(position);
+      var filtered =
+          state.isIntercepted() ? null : invocation.tryFilterResponseInline(frame, inlineBudget);
+      if (filtered == null) {
+        submitResponse(position, invocation, unpin(frame), callback);
+      }
+      return filtered;
+    } finally {
+      frame.release();
+    }
+  }
+
+  /**
+   * Returns a frame that can wait for the executor. A small one is copied now, because its
+   * reservation may not cover the read buffers that it keeps allocated.
+   */
+  private static ByteBuf unpin(ByteBuf frame) {
+    return frame.readableBytes() <= FrameMemory.MAX_HEAP_BUFFER_BYTES
+        ? Unpooled.wrappedBuffer(ByteBufUtil.getBytes(frame))
+        : frame.retain();
+  }
+
+  /** Returns the estimated size of what the filters keep until the response. */
+  private long keepForResponse(long position, FilterChainInvocation invocation, int elements) {
+    if (!interceptsResponse(inFlight.apiKey(position), inFlight.version(position))) {
+      return 0;
+    }
+    if (invocations == null) {
+      invocations = new HashMap<>();
+    }
+    invocations.put(position, invocation);
+    return elements >= MIN_COUNTED_ELEMENTS && invocation.hasAttachments()
+        ? (long) elements * FrameMemory.BYTES_PER_ELEMENT
+        : 0;
+  }
+
+  private FilterChainInvocation takeInvocation(long position) {
+    var existing = invocations == null ? null : invocations.remove(position);
+    return existing != null
+        ? existing
+        : new FilterChainInvocation(
+            chain(),
+            new RequestHeader(
+                inFlight.apiKey(position),
+                inFlight.version(position),
+                inFlight.correlationId(position),
+                clientInfo.clientId()),
+            this);
+  }
+
   private FilterChain chain() {
     return state.context().filters();
   }
 
   /**
-   * Filters the latest request.
+   * Filters the latest request on the executor.
    *
    * @param frame the complete frame with its length prefix; released by this method
    */
@@ -142,10 +250,11 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
             frame,
             DisconnectCause.BAD_REQUEST,
             bytes ->
-                filterRequest(chain, DecodedRequest.decode(bytes), position, acksZero, callback));
+                runRequestFilters(
+                    chain, DecodedRequest.decode(bytes), position, acksZero, callback));
   }
 
-  private CompletionStage<?> filterRequest(
+  private CompletionStage<?> runRequestFilters(
       FilterChain chain,
       DecodedRequest request,
       long position,
@@ -180,17 +289,8 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
                 deliver(
                     () -> request.withBody(result.body()).encode(allocator),
                     frame -> {
-                      long attachmentBytes = 0;
-                      if (!acksZero && interceptsResponse(apiKey, version)) {
-                        if (invocations == null) {
-                          invocations = new HashMap<>();
-                        }
-                        invocations.put(position, invocation);
-                        if (elements >= MIN_COUNTED_ELEMENTS && invocation.hasAttachments()) {
-                          attachmentBytes = (long) elements * FrameMemory.BYTES_PER_ELEMENT;
-                        }
-                      }
-                      callback.onForward(frame, attachmentBytes);
+                      callback.onForward(
+                          frame, acksZero ? 0 : keepForResponse(position, invocation, elements));
                       completeRequest(callback);
                     });
               }
@@ -206,23 +306,19 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
   }
 
   /**
-   * Filters the next response.
+   * Filters the next response on the executor.
    *
    * @param frame the complete frame with its length prefix; released by this method
    * @param callback receives the filtered frame; not called if the connection closes
    */
   void submitResponse(long position, ByteBuf frame, Consumer<ByteBuf> callback) {
+    submitResponse(position, takeInvocation(position), frame, callback);
+  }
+
+  private void submitResponse(
+      long position, FilterChainInvocation invocation, ByteBuf frame, Consumer<ByteBuf> callback) {
     short apiKey = inFlight.apiKey(position);
     short version = inFlight.version(position);
-    var existing = invocations == null ? null : invocations.remove(position);
-    var invocation =
-        existing != null
-            ? existing
-            : new FilterChainInvocation(
-                chain(),
-                new RequestHeader(
-                    apiKey, version, inFlight.correlationId(position), clientInfo.clientId()),
-                this);
     var allocator = state.clientChannel().alloc();
     Consumer<ByteBuf> onFiltered =
         filtered -> {

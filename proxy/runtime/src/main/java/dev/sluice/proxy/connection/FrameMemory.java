@@ -1,6 +1,7 @@
 package dev.sluice.proxy.connection;
 
 import dev.sluice.proxy.config.LimitType;
+import dev.sluice.proxy.filter.FilterChain;
 import dev.sluice.proxy.memory.MemoryPurpose;
 import dev.sluice.proxy.memory.MemoryReservation;
 import io.netty.buffer.ByteBuf;
@@ -10,7 +11,6 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.Stream;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +37,7 @@ final class FrameMemory {
   private static final int SMALL_FRAME_BYTES = 32 * 1024;
 
   /** Allocating a larger array would hold up the event loop. */
-  private static final int MAX_HEAP_BUFFER_BYTES = 2 << 20;
+  static final int MAX_HEAP_BUFFER_BYTES = 2 << 20;
 
   private static final long NO_POSITION = Long.MAX_VALUE;
 
@@ -71,11 +71,7 @@ final class FrameMemory {
 
   /** Estimates the memory for a frame together with its decoded form. */
   static long decodedSize(short apiKey, long frameBytes) {
-    boolean records =
-        apiKey == ApiKeys.PRODUCE.id
-            || apiKey == ApiKeys.FETCH.id
-            || apiKey == ApiKeys.SHARE_FETCH.id;
-    return records
+    return FilterChain.carriesRecords(apiKey)
         ? opaqueDecodedSize(frameBytes)
         : frameBytes + Math.min(32 * frameBytes, MAX_DECODED_BYTES);
   }
@@ -83,6 +79,11 @@ final class FrameMemory {
   /** Like {@link #decodedSize}, for a frame that consists mostly of records or a token. */
   static long opaqueDecodedSize(long frameBytes) {
     return frameBytes + Math.min(3 * frameBytes, MAX_DECODED_BYTES);
+  }
+
+  /** Returns the part of {@link #opaqueDecodedSize} that partly used read buffers may take up. */
+  static long reservedOverhead(long frameBytes) {
+    return Math.min(2 * frameBytes, MAX_DECODED_BYTES);
   }
 
   /** Returns a buffer for a frame that filters will decode. Filling it copies no byte twice. */

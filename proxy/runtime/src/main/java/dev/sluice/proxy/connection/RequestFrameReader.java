@@ -71,6 +71,9 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
   /** The frame so far, if it is needed for filters, a local response or authentication. */
   private @Nullable ByteBuf buffer;
 
+  /** Takes the place of {@link #buffer} if the frame may be filtered inline. */
+  private @Nullable FrameAccumulator accumulator;
+
   private boolean filtering;
 
   /** Applies to the request being filtered. No other request starts meanwhile. */
@@ -250,7 +253,13 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
       }
     }
     if (filtering) {
-      buffer = FrameMemory.newFilterBuffer(state.clientChannel().alloc(), remainingBytes);
+      if (toBroker) {
+        accumulator =
+            filters.newRequestAccumulator(apiKey, headerParser.apiVersion(), remainingBytes);
+      }
+      if (accumulator == null) {
+        buffer = FrameMemory.newFilterBuffer(state.clientChannel().alloc(), remainingBytes);
+      }
       if (!acksZero) {
         filters.expectRequest();
       }
@@ -272,7 +281,7 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
     if (headerParser.isSaslToken() && (toBroker || filtering) && buffer != null) {
       LegacySaslCodec.writeRequestHeader(buffer, headerParser);
     }
-    memory.onFrameStarted(buffer != null);
+    memory.onFrameStarted(buffer != null || accumulator != null);
   }
 
   private void recordRemovedApiVersion(RemovedApiVersion removed) {
@@ -294,6 +303,8 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
   void consume(ByteBuf in, int index, int count) {
     if (buffer != null) {
       buffer.writeBytes(in, index, count);
+    } else if (accumulator != null) {
+      accumulator.append(in, index, count);
     }
     remainingBytes -= count;
     if (remainingBytes == 0) {
@@ -303,11 +314,17 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
   }
 
   private void completeFrame() {
-    if (buffer != null) {
+    if (accumulator != null) {
+      var frame = accumulator.take();
+      accumulator = null;
+      startFiltering();
+      filters.filterRequest(frame, disposition == Disposition.FORWARD_ACKS_ZERO, this);
+    } else if (buffer != null) {
       var frame = buffer;
       buffer = null;
       if (filtering) {
-        filter(frame);
+        startFiltering();
+        filters.submitRequest(frame, disposition == Disposition.FORWARD_ACKS_ZERO, this);
       } else if (action == RequestAction.FORWARD) {
         observeAndForward(frame, 0);
       } else {
@@ -328,14 +345,13 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
     }
   }
 
-  private void filter(ByteBuf frame) {
+  private void startFiltering() {
     disposition =
         action == RequestAction.RESPOND_LOCALLY
             ? Disposition.RESPOND_LOCALLY
             : acksZero ? Disposition.FORWARD_ACKS_ZERO : Disposition.FORWARD;
     acksZero = false;
     filtering = false;
-    filters.submitRequest(frame, disposition == Disposition.FORWARD_ACKS_ZERO, this);
   }
 
   @Override
@@ -392,6 +408,10 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
   }
 
   void release() {
+    if (accumulator != null) {
+      accumulator.release();
+      accumulator = null;
+    }
     if (buffer != null) {
       buffer.release();
       buffer = null;

@@ -121,6 +121,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
   }
 
   private void completeRead() {
+    filters.onReadComplete();
     broker.flush();
     reads.updateClientReads();
     state.interceptor().onReadComplete();

@@ -68,6 +68,11 @@ final class ResponseFrameReader {
   /** The frame so far, including its length prefix, if it is being buffered. */
   private @Nullable ByteBuf buffer;
 
+  /**
+   * Takes the place of {@link #buffer} until the frame is complete, if it may be filtered inline.
+   */
+  private @Nullable FrameAccumulator accumulator;
+
   /** A complete frame to send instead of the current one. */
   private @Nullable ByteBuf replacement;
 
@@ -109,6 +114,11 @@ final class ResponseFrameReader {
    */
   void onContextSwitched() {
     releaseRewriter();
+  }
+
+  /** Called when the connection leaves the event loop to others. */
+  void onReadComplete() {
+    filters.onReadComplete();
   }
 
   /** Returns the unread bytes of the current frame, or zero between frames. */
@@ -172,7 +182,10 @@ final class ResponseFrameReader {
     sasl = !dropping && ApiRegistry.isAuthentication(apiKey);
     memory.onFrameStarted(filtered || decodeMode == DecodeMode.DECODED);
     if (filtered || sasl) {
-      buffer = FrameMemory.newFilterBuffer(state.clientChannel().alloc(), remainingBytes);
+      accumulator = filters.newResponseAccumulator(apiKey, version, remainingBytes);
+      if (accumulator == null) {
+        buffer = FrameMemory.newFilterBuffer(state.clientChannel().alloc(), remainingBytes);
+      }
       return true;
     }
     switch (decodeMode) {
@@ -261,6 +274,10 @@ final class ResponseFrameReader {
       return 0;
     }
     maybeWriteThrottleTime(in, index + prefixBytes, index + count);
+    if (accumulator != null) {
+      accumulator.append(in, index, count);
+      return 0;
+    }
     if ((filtered || sasl) && buffer != null) {
       buffer.writeBytes(in, index, count);
       return 0;
@@ -345,11 +362,18 @@ final class ResponseFrameReader {
   /** Passes the response to the filters, after its addresses have been rewritten. */
   private void filter() throws MalformedFrameException {
     filtered = false;
+    if (accumulator != null) {
+      buffer = accumulator.take();
+      accumulator = null;
+      var result = filters.filterResponse(position, takeBuffered(), this::onResponseFiltered);
+      if (result != null) {
+        forwardFiltered(result);
+      }
+      return;
+    }
     var frame = takeBuffered();
     if (apiKey == ApiVersionsRewriter.API_KEY && ApiVersionsRewriter.isFallback(frame)) {
-      recordResponse();
-      memory.holdUntilResponded(position, frame.readableBytes());
-      forward(frame); // Not in the requested version, so it cannot be decoded for filters.
+      forwardFiltered(frame); // Not in the requested version, so it cannot be decoded for filters.
       return;
     }
     filters.submitResponse(position, frame, this::onResponseFiltered);
@@ -361,13 +385,13 @@ final class ResponseFrameReader {
     if (decodeMode == DecodeMode.DECODED) {
       return Objects.requireNonNull(takeRewritten());
     }
-    buffer = null;
-    if (decodeMode == DecodeMode.OPAQUE) {
-      return frame;
+    ByteBuf rewritten = null;
+    if (decodeMode == DecodeMode.SCANNED) {
+      int bodyBytes = frame.readableBytes() - FrameValidator.LENGTH_BYTES;
+      endpointsRewriter().start(apiKey, version, bodyBytes, false);
+      rewritten = rewriteEndpoints(frame, FrameValidator.LENGTH_BYTES, bodyBytes);
     }
-    int bodyBytes = frame.readableBytes() - FrameValidator.LENGTH_BYTES;
-    endpointsRewriter().start(apiKey, version, bodyBytes, false);
-    var rewritten = rewriteEndpoints(frame, FrameValidator.LENGTH_BYTES, bodyBytes);
+    buffer = null; // Only now, so that a malformed frame is released with the connection.
     if (rewritten == null) {
       return frame;
     }
@@ -375,10 +399,14 @@ final class ResponseFrameReader {
     return rewritten;
   }
 
-  private void onResponseFiltered(ByteBuf bytes) {
+  private void forwardFiltered(ByteBuf bytes) {
     recordResponse();
     memory.holdUntilResponded(position, bytes.readableBytes());
     forward(responseWriter.maybeTranslateSasl(position, bytes));
+  }
+
+  private void onResponseFiltered(ByteBuf bytes) {
+    forwardFiltered(bytes);
     if (responseWriter.mayHaveLocalResponse()) {
       onFrameForwarded();
     }
@@ -427,6 +455,10 @@ final class ResponseFrameReader {
 
   void release() {
     memory.cancel();
+    if (accumulator != null) {
+      accumulator.release();
+      accumulator = null;
+    }
     if (buffer != null) {
       buffer.release();
       buffer = null;

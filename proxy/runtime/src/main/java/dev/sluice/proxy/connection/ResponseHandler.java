@@ -96,6 +96,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
       consumeAndRelease(bufferedChunks.remove());
     }
     bufferedBytes.set(bufferedChunks, null);
+    frameReader.onReadComplete();
     responseWriter.flush();
     if (eofPending && !isBlocked() && bufferedChunks.isEmpty()) {
       eofPending = false;
@@ -132,6 +133,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelReadComplete(ChannelHandlerContext ctx) {
+    frameReader.onReadComplete();
     responseWriter.flush();
   }
 

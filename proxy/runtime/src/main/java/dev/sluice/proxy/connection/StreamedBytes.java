@@ -23,7 +23,11 @@ final class StreamedBytes {
   private long bytes;
 
   StreamedBytes(ConnectionState state) {
-    this.budget = state.context().memory();
+    this(state.context().memory());
+  }
+
+  StreamedBytes(MemoryBudget budget) {
+    this.budget = budget;
   }
 
   /** Returns the buffer whose memory a slice keeps allocated. */

@@ -2,6 +2,7 @@ package dev.sluice.proxy.filter;
 
 import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.Filter;
+import dev.sluice.filter.InlineFilter;
 import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.proxy.config.FilterConfig;
@@ -14,6 +15,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,6 +37,10 @@ public final class FilterChain {
 
   private final List<Entry> entries;
   private final ApiSelector selector;
+
+  /** The messages that a filter selects which is not an {@link InlineFilter}. */
+  private final ApiSelector executorOnly;
+
   private final AtomicBoolean closed = new AtomicBoolean();
 
   private final ThreadPoolExecutor executor;
@@ -56,6 +62,11 @@ public final class FilterChain {
     this.virtualCluster = virtualCluster;
     this.entries = List.copyOf(entries);
     this.selector = entries.stream().map(Entry::selector).reduce(ApiSelector.NONE, ApiSelector::or);
+    this.executorOnly =
+        entries.stream()
+            .filter(entry -> !(entry.filter() instanceof InlineFilter))
+            .map(Entry::selector)
+            .reduce(ApiSelector.NONE, ApiSelector::or);
   }
 
   /**
@@ -122,6 +133,23 @@ public final class FilterChain {
 
   public boolean interceptsResponse(short apiKey, short version) {
     return selector.matchesResponse(apiKey, version);
+  }
+
+  /** Returns whether the API's requests or responses consist mostly of records. */
+  public static boolean carriesRecords(short apiKey) {
+    return apiKey == ApiKeys.PRODUCE.id
+        || apiKey == ApiKeys.FETCH.id
+        || apiKey == ApiKeys.SHARE_FETCH.id;
+  }
+
+  /** Returns whether an intercepted request may be filtered on the event loop. */
+  public boolean allowsInlineRequest(short apiKey, short version) {
+    return carriesRecords(apiKey) && !executorOnly.matchesRequest(apiKey, version);
+  }
+
+  /** Returns whether an intercepted response may be filtered on the event loop. */
+  public boolean allowsInlineResponse(short apiKey, short version) {
+    return carriesRecords(apiKey) && !executorOnly.matchesResponse(apiKey, version);
   }
 
   /**

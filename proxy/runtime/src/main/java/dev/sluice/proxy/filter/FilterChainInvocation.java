@@ -9,12 +9,15 @@ import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.FilterExecutor;
 import dev.sluice.filter.FilterKafkaClient;
 import dev.sluice.filter.Forward;
+import dev.sluice.filter.InlineFilter;
 import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.RequestHeader;
 import dev.sluice.filter.ResponseFilterResult;
 import dev.sluice.filter.ShortCircuit;
 import dev.sluice.lifecycle.DurationFormat;
+import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.protocol.DecodedResponse;
+import dev.sluice.protocol.FrameValidator;
 import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.memory.MemoryReservation;
@@ -36,14 +39,17 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
+import org.apache.kafka.common.message.ApiMessageType;
+import org.apache.kafka.common.message.RequestHeaderData;
+import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Passes one request through the filter chain, and its response back in reverse order.
  *
- * <p>Must be called on the chain's executor. Timeouts fire on the event loop, so they also cover a
- * filter that has not returned yet.
+ * <p>The inline methods must be called on the event loop, and the others on the chain's executor.
+ * Timeouts fire on the event loop, so they also cover a filter that has not returned yet.
  */
 public final class FilterChainInvocation {
 
@@ -77,6 +83,9 @@ public final class FilterChainInvocation {
   // Waiting for memory, or for a response behind the client's long poll, is not the filter's time.
   private final AtomicInteger waits = new AtomicInteger();
   private final AtomicLong waitNanos = new AtomicLong();
+
+  /** Whether {@link InlineFilter}s are running, which must not start asynchronous work. */
+  private boolean inline;
 
   public FilterChainInvocation(FilterChain chain, RequestHeader header, Connection connection) {
     this(chain, header, connection, 0);
@@ -119,6 +128,90 @@ public final class FilterChainInvocation {
 
   public CompletionStage<ApiMessage> filterResponse(ApiMessage body) {
     return filterResponseFrom(chain.size() - 1, body);
+  }
+
+  /**
+   * A request that was filtered on the event loop.
+   *
+   * @param frame the frame to forward, which the caller releases
+   * @param elements the number of array elements and tagged fields in the original request
+   */
+  public record InlineRequest(FilterChainInvocation invocation, ByteBuf frame, int elements) {}
+
+  /**
+   * Filters a request for which {@link FilterChain#allowsInlineRequest} is true.
+   *
+   * @param frame the complete frame with its length prefix; neither modified nor released
+   * @return null if the request must be filtered on the executor, which also reports any error
+   */
+  public static @Nullable InlineRequest tryFilterRequestInline(
+      FilterChain chain, Connection connection, ByteBuf frame, InlineBudget budget) {
+    try (var codec = new InlineCodec(frame, budget)) {
+      int keyIndex = frame.readerIndex() + FrameValidator.LENGTH_BYTES;
+      short apiKey = frame.getShort(keyIndex);
+      short version = frame.getShort(keyIndex + Short.BYTES);
+      short headerVersion = ApiRegistry.requestHeaderVersion(apiKey, version);
+      var header = new RequestHeaderData();
+      var body = ApiMessageType.fromApiKey(apiKey).newRequest();
+      codec.decode(header, headerVersion, body, version);
+      var invocation =
+          new FilterChainInvocation(
+              chain,
+              new RequestHeader(apiKey, version, header.correlationId(), header.clientId()),
+              connection);
+      invocation.inline = true;
+      for (int i = 0; i < chain.size(); i++) {
+        var entry = chain.entry(i);
+        if (entry.selector().matchesRequest(apiKey, version)
+            && !((InlineFilter) entry.filter())
+                .tryFilterRequest(invocation.contexts.get(i), body)) {
+          return null;
+        }
+      }
+      invocation.inline = false;
+      return new InlineRequest(
+          invocation,
+          codec.encode(header, headerVersion, body, version, frame.alloc()),
+          codec.elements());
+    } catch (RuntimeException _) {
+      return null;
+    }
+  }
+
+  /**
+   * Filters a response for which {@link FilterChain#allowsInlineResponse} is true.
+   *
+   * @param frame the complete frame with its length prefix; neither modified nor released
+   * @return a frame that the caller releases, or null if the response must be filtered on the
+   *     executor, which also reports any error
+   */
+  public @Nullable ByteBuf tryFilterResponseInline(ByteBuf frame, InlineBudget budget) {
+    short apiKey = header.apiKey();
+    short version = header.apiVersion();
+    inline = true;
+    try (var codec = new InlineCodec(frame, budget)) {
+      short headerVersion = ApiRegistry.responseHeaderVersion(apiKey, version);
+      var responseHeader = new ResponseHeaderData();
+      var body = ApiMessageType.fromApiKey(apiKey).newResponse();
+      codec.decode(responseHeader, headerVersion, body, version);
+      for (int i = chain.size() - 1; i >= 0; i--) {
+        var entry = chain.entry(i);
+        if (entry.selector().matchesResponse(apiKey, version)
+            && !((InlineFilter) entry.filter()).tryFilterResponse(contexts.get(i), body)) {
+          return null;
+        }
+      }
+      return codec.encode(responseHeader, headerVersion, body, version, frame.alloc());
+    } catch (RuntimeException _) {
+      return null;
+    } finally {
+      inline = false;
+    }
+  }
+
+  private static <T> CompletionStage<T> unavailableInline() {
+    return CompletableFuture.failedFuture(
+        new IllegalStateException("An inline filter cannot start asynchronous work"));
   }
 
   private CompletionStage<Result> filterRequestFrom(int index, ApiMessage body) {
@@ -203,6 +296,9 @@ public final class FilterChainInvocation {
         ApiMessage request,
         short version,
         BiFunction<ApiMessage, FilterChainInvocation, CompletionStage<ApiMessage>> sender) {
+      if (inline) {
+        return unavailableInline();
+      }
       var copy = (ApiMessage) request.duplicate();
       var nested =
           new FilterChainInvocation(
@@ -242,6 +338,9 @@ public final class FilterChainInvocation {
 
     @Override
     public <T> CompletionStage<T> submit(long memoryBytes, Callable<T> task) {
+      if (inline) {
+        return unavailableInline();
+      }
       if (unfinished.incrementAndGet() > MAX_TASKS) {
         unfinished.decrementAndGet();
         return CompletableFuture.failedFuture(
