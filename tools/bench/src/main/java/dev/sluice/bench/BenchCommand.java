@@ -73,7 +73,7 @@ final class BenchCommand implements Callable<Integer> {
       names = "--rounds",
       paramLabel = "COUNT",
       description =
-          "Number of rounds; a 95%% confidence interval needs at least 6 (default: at least 7, and more if they are short).")
+          "Number of rounds; a 95%% confidence interval needs at least 6 (default: 6 or 7, and more if they are short).")
   private @Nullable Integer rounds;
 
   @Option(

@@ -150,10 +150,15 @@ final class BenchmarkRunner implements AutoCloseable {
   private static int warmUp(Scenario scenario, List<RunningVariant> running, Schedule schedule)
       throws IOException, InterruptedException {
     var jvms = running.stream().filter(variant -> variant.variant().isJava()).toList();
+    // The first round does not count toward the time limit, because it mostly loads classes.
+    for (var variant : running) {
+      scenario.warmUp(variant);
+    }
     long startNanos = System.nanoTime();
-    int round = 0;
+    int round = 1;
     while (schedule.needsWarmUpRound(round, secondsSince(startNanos) / Math.max(1, jvms.size()))) {
-      for (var variant : round++ == 0 ? running : jvms) {
+      round++;
+      for (var variant : jvms) {
         scenario.warmUp(variant);
       }
     }

@@ -15,8 +15,7 @@ public record Schedule(
     double gigabytes, int warmUpRounds, double warmUpSeconds, int minRounds, double seconds) {
 
   public boolean needsWarmUpRound(int completedRounds, double elapsedSecondsPerVariant) {
-    return completedRounds < warmUpRounds
-        && (completedRounds == 0 || elapsedSecondsPerVariant < warmUpSeconds);
+    return completedRounds < warmUpRounds && elapsedSecondsPerVariant < warmUpSeconds;
   }
 
   public boolean needsRound(int completedRounds, double elapsedSecondsPerVariant) {

@@ -148,8 +148,8 @@ public enum Workload {
   /** Returns many short rounds, unless a round takes seconds whatever its volume. */
   Schedule defaultSchedule() {
     return switch (this) {
-      case SMALL, LARGE, TLS, PREFIX, VALIDATION, METADATA -> new Schedule(0.1, 40, 20, 7, 18);
-      case HANDSHAKES -> new Schedule(1, 0, 0, 7, 30);
+      case SMALL, LARGE, TLS, PREFIX, VALIDATION, METADATA -> new Schedule(0.1, 40, 20, 7, 15);
+      case HANDSHAKES -> new Schedule(1, 0, 0, 6, 25);
       case TINY, LATENCY, STUB, IDLE, CONNECTIONS, DASHBOARD, LIFECYCLE ->
           new Schedule(1, 1, 0, 7, 0);
     };
