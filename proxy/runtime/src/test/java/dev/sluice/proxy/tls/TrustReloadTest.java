@@ -33,6 +33,7 @@ import dev.sluice.proxy.reload.ReloadReport;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
 import dev.sluice.proxy.reload.ReloadRequest;
 import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
+import io.netty.pkitesting.CertificateBuilder;
 import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -296,6 +297,40 @@ class TrustReloadTest {
         assertClosed(client);
       }
       proxy.awaitDisconnect(DisconnectCause.TLS_FAILED);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
+  @Tag("acceptance")
+  void shouldNotResumeSessionAfterCertificateHasExpired(String protocol) throws Exception {
+    var ca =
+        new CertificateBuilder().subject("CN=ca").setIsCertificateAuthority(true).buildSelfSigned();
+    try (var proxy = start(cluster(trusting(ca.getRootCertificatePEM())))) {
+      var expiry = Instant.now().plusSeconds(5);
+      var carol = new CertificateBuilder().subject("CN=carol").notAfter(expiry).buildIssuedBy(ca);
+      var context =
+          tls.sslContext(
+              new IssuedCertificate(
+                  carol.getKeyPair().getPrivate(), List.of(carol.getCertificatePath())));
+      try (var client = new TestSocket(wrap(new Socket(address.host(), port), context, protocol))) {
+        assertServed(client);
+      }
+      await().until(() -> Instant.now().isAfter(expiry));
+
+      try (var client = new TestSocket(wrap(new Socket(address.host(), port), context, protocol))) {
+        assertClosed(client);
+      }
+      proxy.awaitDisconnect(DisconnectCause.UNTRUSTED);
+    }
+  }
+
+  @Test
+  void shouldTellClientThatItsCertificateIsNotTrusted() throws Exception {
+    try (var _ = start(cluster(trusting(withCrls(alice))));
+        var client = connect(alice)) {
+      assertThatThrownBy(client::readFrame)
+          .hasMessageFindingMatch("bad_certificate|certificate_unknown");
     }
   }
 
