@@ -4,6 +4,7 @@ import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.tls.ServerTlsContext;
 import io.netty.channel.socket.SocketChannel;
+import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import java.time.Instant;
@@ -41,7 +42,7 @@ public record TlsContexts(
     if (serverContext != null) {
       var handler = serverContext.context().newHandler(client.alloc(), network.tlsExecutor());
       VerifiedSession.track(client, handler, serverContext.context());
-      client.pipeline().addLast(withHandshakeTimeout(handler, network));
+      client.pipeline().addLast(configure(handler, network));
     }
   }
 
@@ -55,12 +56,16 @@ public record TlsContexts(
           upstreamContext.newHandler(
               broker.alloc(), endpoint.host(), endpoint.port(), network.tlsExecutor());
       VerifiedSession.track(broker, handler, upstreamContext);
-      broker.pipeline().addLast(withHandshakeTimeout(handler, network));
+      broker.pipeline().addLast(configure(handler, network));
     }
   }
 
-  private static SslHandler withHandshakeTimeout(SslHandler handler, ProxyContext network) {
+  private static SslHandler configure(SslHandler handler, ProxyContext network) {
     handler.setHandshakeTimeoutMillis(network.config().tlsHandshakeTimeout().toMillis());
+    if (handler.engine() instanceof ReferenceCountedOpenSslEngine) {
+      // Encrypts each write into one buffer, instead of copying writes into 16 KiB pieces first.
+      handler.setWrapDataSize(0);
+    }
     return handler;
   }
 }
