@@ -54,6 +54,7 @@ import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -98,6 +99,7 @@ class InlineFilterTest {
   }
 
   @Test
+  @Tag("tls")
   void shouldFilterInlineWithTls(@TempDir Path directory) throws Exception {
     var tls = new ProxyTlsFixture(directory);
     try (var broker =
@@ -111,15 +113,29 @@ class InlineFilterTest {
                   FreePorts.allocateRange(ProxyFixture.NODES + 1)),
               List.of(broker.endpoint()),
               Optional.of(tls.clientConfig()));
+      var gateway =
+          config.gateways().getFirst().withTls(Optional.of(tls.serverConfig(tls.issue("gateway"))));
+      config = ConfigOverrides.withGateways(config, List.of(gateway));
       try (var proxy =
           ProxyFixture.start(
               NetworkConfig.DEFAULT,
               VirtualClusterFailurePolicy.DEFAULT,
               List.of(ScriptedFilter.addTo(config, appending(1), appending(2))))) {
         proxy.awaitState(ProxyFixture.NAME, VirtualClusterState.Serving.class);
-        try (var client = proxy.connect()) {
+        try (var client = new TestSocket(tls.connect(proxy.bootstrap()))) {
           assertProducesAndFetches(client);
           assertThat(executorCalls).hasValue(0);
+
+          // Requests that end before, at and after the boundaries of TLS records and reads.
+          var sizes = List.of(1, 16_300, 16_384, 1, 70_000, 1 << 20, 3 << 20, 1);
+          received.clear();
+          for (int id = 0; id < sizes.size(); id++) {
+            client.write(request(id, 1, 0, sizes.get(id)));
+          }
+          for (int id = 0; id < sizes.size(); id++) {
+            assertThat(client.readFrame()).isEqualTo(produceResponse(id, 21));
+            assertThat(received.poll()).isEqualTo(request(id, 1, 12, sizes.get(id)));
+          }
         }
       }
     }
@@ -216,6 +232,23 @@ class InlineFilterTest {
       await().until(() -> received.size() == count);
       assertThat(received.stream().map(KafkaFrames::correlationIdOfRequest).toList()).isSorted();
       assertThat(executorCalls).hasValueBetween(1, count / 10);
+    }
+  }
+
+  @Test
+  void shouldFilterRequestThatIsPartlyReadWhenDrainStarts() throws Exception {
+    var request = request(1, 1, 0, RECORD_BYTES);
+    try (var broker = new StubBroker(this::serve);
+        var proxy = ProxyFixture.serving(broker, appending(1));
+        var client = proxy.connect().write(request, 0, RECORD_BYTES / 2)) {
+      await().until(() -> proxy.metricValue("sluice.memory.used") > RECORD_BYTES);
+      var _ = proxy.proxy().drain(ProxyFixture.NAME);
+      proxy.awaitState(ProxyFixture.NAME, VirtualClusterState.Draining.class);
+
+      var response = client.write(request, RECORD_BYTES / 2, request.length).readFrame();
+
+      assertThat(KafkaFrames.correlationIdOfResponse(response)).isEqualTo(1);
+      assertThat(received).containsExactly(request(1, 1, 1, RECORD_BYTES));
     }
   }
 
