@@ -38,7 +38,8 @@ class ApiReferencePageTest {
     page.append(
         "The proxy forwards *opaque* messages unchanged, inspects a few fields of *scanned* messages while streaming them,\n");
     page.append(
-        "and fully parses and re-encodes *decoded* messages. Versions are opaque unless noted otherwise.\n\n");
+        "and fully parses and re-encodes *decoded* messages. Versions are opaque unless noted otherwise.\n");
+    page.append("Of a Metadata response above 256 KiB, only the broker list is decoded.\n\n");
     page.append(
         """
         Kafka 4.0 removed the versions in the *Removed* column (KIP-896). The proxy forwards them to older brokers, but filters
