@@ -117,8 +117,7 @@ public final class SocketChannels {
         || message.equals("bad decrypt")
         || message.equals("bad packet length")) {
       // With TLS 1.3, OpenSSL rejects a certificate with an unencrypted alert, which the engine
-      // tries
-      // to decrypt.
+      // tries to decrypt.
       return "cannot decrypt the peer's reply, which usually means that it rejected the proxy's certificate; check the peer's trusted CAs and the certificate's hostnames and expiry";
     }
     return cause == null || cause.getMessage() == null || message.contains(cause.getMessage())
