@@ -13,9 +13,12 @@ import io.netty.util.concurrent.ThreadAwareExecutor;
 /**
  * An epoll transport that keeps a socket registered while its interest set is empty.
  *
- * <p>Netty 4.2.13 to 4.2.20 remove such a socket from the epoll set and fail with ENOENT when
+ * <p>Netty 4.2.13 to 4.2.21 remove such a socket from the epoll set and fail with ENOENT when
  * interest is restored. This breaks any connection whose peer half-closes while reads are paused.
- * Substituting EPOLLERR for the empty set is harmless, because epoll always reports errors.
+ *
+ * <p>The empty set is replaced with EPOLLET alone. Epoll reports a hang-up or an error regardless
+ * of the interest set, and Netty ignores both after the end of the input. In level-triggered mode,
+ * the event loop would therefore spin until the channel is closed.
  */
 final class EpollRegistrationWorkaround implements IoHandlerFactory {
 
@@ -74,7 +77,7 @@ final class EpollRegistrationWorkaround implements IoHandlerFactory {
     @Override
     public long submit(IoOps ops) {
       return delegate.submit(
-          ops instanceof EpollIoOps epollOps && epollOps.value() == 0 ? EpollIoOps.EPOLLERR : ops);
+          ops instanceof EpollIoOps epollOps && epollOps.value() == 0 ? EpollIoOps.EPOLLET : ops);
     }
 
     @Override
