@@ -210,8 +210,8 @@ class UpstreamHealthMonitorTest {
   @Test
   @Tag("acceptance")
   void shouldReportAndAvoidHungBrokerUntilItResponds() throws Exception {
-    try (var first = new StubBroker(StubBroker::echo, _ -> {});
-        var second = new StubBroker(StubBroker::echo, _ -> {});
+    try (var first = new StubBroker(StubBroker::echo, StubBroker::advertiseNothing);
+        var second = new StubBroker(StubBroker::echo, StubBroker::advertiseNothing);
         var proxy =
             ProxyFixture.serving(List.of(first.endpoint(), second.endpoint()), Options.DEFAULT)) {
       awaitBrokers(proxy, "bootstrap up", "bootstrap up");
