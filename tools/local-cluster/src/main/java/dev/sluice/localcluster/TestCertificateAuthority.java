@@ -73,6 +73,12 @@ public final class TestCertificateAuthority {
     return sign(builder(name).rsa2048(), subjectAltNames);
   }
 
+  /** Like {@link #issue}, with a key of the given type. */
+  public IssuedCertificate issue(
+      CertificateBuilder.Algorithm algorithm, String name, String... subjectAltNames) {
+    return sign(builder(name).algorithm(algorithm), subjectAltNames);
+  }
+
   /** Like {@link #issue}, but the certificate has already expired. */
   public IssuedCertificate issueExpired(String name) {
     var expiry = Instant.now().minus(VALIDITY);

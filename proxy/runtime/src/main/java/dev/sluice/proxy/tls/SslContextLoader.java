@@ -15,6 +15,9 @@ import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
 import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
+import java.security.interfaces.ECKey;
+import java.security.interfaces.EdECKey;
+import java.security.interfaces.RSAKey;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -170,6 +173,7 @@ public final class SslContextLoader {
       builder.trustManager(trustManager);
       // The JDK provider always builds this type.
       var context = (JdkSslContext) builder.build();
+      validateCipherSuites(context.isServer() ? key : null);
       var verifier =
           new PeerVerifier(
               context,
@@ -253,12 +257,7 @@ public final class SslContextLoader {
           case PrivateKeyConfig.Store(var store, var password) ->
               LoadedKeyStore.load(KEY_PREFIX, store).keyAndChain(password);
         };
-    if (!keyAndChain.keyMatchesCertificate()) {
-      throw new TlsMaterialException(
-          "tls.key: The private key does not match the first certificate ('"
-              + keyAndChain.chain().getFirst().getSubjectX500Principal().getName()
-              + "'). Check that both belong to the same key pair.");
-    }
+    keyAndChain.validate();
     return keyAndChain;
   }
 
@@ -312,6 +311,42 @@ public final class SslContextLoader {
     var available = Arrays.asList(supported.getCipherSuites());
     var defaults = Arrays.asList(jdkDefault.getDefaultSSLParameters().getCipherSuites());
     return select("tls.cipherSuites", config.cipherSuites(), available, defaults);
+  }
+
+  /**
+   * Rejects a selection of cipher suites with which every handshake would fail.
+   *
+   * @param serverKey null for a client, whose key does not restrict the cipher suites
+   */
+  private void validateCipherSuites(@Nullable PrivateKey serverKey) throws TlsMaterialException {
+    var protocols = protocols();
+    if (cipherSuites().stream().noneMatch(suite -> isUsable(suite, protocols, serverKey))) {
+      throw TlsMaterialException.of(
+          "tls.cipherSuites",
+          "None of the enabled cipher suites can be used with %s%s."
+              .formatted(
+                  String.join(" or ", protocols),
+                  serverKey == null
+                      ? ""
+                      : " and the " + serverKey.getAlgorithm() + " key in tls.key"));
+    }
+  }
+
+  /** Only the names of suites before TLS 1.3 contain the server's key type (RFC 8446, B.4). */
+  private static boolean isUsable(
+      String suite, List<String> protocols, @Nullable PrivateKey serverKey) {
+    if (!suite.contains("_WITH_")) {
+      return protocols.contains("TLSv1.3") && !suite.endsWith("_SCSV");
+    }
+    if (protocols.stream().allMatch("TLSv1.3"::equals)) {
+      return false;
+    }
+    return switch (serverKey) {
+      case null -> true;
+      case RSAKey _ -> suite.contains("_RSA_");
+      case ECKey _, EdECKey _ -> suite.contains("_ECDSA_");
+      default -> true;
+    };
   }
 
   private static List<String> select(

@@ -1,15 +1,23 @@
 package dev.sluice.proxy.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.sluice.localcluster.IssuedCertificate;
 import dev.sluice.localcluster.TestCertificateAuthority;
 import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
+import io.netty.pkitesting.CertificateBuilder.Algorithm;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.AlgorithmParameters;
+import java.security.KeyFactory;
 import java.security.PrivateKey;
+import java.security.spec.ECGenParameterSpec;
+import java.security.spec.ECParameterSpec;
+import java.security.spec.ECPrivateKeySpec;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
@@ -17,6 +25,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the supported key and trust store formats and the errors for unusable files. */
 class SslContextLoaderTest {
@@ -203,6 +213,63 @@ class SslContextLoaderTest {
   void shouldRejectKeyThatDoesNotMatchCertificate() {
     assertThat(loadError(pemKeyConfig(rsa.writePrivateKey(path("other.key")), Optional.empty())))
         .contains("CN=server", "does not match");
+  }
+
+  @Test
+  void shouldLoadEd448Key() throws Exception {
+    var issued = TestCertificateAuthority.create("ours").issue(Algorithm.ed448, "ed448");
+    var file = issued.writeKeyStore(path("ed448.p12"), "PKCS12", PASSWORD);
+    var store =
+        new KeyStoreConfig(
+            FileReference.read(file), KeyStoreConfig.Type.PKCS12, inlinePassword(PASSWORD));
+
+    assertThat(loadsServerContext(new PrivateKeyConfig.Store(store, Optional.empty()))).isTrue();
+  }
+
+  @Test
+  void shouldReportUnsupportedCurve() throws Exception {
+    var curve = AlgorithmParameters.getInstance("EC");
+    curve.init(new ECGenParameterSpec("secp256k1"));
+    var key =
+        KeyFactory.getInstance("EC")
+            .generatePrivate(
+                new ECPrivateKeySpec(
+                    BigInteger.TEN, curve.getParameterSpec(ECParameterSpec.class)));
+    var file = new IssuedCertificate(key, server.chain()).writePrivateKey(path("k1.key"));
+
+    assertThat(loadError(pemKeyConfig(file, Optional.empty())))
+        .contains("tls.key", "cannot sign", "P-256")
+        .doesNotContain("does not match");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "TLSv1.3 TLSv1.2, TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
+    "TLSv1.3, TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
+    "TLSv1.2, TLS_AES_128_GCM_SHA256"
+  })
+  void shouldRejectCipherSuitesThatCannotBeNegotiated(String protocols, String suite) {
+    var config =
+        new TlsConfig(
+            Optional.of(pemKeyConfig(server.writePrivateKey(path("plain.key")), Optional.empty())),
+            new TrustConfig.Platform(),
+            new AllowDenyList(List.of(protocols.split(" ")), List.of()),
+            new AllowDenyList(List.of(suite), List.of()));
+
+    assertThatThrownBy(() -> SslContextLoader.forServer(config))
+        .hasMessageContainingAll("tls.cipherSuites", "EC key", "TLSv1.");
+  }
+
+  @Test
+  void shouldNotRestrictClientCipherSuitesByOwnKey() throws Exception {
+    var config =
+        new TlsConfig(
+            Optional.of(pemKeyConfig(server.writePrivateKey(path("plain.key")), Optional.empty())),
+            new TrustConfig.Platform(),
+            AllowDenyList.DEFAULT,
+            new AllowDenyList(List.of("TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"), List.of()));
+
+    assertThat(SslContextLoader.forClient(config).cipherSuites()).hasSize(1);
   }
 
   @Test
