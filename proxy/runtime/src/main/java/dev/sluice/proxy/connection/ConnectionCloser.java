@@ -131,7 +131,9 @@ final class ConnectionCloser {
     } else if (SocketChannels.isDisconnect(failure)) {
       recordCause(DisconnectCause.CLIENT_CLOSED);
     } else {
-      close(DisconnectCause.TLS_FAILED, SocketChannels.describe(failure));
+      close(
+          DisconnectCause.TLS_FAILED,
+          SocketChannels.describe(failure, SocketChannels.sslHandler(clientChannel)));
     }
   }
 

@@ -4,6 +4,7 @@ import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.NotSslRecordException;
+import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.netty.handler.ssl.SslClosedEngineException;
 import io.netty.handler.ssl.SslHandler;
@@ -93,6 +94,24 @@ public final class SocketChannels {
           "the connection closed during the TLS handshake; the peer may be using plaintext";
       default -> "the TLS handshake failed: " + handshakeFailureReason(failure);
     };
+  }
+
+  /**
+   * Like {@link #describe(Throwable)}, and adds the remedy if the peer's key may be one that
+   * BoringSSL does not support. Such a peer finds no usable certificate and does not say why.
+   *
+   * @param tls the handler whose handshake failed, if it is known
+   */
+  public static String describe(Throwable failure, @Nullable SslHandler tls) {
+    var description = describe(failure);
+    boolean noPeerCertificate =
+        failure instanceof ClosedChannelException
+            || description.contains("handshake_failure")
+            || description.contains("peer did not return a certificate");
+    return noPeerCertificate && tls != null && tls.engine() instanceof ReferenceCountedOpenSslEngine
+        ? description
+            + " (if the peer's key is Ed25519, RSASSA-PSS or P-521, add -Dio.netty.handler.ssl.noOpenSsl=true to JAVA_OPTS)"
+        : description;
   }
 
   /** Returns the message of a TLS error, in similar words for both engines. */

@@ -128,6 +128,10 @@ final class TlsEngineSelector {
     if (!PROTOCOLS.containsAll(protocols)) {
       return Optional.of("tls.protocols allows a protocol older than TLSv1.2");
     }
+    if (config.clientAuth() == TrustConfig.ClientAuth.REQUESTED) {
+      // A client whose key BoringSSL does not support would silently become anonymous.
+      return Optional.of("tls.trust.trustOptions.clientAuth is REQUESTED");
+    }
     if (key != null && !isSupported(key)) {
       return Optional.of("tls.key is not an RSA key of at least 2048 bits, P-256 or P-384");
     }

@@ -223,7 +223,8 @@ public final class BrokerConnector {
               channel.close();
               result.setFailure(
                   failure(
-                      SocketChannels.describe(cause), SocketChannels.isNegotiationFailure(cause)));
+                      SocketChannels.describe(cause, sslHandler),
+                      SocketChannels.isNegotiationFailure(cause)));
             });
   }
 

@@ -34,6 +34,7 @@ import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.pkitesting.CertificateBuilder.Algorithm;
 import io.netty.util.ReferenceCounted;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
@@ -322,6 +323,61 @@ class ProxyTlsTest {
       client.write(KafkaFrames.heartbeat(1));
       assertThat(client.readFrame()).isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)));
     }
+  }
+
+  @Test
+  void shouldReceiveOptionalEd25519Certificate() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy =
+            startWithGatewayTls(
+                broker, tls.mutualTlsServerConfig(firstCertificate, ClientAuth.REQUESTED));
+        var socket = connectWithEd25519Certificate(proxy)) {
+      assertThat(socket.getSession().getLocalPrincipal()).hasToString("CN=client");
+    }
+  }
+
+  @Test
+  void shouldSuggestJdkEngineForClientWithEd25519Key() throws Exception {
+    assumeTrue(ProxyTlsFixture.BORINGSSL);
+    try (var broker = StubBroker.echo();
+        var proxy =
+            startWithGatewayTls(
+                broker, tls.mutualTlsServerConfig(firstCertificate, ClientAuth.REQUIRED))) {
+      try (var socket = connectWithEd25519Certificate(proxy)) {
+        assertThatThrownBy(() -> socket.getInputStream().read()).isInstanceOf(IOException.class);
+      }
+
+      assertSuggestsJdkEngine(proxy, DisconnectCause.TLS_FAILED);
+    }
+  }
+
+  @Test
+  void shouldSuggestJdkEngineForBrokerWithEd25519Key() throws Exception {
+    assumeTrue(ProxyTlsFixture.BORINGSSL);
+    var certificate = tls.authority().issue(Algorithm.ed25519, "broker", "ip:127.0.0.1");
+    try (var broker = tlsBroker(tls.listen(certificate));
+        var proxy = startWithUpstreamTls(broker, tls.clientConfig())) {
+      try (var client = proxy.connect()) {
+        client.write(KafkaFrames.heartbeat(1)).readToEnd();
+      }
+
+      assertSuggestsJdkEngine(proxy, DisconnectCause.UPSTREAM_UNREACHABLE);
+    }
+  }
+
+  private SSLSocket connectWithEd25519Certificate(ProxyFixture proxy) throws IOException {
+    return (SSLSocket)
+        tls.sslContext(tls.authority().issue(Algorithm.ed25519, "client"))
+            .getSocketFactory()
+            .createSocket(proxy.bootstrap().host(), proxy.bootstrap().port());
+  }
+
+  private static void assertSuggestsJdkEngine(ProxyFixture proxy, DisconnectCause cause) {
+    proxy.awaitDisconnect(cause);
+    assertThat(proxy.log().connectionWarnings())
+        .singleElement()
+        .asString()
+        .contains("Ed25519", "-Dio.netty.handler.ssl.noOpenSsl=true");
   }
 
   @Test
