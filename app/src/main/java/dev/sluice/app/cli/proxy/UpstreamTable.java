@@ -43,7 +43,7 @@ final class UpstreamTable {
                             : "broker " + broker.nodeId() + " at",
                         broker.address(),
                         broker.lastResponseAt() == null
-                            ? "no response yet"
+                            ? "no Kafka response yet"
                             : "last response at " + broker.lastResponseAt(),
                         broker.lastError()))
         .toList();
