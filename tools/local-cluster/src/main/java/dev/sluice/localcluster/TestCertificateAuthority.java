@@ -74,7 +74,7 @@ public final class TestCertificateAuthority {
   }
 
   /** Like {@link #issue}, with a key of the given type. */
-  public IssuedCertificate issue(
+  public IssuedCertificate issueWithKeyType(
       CertificateBuilder.Algorithm algorithm, String name, String... subjectAltNames) {
     return sign(builder(name).algorithm(algorithm), subjectAltNames);
   }

@@ -354,7 +354,7 @@ class ProxyTlsTest {
   @Test
   void shouldSuggestJdkEngineForBrokerWithEd25519Key() throws Exception {
     assumeTrue(ProxyTlsFixture.BORINGSSL);
-    var certificate = tls.authority().issue(Algorithm.ed25519, "broker", "ip:127.0.0.1");
+    var certificate = tls.authority().issueWithKeyType(Algorithm.ed25519, "broker", "ip:127.0.0.1");
     try (var broker = tlsBroker(tls.listen(certificate));
         var proxy = startWithUpstreamTls(broker, tls.clientConfig())) {
       try (var client = proxy.connect()) {
@@ -367,7 +367,7 @@ class ProxyTlsTest {
 
   private SSLSocket connectWithEd25519Certificate(ProxyFixture proxy) throws IOException {
     return (SSLSocket)
-        tls.sslContext(tls.authority().issue(Algorithm.ed25519, "client"))
+        tls.sslContext(tls.authority().issueWithKeyType(Algorithm.ed25519, "client"))
             .getSocketFactory()
             .createSocket(proxy.bootstrap().host(), proxy.bootstrap().port());
   }

@@ -217,7 +217,7 @@ class SslContextLoaderTest {
 
   @Test
   void shouldLoadEd448Key() throws Exception {
-    var issued = TestCertificateAuthority.create("ours").issue(Algorithm.ed448, "ed448");
+    var issued = TestCertificateAuthority.create("ours").issueWithKeyType(Algorithm.ed448, "ed448");
     var file = issued.writeKeyStore(path("ed448.p12"), "PKCS12", PASSWORD);
     var store =
         new KeyStoreConfig(
