@@ -20,6 +20,12 @@ public final class FreePorts {
   /** The default on Linux. The range starts higher on other systems. */
   private static final int EPHEMERAL_RANGE_START = 32_768;
 
+  /** The number of ports from which a range counts as large. */
+  private static final int LARGE_RANGE = 64;
+
+  /** Smaller ranges end here. Scattered over all ports, they would leave no gap for a large one. */
+  private static final int SMALL_RANGES_END = 29_000;
+
   private static final int MAX_ATTEMPTS = 10_000;
 
   /**
@@ -41,15 +47,16 @@ public final class FreePorts {
    * @throws IllegalStateException if no free range is found
    */
   public static int allocateRange(int count) {
+    int end = count < LARGE_RANGE ? SMALL_RANGES_END : EPHEMERAL_RANGE_START;
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-      int first = ThreadLocalRandom.current().nextInt(MIN_PORT, EPHEMERAL_RANGE_START - count + 1);
+      int first = ThreadLocalRandom.current().nextInt(MIN_PORT, end - count + 1);
       if (tryReserve(first, count)) {
         return first;
       }
     }
     throw new IllegalStateException(
         "Cannot find %d consecutive free ports between %d and %d after %d attempts"
-            .formatted(count, MIN_PORT, EPHEMERAL_RANGE_START - 1, MAX_ATTEMPTS));
+            .formatted(count, MIN_PORT, end - 1, MAX_ATTEMPTS));
   }
 
   private static boolean tryReserve(int first, int count) {

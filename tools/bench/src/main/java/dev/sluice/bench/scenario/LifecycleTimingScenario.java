@@ -40,10 +40,12 @@ public record LifecycleTimingScenario(
 
   public List<Sample> run(BenchConfig config) throws IOException, InterruptedException {
     var allSamples = new ArrayList<Sample>();
+    // Allocated ports are never released, so all rounds share this range.
+    int firstPort = FreePorts.allocateRange(PORTS_PER_CLUSTER * CLUSTERS);
     for (int round = 1; round <= config.schedule(Workload.LIFECYCLE).minRounds(); round++) {
       var samples = new SampleCollector(round, ProxyVariant.SLUICE);
       measureSingleCluster(samples, config.idleConnections());
-      measureManyClusters(samples);
+      measureManyClusters(samples, firstPort);
       allSamples.addAll(samples.samples());
     }
     return allSamples;
@@ -92,10 +94,9 @@ public record LifecycleTimingScenario(
         .getFirst();
   }
 
-  private void measureManyClusters(SampleCollector samples)
+  private void measureManyClusters(SampleCollector samples, int firstPort)
       throws IOException, InterruptedException {
     int managementPort = FreePorts.allocate();
-    int firstPort = FreePorts.allocateRange(PORTS_PER_CLUSTER * CLUSTERS);
     try (var proxy =
         start(proxyConfig(managementPort, firstPort, CLUSTERS, 1_000), managementPort)) {
       samples.add(BenchMetric.STARTUP_MANY_CLUSTERS, proxy.secondsUntilReady());
