@@ -6,9 +6,11 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.integration.docs.GuidePage.CommandExample;
 import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.SharedClusterExtension;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.integration.fixture.Subprocess;
 import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.LocalCluster;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -21,6 +23,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -38,7 +41,8 @@ class GuideCommandsIT {
   /** The management and gateway ports of the proxy that the reader configures. */
   private static final int TUTORIAL_PROXY_PORTS = 66;
 
-  private static final int RELOAD_PORTS = 5;
+  /** The bootstrap port and the ports of nodes 0 to 3. */
+  private static final int RELOAD_GATEWAY_PORTS = 5;
 
   /** Maps commands that cannot run here to the place where they are tested. */
   private static final Map<String, String> SKIPPED_COMMANDS =
@@ -100,31 +104,48 @@ class GuideCommandsIT {
   /** The guide previews a file with a higher connection limit and then applies it. */
   @Test
   @Tag("acceptance")
-  void shouldMatchDocumentedOutputInReloadGuide() throws Exception {
-    port = FreePorts.allocateRange(RELOAD_PORTS);
+  @ExtendWith(SharedClusterExtension.class)
+  void shouldMatchDocumentedOutputInReloadGuide(LocalCluster kafka) throws Exception {
+    port = FreePorts.allocateRange(2 * RELOAD_GATEWAY_PORTS + 1);
+    bootstrapServers = kafka.bootstrapServers();
     Files.writeString(dir.resolve("token"), "test-token");
     var file = Files.writeString(dir.resolve("proxy.yaml"), yaml(10_000));
     var next = Files.writeString(dir.resolve("next.yaml"), yaml(20_000));
-    var management = "http://127.0.0.1:" + (port + RELOAD_PORTS - 1);
+    var management = "http://127.0.0.1:" + (port + 2 * RELOAD_GATEWAY_PORTS);
     var shell = GuideShell.create(dir).withManagementUrl(management);
     try (var proxy = SluiceProcess.start("proxy", "-c", file.toString())) {
       proxy.awaitAnyOutput("Management API is listening");
       proxy.awaitAnyOutput("virtualCluster=\"orders\" from=\"initializing\" to=\"serving\"");
-      for (var example : GuidePage.read("docs/proxy/reload.md").examples()) {
-        if (!example.command().contains("next.yaml")) {
-          Files.copy(next, file, StandardCopyOption.REPLACE_EXISTING);
+      var clients = new JavaClients("127.0.0.1:" + port);
+      try (var first = clients.admin();
+          var second = clients.admin()) {
+        assertThat(JavaClients.getResult(first.describeCluster().nodes())).isNotEmpty();
+        assertThat(JavaClients.getResult(second.describeCluster().nodes())).isNotEmpty();
+        for (var example : GuidePage.read("docs/proxy/reload.md").examples()) {
+          if (!example.command().contains("next.yaml")) {
+            Files.copy(next, file, StandardCopyOption.REPLACE_EXISTING);
+          }
+          shell.runAndVerify("docs/proxy/reload.md", withoutClientRows(example));
         }
-        shell.runAndVerify("docs/proxy/reload.md", example);
       }
     }
+  }
+
+  /** Removes the rows of the guide's example applications, which this test does not run. */
+  private static CommandExample withoutClientRows(CommandExample example) {
+    return new CommandExample(
+        example.command(),
+        example.expectedOutput().stream()
+            .filter(line -> !line.startsWith("billing ") && !line.startsWith("checkout "))
+            .toList());
   }
 
   private String yaml(int maxConnections) {
     var cluster =
         """
           - name: %s
-            targetCluster: { bootstrapServers: "127.0.0.1:1" }
-            gateways: [ { name: local, portIdentifiesNode: { bootstrapAddress: "127.0.0.1:%d", nodeIdRanges: [ { name: all, start: 0, end: 0 } ] } } ]
+            targetCluster: { bootstrapServers: "%s" }
+            gateways: [ { name: local, portIdentifiesNode: { bootstrapAddress: "127.0.0.1:%d", nodeIdRanges: [ { name: all, start: 0, end: 3 } ] } } ]
             limits: { maxConnections: %d }
         """;
     return """
@@ -133,9 +154,9 @@ class GuideCommandsIT {
         virtualClusters:
         %s%s"""
         .formatted(
-            port + RELOAD_PORTS - 1,
-            cluster.formatted("orders", port, maxConnections),
-            cluster.formatted("payments", port + 2, 10_000));
+            port + 2 * RELOAD_GATEWAY_PORTS,
+            cluster.formatted("orders", bootstrapServers, port, maxConnections),
+            cluster.formatted("payments", bootstrapServers, port + RELOAD_GATEWAY_PORTS, 10_000));
   }
 
   /** Writes the tutorial's configuration file with free ports. */
