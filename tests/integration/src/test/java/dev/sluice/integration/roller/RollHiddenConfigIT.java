@@ -84,8 +84,8 @@ class RollHiddenConfigIT {
       controller.updateProperties(Map.of("super.users", "User:alice"));
       assertThat(roll("run"))
           .contains(
-              "changed: super.users",
-              "changed: broker.rack, listener.name.other.plain.sasl.jaas.config, listeners, new.plugin.key, old.plugin.key, ssl.key.password");
+              "static config: super.users",
+              "static config: broker.rack, listener.name.other.plain.sasl.jaas.config, listeners, new.plugin.key, old.plugin.key, ssl.key.password");
 
       broker.updateProperties(Map.of("log.cleaner.backoff.ms", "1234"));
       assertThat(roll("run")).contains("set log.cleaner.backoff.ms");
