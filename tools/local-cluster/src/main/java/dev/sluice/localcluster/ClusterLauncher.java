@@ -8,7 +8,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
@@ -55,11 +57,9 @@ final class ClusterLauncher {
     for (int attempt = 1; true; attempt++) {
       writeNodeFiles(dir);
       SupervisorClient client = process.awaitClient();
-      config
-          .nodes()
-          .forEach(node -> client.send(SupervisorCommand.START, node.id(), Duration.ZERO));
       var cluster = LocalCluster.createOwned(dir, client, process, config.dir() == null);
       try {
+        startNodes(cluster, client);
         cluster.awaitReady(
             config.nodes().stream().map(LocalNodeConfig::id).collect(Collectors.toSet()), timeout);
         return cluster;
@@ -70,6 +70,27 @@ final class ClusterLauncher {
         destroyNodes(dir, client);
       }
     }
+  }
+
+  /**
+   * Starts the controllers and then the other nodes.
+   *
+   * <p>If the first leader of a dynamic quorum is replaced before it commits the voter set, a Kafka
+   * 3.9 broker truncates its metadata log, does not read the voters again and never registers. So
+   * brokers wait for the first commit if the election can be contested.
+   */
+  private void startNodes(LocalCluster cluster, SupervisorClient client)
+      throws InterruptedException {
+    Set<Integer> controllers = new TreeSet<>();
+    Set<Integer> brokers = new TreeSet<>();
+    for (LocalNodeConfig node : config.nodes()) {
+      (node.hasRole(ProcessRole.CONTROLLER) ? controllers : brokers).add(node.id());
+    }
+    controllers.forEach(id -> client.send(SupervisorCommand.START, id, Duration.ZERO));
+    if (!config.staticQuorum() && controllers.size() > 1 && !brokers.isEmpty()) {
+      new ReadinessWaiter(client, cluster.nodes()).awaitCommittedMetadata(controllers, timeout);
+    }
+    brokers.forEach(id -> client.send(SupervisorCommand.START, id, Duration.ZERO));
   }
 
   private void writeNodeFiles(ClusterDirectory dir) throws IOException {

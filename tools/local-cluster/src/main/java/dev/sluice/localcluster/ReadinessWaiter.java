@@ -57,6 +57,23 @@ final class ReadinessWaiter {
     }
   }
 
+  /**
+   * Waits until one of the given controllers has loaded committed metadata records.
+   *
+   * @throws NodesNotReadyException if a controller exits or the timeout expires
+   */
+  void awaitCommittedMetadata(Set<Integer> controllerIds, Duration timeout)
+      throws InterruptedException {
+    long deadlineNanos = System.nanoTime() + timeout.toNanos();
+    lastStatus = "the controllers have not committed any metadata";
+    while (controllerIds.stream()
+        .flatMap(id -> node(id).controllerAddress().stream())
+        .noneMatch(ListenerProbe::hasCommittedMetadata)) {
+      failIfExitedOrTimedOut(controllerIds, deadlineNanos, timeout);
+      Thread.sleep(POLL_INTERVAL);
+    }
+  }
+
   private void awaitListeners(Set<Integer> nodeIds, long deadlineNanos, Duration timeout)
       throws InterruptedException {
     List<String> pendingAddresses =
