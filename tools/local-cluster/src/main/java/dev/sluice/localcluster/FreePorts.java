@@ -23,7 +23,10 @@ public final class FreePorts {
   /** The number of ports from which a range counts as large. */
   private static final int LARGE_RANGE = 64;
 
-  /** Smaller ranges end here. Scattered over all ports, they would leave no gap for a large one. */
+  /**
+   * The exclusive upper bound for ranges of fewer than {@link #LARGE_RANGE} ports. Small ranges are
+   * placed at random, so without this bound they would leave no gap for a large range.
+   */
   private static final int SMALL_RANGES_END = 29_000;
 
   private static final int MAX_ATTEMPTS = 10_000;
