@@ -106,13 +106,13 @@ class GuideCommandsIT {
   @Tag("acceptance")
   @ExtendWith(SharedClusterExtension.class)
   void shouldMatchDocumentedOutputInReloadGuide(LocalCluster kafka) throws Exception {
-    port = FreePorts.allocateRange(2 * RELOAD_GATEWAY_PORTS + 1);
+    port = FreePorts.allocateRange(2 * RELOAD_GATEWAY_PORTS);
+    int managementPort = FreePorts.allocate();
     bootstrapServers = kafka.bootstrapServers();
     Files.writeString(dir.resolve("token"), "test-token");
-    var file = Files.writeString(dir.resolve("proxy.yaml"), yaml(10_000));
-    var next = Files.writeString(dir.resolve("next.yaml"), yaml(20_000));
-    var management = "http://127.0.0.1:" + (port + 2 * RELOAD_GATEWAY_PORTS);
-    var shell = GuideShell.create(dir).withManagementUrl(management);
+    var file = Files.writeString(dir.resolve("proxy.yaml"), yaml(managementPort, 10_000));
+    var next = Files.writeString(dir.resolve("next.yaml"), yaml(managementPort, 20_000));
+    var shell = GuideShell.create(dir).withManagementUrl("http://127.0.0.1:" + managementPort);
     try (var proxy = SluiceProcess.start("proxy", "-c", file.toString())) {
       proxy.awaitAnyOutput("Management API is listening");
       proxy.awaitAnyOutput("virtualCluster=\"orders\" from=\"initializing\" to=\"serving\"");
@@ -140,7 +140,7 @@ class GuideCommandsIT {
             .toList());
   }
 
-  private String yaml(int maxConnections) {
+  private String yaml(int managementPort, int maxConnections) {
     var cluster =
         """
           - name: %s
@@ -154,7 +154,7 @@ class GuideCommandsIT {
         virtualClusters:
         %s%s"""
         .formatted(
-            port + 2 * RELOAD_GATEWAY_PORTS,
+            managementPort,
             cluster.formatted("orders", bootstrapServers, port, maxConnections),
             cluster.formatted("payments", bootstrapServers, port + RELOAD_GATEWAY_PORTS, 10_000));
   }
