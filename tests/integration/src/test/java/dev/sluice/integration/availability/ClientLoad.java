@@ -33,6 +33,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
@@ -81,6 +82,9 @@ final class ClientLoad implements AutoCloseable {
 
   /** An audit's own baseline would include the start of the other audits' clients. */
   private final Map<List<String>, Long> baselinePausesMs = new HashMap<>();
+
+  /** The libraries and names of the clients that {@link #awaitAllClientsResumed} waits for. */
+  private final Set<List<String>> pausedClients = ConcurrentHashMap.newKeySet();
 
   private final AtomicLong streamsRebalances = new AtomicLong();
   private volatile boolean inEventPhase;
@@ -158,6 +162,21 @@ final class ClientLoad implements AutoCloseable {
     await("more records").atMost(JavaClients.TIMEOUT).until(() -> sentCount() >= target);
   }
 
+  /**
+   * Waits until every client has produced or consumed another record, except the KafkaJS consumer,
+   * which can lag for minutes after a crash.
+   */
+  void awaitAllClientsResumed() {
+    synchronized (this) {
+      sample();
+      pausedClients.addAll(baselinePausesMs.keySet());
+      pausedClients.removeIf(client -> client.contains("kafkajs-reader"));
+    }
+    await()
+        .atMost(JavaClients.TIMEOUT)
+        .untilAsserted(() -> assertThat(pausedClients).as("paused clients").isEmpty());
+  }
+
   private long sentCount() {
     return libraries.stream().mapToLong(library -> library.audit().sentCount()).sum();
   }
@@ -184,6 +203,9 @@ final class ClientLoad implements AutoCloseable {
     var title = (library + " " + client).strip();
     if (!inEventPhase) {
       baselinePausesMs.merge(List.of(library, client), stats.longestPause().toMillis(), Math::max);
+    }
+    if (stats.longestPause().isPositive()) {
+      pausedClients.remove(List.of(library, client));
     }
     if (stats.longestPause().compareTo(LOGGED_PAUSE) > 0) {
       timeline.add(title + " resumed after " + stats.longestPause().toMillis() + " ms");

@@ -153,6 +153,10 @@ final class ScenarioRunner {
         case FIRST_CONNECTION -> throw new IllegalStateException("Runs without clients");
       }
       load.awaitRecords(RECORDS_AFTER_EVENT);
+      if (scenario == ScenarioType.RESTART) {
+        // After an outage, some clients back off for longer than the event interval.
+        load.awaitAllClientsResumed();
+      }
       // Spaces the events, so that one pause does not span two of them.
       Thread.sleep(options.eventInterval().minusNanos(System.nanoTime() - startNanos));
     }
