@@ -188,8 +188,8 @@ final class SimRoller {
     if (reason instanceof HaltReason.BlockedTimeout(_, List<BlockedNode> blocked)) {
       Set<Exemption> exemptions = new HashSet<>(policy.exemptions());
       blocked.stream()
-          .filter(blockedNode -> cluster.nodes.get(blockedNode.nodeId()).state != SimNode.State.UP)
           .filter(blockedNode -> requiresExemption(blockedNode.reason()))
+          .filter(blockedNode -> cluster.nodes.get(blockedNode.nodeId()).state != SimNode.State.UP)
           .forEach(
               blockedNode ->
                   exemptions.add(new Exemption(blockedNode.nodeId(), blockedNode.reason().rule())));
