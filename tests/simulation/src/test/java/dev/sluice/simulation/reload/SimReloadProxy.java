@@ -279,7 +279,9 @@ final class SimReloadProxy {
       String name, VirtualClusterState before, TransitionResult result, LifecycleEvent event) {
     trace.append(time.now() + " " + name + " " + event + " -> " + result);
     ReloadEventMapper.fromTransition(name, before, result)
-        .ifPresent(reloadEvent -> schedule(withUpstreamIdentity(reloadEvent)));
+        .map(this::withUpstreamIdentity)
+        .filter(_ -> state != null && state.expectsEventsFrom(name))
+        .ifPresent(this::schedule);
   }
 
   private ReloadEvent withUpstreamIdentity(ReloadEvent.ClusterEvent event) {
