@@ -88,11 +88,14 @@ public final class ReloadPlanner {
     return state instanceof Serving || state instanceof Draining;
   }
 
-  /** Returns the other clusters that are about to release an address this one needs. */
+  /**
+   * Returns the other clusters that are about to release an address this one needs. An initializing
+   * cluster may not have bound its current addresses, so it needs all of them.
+   */
   private SortedSet<String> portOwners(String name, ConfigFingerprint fingerprint) {
     var newAddresses =
         Optional.ofNullable(running.get(name))
-            .filter(ReloadPlanner::isListening)
+            .filter(current -> isServingOrDraining(current.state()))
             .map(current -> fingerprint.bindAddressesNotIn(current.fingerprint()))
             .orElse(fingerprint.bindAddresses());
     var owners = new TreeSet<String>();

@@ -134,6 +134,18 @@ class ReloadPlannerTest {
   }
 
   @Test
+  void shouldWaitForPortOwnerWhileInitializingWithSamePort() {
+    var plan =
+        ReloadPlanner.plan(
+            List.of(
+                new RunningCluster("orders", SERVING, CURRENT),
+                new RunningCluster("payments", INITIALIZING, CURRENT)),
+            new TreeMap<>(Map.of("orders", SECOND_PORT, "payments", OTHER_LIMITS)));
+
+    assertThat(plan.changes().getLast().dependencies()).containsExactly("orders");
+  }
+
+  @Test
   void shouldNotWaitForFailedCluster() {
     var plan =
         ReloadPlanner.plan(

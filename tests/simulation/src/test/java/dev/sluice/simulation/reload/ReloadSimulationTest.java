@@ -21,6 +21,15 @@ class ReloadSimulationTest {
     runner.runAll(LongStream.range(0, DEFAULT_SEED_COUNT));
   }
 
+  /**
+   * Replays past failures. In seed 6627 an initializing cluster did not wait for the owner of its
+   * port. In 117356 it started serving its old configuration just as the port was released.
+   */
+  @Test
+  void shouldHoldInvariantsForRegressionSeeds() {
+    runner.runAll(LongStream.of(6627, 117356));
+  }
+
   @Test
   @Tag("acceptance")
   void shouldHoldInvariantsForAcceptanceSeeds() {
