@@ -56,7 +56,13 @@ public final class QuiesceLimits {
    */
   public static final Duration LONG_FETCH_TIMEOUT = Duration.ofMillis(500);
 
-  /** How long before and after its expected time the proxy waits for an OffsetCommit request. */
+  /**
+   * The time a client gets to reconnect before its next offset commit. The proxy waits for the
+   * commit if closing the connection at its idle timeout would leave less.
+   */
+  public static final Duration COMMIT_RECONNECT_MARGIN = Duration.ofMillis(500);
+
+  /** How long after its expected time the proxy waits for an OffsetCommit request. */
   public static final Duration COMMIT_WAIT = Duration.ofSeconds(1);
 
   /** The idle timeout for a quiescing connection that is still in its handshake. */

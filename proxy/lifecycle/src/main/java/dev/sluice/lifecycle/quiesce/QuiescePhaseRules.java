@@ -54,8 +54,9 @@ final class QuiescePhaseRules {
    */
   private static boolean isCommitDue(QuiesceResultBuilder builder) {
     var nextCommitAt = builder.client.nextCommitAt();
+    long leadNanos = idleTimeoutNanos(builder) + QuiesceLimits.COMMIT_RECONNECT_MARGIN.toNanos();
     return nextCommitAt.isPresent()
-        && builder.isPast(nextCommitAt.getAsLong() - QuiesceLimits.COMMIT_WAIT.toNanos())
+        && builder.isPast(nextCommitAt.getAsLong() - leadNanos)
         && !builder.isPast(commitWaitDeadline(builder));
   }
 

@@ -24,11 +24,12 @@ class QuiesceSimulationTest {
 
   /**
    * Replays past failures. In seed 74 a response overtook a held request, in 533 a switch failed,
-   * and in 37553 output was shut down before a deferred request was read.
+   * in 37553 output was shut down before a deferred request was read, and in 186419 a long throttle
+   * time delayed the close until just before a commit.
    */
   @Test
   void shouldHoldInvariantsForRegressionSeeds() {
-    runner.runAll(LongStream.of(74, 533, 37553));
+    runner.runAll(LongStream.of(74, 533, 37553, 186419));
   }
 
   @Test
