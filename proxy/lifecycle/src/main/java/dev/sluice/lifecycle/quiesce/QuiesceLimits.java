@@ -77,5 +77,10 @@ public final class QuiesceLimits {
   /** Replaces {@link #HALF_CLOSE_TIMEOUT} once a connection has carried {@code acks=0} requests. */
   public static final Duration ACKS_ZERO_HALF_CLOSE_TIMEOUT = Duration.ofSeconds(1);
 
+  /**
+   * The maximum time that a new connection waits for its client's earlier {@code acks=0} requests.
+   */
+  public static final Duration MAX_RECONNECT_DELAY = Duration.ofSeconds(5);
+
   private QuiesceLimits() {}
 }

@@ -91,6 +91,15 @@ public record QuiesceOptions(
         deadline);
   }
 
+  /**
+   * Returns how long a client's next connection may wait for the {@code acks=0} requests of a
+   * connection that is half-closed now. The other half of the remaining grace period is left to
+   * forward and drain the new connection, because a force-close would lose its requests.
+   */
+  public long maxReconnectDelayNanos(long now) {
+    return Math.clamp((graceDeadline - now) / 2, 0, QuiesceLimits.MAX_RECONNECT_DELAY.toNanos());
+  }
+
   /** Returns when fetches must complete to leave time for throttling within the grace period. */
   long fetchDeadline() {
     return graceDeadline - 2 * throttleNanos;

@@ -6,6 +6,7 @@ import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ConnectionLimiter;
 import dev.sluice.proxy.connection.ConnectionRegistry;
+import dev.sluice.proxy.connection.ReconnectBarrier;
 import dev.sluice.proxy.connection.SharedConnectionContext;
 import dev.sluice.proxy.connection.TrustPolicy;
 import dev.sluice.proxy.filter.FilterChain;
@@ -57,6 +58,7 @@ final class GenerationFactory {
       MemoryBudget memory,
       LogRateLimiter<DisconnectCause> logLimiter,
       RemovedApiVersionLogger removedApiLogger,
+      ReconnectBarrier reconnectBarrier,
       ConnectionLimiter connectionLimiter) {}
 
   private final int number;
@@ -248,7 +250,8 @@ final class GenerationFactory {
                     cluster.metrics(),
                     cluster.memory(),
                     cluster.logLimiter(),
-                    cluster.removedApiLogger());
+                    cluster.removedApiLogger(),
+                    cluster.reconnectBarrier());
             resolveEndpoints(context, discoveryTimeout);
           } else if (future.isSuccess()) {
             future.getNow().close();

@@ -7,6 +7,7 @@ import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ClientConnection;
 import dev.sluice.proxy.connection.ConnectionLimiter;
 import dev.sluice.proxy.connection.ConnectionRegistry;
+import dev.sluice.proxy.connection.ReconnectBarrier;
 import dev.sluice.proxy.listener.ListenerManager;
 import dev.sluice.proxy.memory.MemoryBudget;
 import dev.sluice.proxy.metrics.DisconnectCause;
@@ -57,6 +58,7 @@ public final class GenerationManager {
   private final ListenerManager listenerManager;
   private final Callbacks callbacks;
   private final ConnectionLimiter connectionLimiter = new ConnectionLimiter();
+  private final ReconnectBarrier reconnectBarrier = new ReconnectBarrier();
   private final RemovedApiVersionLogger removedApiLogger =
       new RemovedApiVersionLogger(System::nanoTime);
   private final Map<Integer, VirtualClusterConfig> configs = new HashMap<>();
@@ -174,7 +176,7 @@ public final class GenerationManager {
 
   private GenerationFactory.ClusterResources clusterResources() {
     return new GenerationFactory.ClusterResources(
-        metrics, memory, logLimiter, removedApiLogger, connectionLimiter);
+        metrics, memory, logLimiter, removedApiLogger, reconnectBarrier, connectionLimiter);
   }
 
   private void onInitializationComplete(Future<Generation> future, int generation, int attempt) {

@@ -2,6 +2,7 @@ package dev.sluice.proxy.connection;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.sluice.lifecycle.quiesce.ConnectionDrainKey;
 import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.protocol.MetadataProbeCodec.ClusterMetadata;
 import dev.sluice.proxy.config.NodeAddressMapping;
@@ -22,6 +23,8 @@ import io.netty.util.concurrent.Future;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -132,9 +135,31 @@ final class BrokerConnection {
     }
     if (connectFuture == null) {
       reads.pause(PauseReason.CONNECTING);
-      connect();
+      state
+          .context()
+          .reconnectBarrier()
+          .find(key())
+          .ifPresentOrElse(this::connectAfter, this::connect);
     }
     return false;
+  }
+
+  private ConnectionDrainKey key() {
+    return clientInfo.connectionKey(0, state.nodeId(), state.remoteAddress());
+  }
+
+  /** Counts the delay as a connection attempt, so that a close waits for the buffered requests. */
+  private void connectAfter(CompletionStage<Void> barrier) {
+    Future<Channel> delayed = state.eventLoop().newPromise();
+    connectFuture = delayed;
+    var _ =
+        barrier.thenRunAsync(
+            () -> {
+              if (delayed.equals(connectFuture)) {
+                connect();
+              }
+            },
+            state.eventLoop());
   }
 
   private boolean checkRoute(BrokerChannel current, short apiKey, short apiVersion) {
@@ -407,6 +432,32 @@ final class BrokerConnection {
       reads.forceBrokerReads();
       upstream.closer().close();
     }
+  }
+
+  /**
+   * Makes the client's next connection wait until the broker has processed the {@code acks=0}
+   * requests of this one, if there are any. See {@link ReconnectBarrier}.
+   *
+   * @param timeoutNanos when to end the wait even if the broker has not closed this connection
+   */
+  void delayReconnect(long timeoutNanos) {
+    if (upstream == null || !sentAcksZero || timeoutNanos == 0) {
+      return;
+    }
+    var processed = new CompletableFuture<Void>();
+    var timer =
+        state
+            .eventLoop()
+            .schedule(() -> processed.complete(null), timeoutNanos, TimeUnit.NANOSECONDS);
+    upstream
+        .channel()
+        .closeFuture()
+        .addListener(
+            _ -> {
+              timer.cancel(false);
+              processed.complete(null);
+            });
+    state.context().reconnectBarrier().add(key(), processed);
   }
 
   /**

@@ -314,6 +314,9 @@ final class ConnectionQuiescer implements TrafficInterceptor {
       case QuiesceAction.StopReading _ -> stopReading();
       case QuiesceAction.ResumeReading _ -> reads.cancelStop();
       case QuiesceAction.ShutdownOutput _ -> {
+        if (quiesceState instanceof QuiesceState.Quiescing quiescing) {
+          broker.delayReconnect(quiescing.options().maxReconnectDelayNanos(System.nanoTime()));
+        }
         closer.shutdownOutput();
         reads.cancelStop();
         listener.onHalfClosed();

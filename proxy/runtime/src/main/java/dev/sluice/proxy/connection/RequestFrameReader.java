@@ -188,6 +188,18 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
     return !state.isIntercepted() || memory.tryReserve(purpose, frameBytes);
   }
 
+  /** Records the client ID and software name if the parsed request is the connection's first. */
+  void maybeIdentifyClient(ByteBuf in, int index) {
+    if (!clientIdentified) {
+      clientIdentified = true;
+      clientInfo.onFirstRequest(
+          ClientIdentityParser.clientId(in, index, in.writerIndex()),
+          needsLocalResponse()
+              ? null
+              : ClientIdentityParser.softwareName(in, index, in.writerIndex()));
+    }
+  }
+
   /** Determines the action for the parsed request and returns false if it is deferred. */
   boolean tryAdmit(ByteBuf in, int index) {
     short apiKey = headerParser.apiKey();
@@ -202,14 +214,6 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
         maxWaitMs = fetchParser.maxWaitMs();
         acknowledging = fetchParser.mayAcknowledge();
       }
-    }
-    if (!clientIdentified) {
-      clientIdentified = true;
-      clientInfo.onFirstRequest(
-          ClientIdentityParser.clientId(in, index, in.writerIndex()),
-          needsLocalResponse()
-              ? null
-              : ClientIdentityParser.softwareName(in, index, in.writerIndex()));
     }
     clientInfo.onRequest(apiKey);
     action = state.interceptor().onRequestHeader(headerParser, maxWaitMs, acknowledging);

@@ -238,7 +238,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
         listener.onCloseRequired(DisconnectCause.BAD_REQUEST, versionError);
         return false;
       }
-      if (!canForward() || !frameReader.tryAdmit(chunk, index)) {
+      if (!canForward(chunk, index) || !frameReader.tryAdmit(chunk, index)) {
         break;
       }
       frameReader.startFrame(chunk, index);
@@ -285,7 +285,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
       return false;
     }
     if (!canStartFrame(header, header.readerIndex())
-        || !canForward()
+        || !canForward(header, header.readerIndex())
         || !frameReader.tryAdmit(header, header.readerIndex())) {
       return false;
     }
@@ -319,7 +319,8 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
             && in.getInt(index) <= availableBytes - FrameValidator.LENGTH_BYTES);
   }
 
-  private boolean canForward() {
+  private boolean canForward(ByteBuf in, int index) {
+    frameReader.maybeIdentifyClient(in, index); // The reconnect barrier needs the client ID.
     return gate.tryPass(frameReader.apiKey(), frameReader.frameBytes())
         && (frameReader.needsLocalResponse()
             || (broker.ensureReady(frameReader.apiKey(), frameReader.apiVersion())

@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param memory the virtual cluster's budget, which is the same in every generation
  * @param logLimiter the virtual cluster's rate limiter for disconnect messages
  * @param removedApiLogger the same in every generation, so that a reload repeats no message
+ * @param reconnectBarrier the same in every generation, because clients reconnect to the newest
  */
 public record SharedConnectionContext(
     int generation,
@@ -44,7 +45,8 @@ public record SharedConnectionContext(
     VirtualClusterMetrics metrics,
     MemoryBudget memory,
     LogRateLimiter<DisconnectCause> logLimiter,
-    RemovedApiVersionLogger removedApiLogger) {
+    RemovedApiVersionLogger removedApiLogger,
+    ReconnectBarrier reconnectBarrier) {
 
   public SharedConnectionContext {
     gateways = List.copyOf(gateways);

@@ -1,0 +1,46 @@
+package dev.sluice.proxy.connection;
+
+import dev.sluice.lifecycle.quiesce.ConnectionDrainKey;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Keeps {@code acks=0} requests in order when the proxy makes their producer reconnect.
+ * Thread-safe, and shared by all generations of a virtual cluster.
+ *
+ * <p>A broker processes one request at a time on each connection, so it can be far behind a
+ * producer that does not wait for responses. The producer's new connection would overtake that
+ * backlog. It therefore waits until the broker has closed the previous one.
+ *
+ * <p>A producer is recognized by its address and client ID, so other clients with the same values
+ * wait too.
+ */
+public final class ReconnectBarrier {
+
+  private record Key(ConnectionDrainKey.ClientKey client, int nodeId) {
+    Key(ConnectionDrainKey connection) {
+      this(connection.client(), connection.nodeId());
+    }
+  }
+
+  private final Map<Key, CompletableFuture<Void>> backlogs = new ConcurrentHashMap<>();
+
+  /**
+   * Delays the client's new connections to the same node.
+   *
+   * @param processed ends the delay; the caller must complete it within a limited time
+   */
+  void add(ConnectionDrainKey connection, CompletableFuture<Void> processed) {
+    var key = new Key(connection);
+    var merged = backlogs.merge(key, processed, CompletableFuture::allOf);
+    var _ = merged.whenComplete((_, _) -> backlogs.remove(key, merged));
+  }
+
+  /** Returns the stage that a new connection must wait for, if any. It completes on any thread. */
+  Optional<CompletionStage<Void>> find(ConnectionDrainKey connection) {
+    return Optional.ofNullable(backlogs.get(new Key(connection)));
+  }
+}

@@ -1,0 +1,115 @@
+package dev.sluice.proxy.drain;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.proxy.KafkaFrames;
+import dev.sluice.proxy.ProxyFixture;
+import dev.sluice.proxy.ProxyOperations;
+import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.cluster.RestartMode;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests an {@code acks=0} producer that reconnects while the broker is behind on its requests. */
+class AcksZeroReconnectTest {
+
+  /** The broker does not process this request until {@link #mayProcess} is released. */
+  private static final byte[] FIRST_PRODUCE = KafkaFrames.produce(1, 0, 100);
+
+  private static final byte[] SECOND_PRODUCE = KafkaFrames.produce(2, 0, 100);
+
+  private final CountDownLatch firstProduceRead = new CountDownLatch(1);
+  private final CountDownLatch mayProcess = new CountDownLatch(1);
+  private final List<Integer> processed = new CopyOnWriteArrayList<>();
+
+  @AfterEach
+  void releaseBroker() {
+    mayProcess.countDown();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void shouldNotOvertakeRequestsOfDrainedConnection(boolean disconnectsAtOnce) throws Exception {
+    try (var broker = new StubBroker(this::respond);
+        var proxy = start(broker, Duration.ofMinutes(1))) {
+      drainProducer(proxy);
+
+      try (var reconnected = proxy.connect().write(SECOND_PRODUCE)) {
+        if (disconnectsAtOnce) {
+          reconnected.disconnect();
+        }
+        assertOtherClientIsServed(proxy);
+        mayProcess.countDown();
+
+        await().until(() -> processed.size() == 2);
+        assertThat(processed).containsExactly(1, 2);
+      }
+    }
+  }
+
+  @Test
+  void shouldForwardRequestsWhenBrokerNeverFinishesDrainedConnection() throws Exception {
+    try (var broker = new StubBroker(this::respond);
+        var proxy = start(broker, Duration.ofSeconds(3))) {
+      drainProducer(proxy);
+
+      proxy.connect().write(SECOND_PRODUCE).disconnect();
+
+      await().untilAsserted(() -> assertThat(processed).containsExactly(2));
+      mayProcess.countDown();
+    }
+  }
+
+  private static ProxyFixture start(StubBroker broker, Duration drainTimeout) {
+    return ProxyFixture.serving(
+        broker, ProxyFixture.Options.DEFAULT.withDrainTimeout(drainTimeout));
+  }
+
+  private void drainProducer(ProxyFixture proxy) throws IOException {
+    try (var producer = proxy.connect().write(FIRST_PRODUCE)) {
+      await().until(() -> firstProduceRead.getCount() == 0);
+      ProxyOperations.awaitResult(
+          proxy.proxy().restart(ProxyFixture.NAME, RestartMode.CLOSE_CONNECTIONS));
+      assertThat(producer.readToEnd()).isEmpty();
+      producer.disconnect();
+    }
+  }
+
+  private static void assertOtherClientIsServed(ProxyFixture proxy) throws IOException {
+    var request =
+        new String(KafkaFrames.heartbeat(9), StandardCharsets.ISO_8859_1)
+            .replace("a-client", "b-client")
+            .getBytes(StandardCharsets.ISO_8859_1);
+    try (var other = proxy.connect()) {
+      for (int i = 0; i < 20; i++) {
+        assertThat(other.write(request).readFrame()).isEqualTo(KafkaFrames.echoResponse(request));
+      }
+    }
+  }
+
+  private void respond(TestSocket client) throws IOException, InterruptedException {
+    for (var next = client.tryReadFrame(); next.isPresent(); next = client.tryReadFrame()) {
+      var request = next.get();
+      if (Arrays.equals(request, FIRST_PRODUCE)) {
+        firstProduceRead.countDown();
+        mayProcess.await();
+        processed.add(1);
+      } else if (Arrays.equals(request, SECOND_PRODUCE)) {
+        processed.add(2);
+      } else {
+        client.write(KafkaFrames.echoResponse(request));
+      }
+    }
+  }
+}
