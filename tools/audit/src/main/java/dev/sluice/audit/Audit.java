@@ -28,7 +28,11 @@ import java.util.function.Consumer;
  */
 public final class Audit implements AutoCloseable {
 
-  private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(40);
+  /**
+   * Exceeds the default {@code session.timeout.ms} of 45 seconds, for which a group waits after a
+   * member has failed. Records that are still unread afterwards count as lost.
+   */
+  private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(75);
 
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
 
