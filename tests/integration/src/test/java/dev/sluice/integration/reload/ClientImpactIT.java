@@ -182,10 +182,15 @@ class ClientImpactIT {
   void shouldResumeJavaClientsWithoutLossAfterDrains(LocalCluster kafka) throws Exception {
     var impact = measureDrains(kafka, DrainStrategy.QUIESCE);
 
-    // After several seconds of downtime, a classic group resumes from its last commit and reads
-    // duplicates.
+    // The outage starts when the ports close, so it lasts about ten seconds. A classic group then
+    // resumes from its last commit and reads duplicates. The coordinator may also abort the Streams
+    // transaction at its timeout, which fails the commit with a fatal error (KAFKA-20785).
     assertThat(impact.javaViolationsAfterClose())
-        .allMatch(violation -> violation.startsWith("java-classic: duplicated"));
+        .allMatch(
+            violation ->
+                violation.startsWith("java-classic: duplicated")
+                    || violation.startsWith(
+                        "exceptions: StreamsException (InvalidTxnStateException)"));
     assertThat(impact.cancelledRequests("PRODUCE")).isZero();
   }
 
