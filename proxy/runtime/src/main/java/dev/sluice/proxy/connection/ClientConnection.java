@@ -632,6 +632,7 @@ public final class ClientConnection {
       if (responseHandler != null) {
         responseHandler.discardBuffered();
       }
+      quiescer.onClosing();
     }
 
     @Override

@@ -107,7 +107,7 @@ final class ConnectionCloser {
   /**
    * Returns whether a request is waiting for a broker connection, memory, a filter or the parser.
    */
-  private boolean isForwarding() {
+  boolean isForwarding() {
     return broker.isConnecting()
         || memory.requests().isWaiting()
         || filters.isFilteringRequest()

@@ -130,8 +130,8 @@ final class ConnectionQuiescer implements TrafficInterceptor {
               requestHandler.isAtFrameBoundary(),
               state.wasServed()));
     }
-    if (state.isIntercepted() && state.isClientInputClosed()) {
-      onClientInputClosed();
+    if (state.isIntercepted()) {
+      maybeReportClientClose();
     }
   }
 
@@ -205,6 +205,7 @@ final class ConnectionQuiescer implements TrafficInterceptor {
   @Override
   public void onReadComplete() {
     handle(new QuiesceEvent.BytesRead(System.nanoTime(), requestHandler.isAtFrameBoundary()));
+    maybeReportClientClose();
   }
 
   @Override
@@ -233,13 +234,35 @@ final class ConnectionQuiescer implements TrafficInterceptor {
 
   @Override
   public void onClientInputClosed() {
-    handle(new QuiesceEvent.ClientInputClosed(System.nanoTime()));
+    maybeReportClientClose();
   }
 
   @Override
   public void onClientInactive() {
-    handle(new QuiesceEvent.ClientDisconnected(System.nanoTime()));
-    cancelTimer();
+    maybeReportClientClose();
+  }
+
+  /** Ends the quiescing of a disconnected client whose requests can no longer be forwarded. */
+  void onClosing() {
+    if (isQuiescing() && !state.clientChannel().isOpen()) {
+      maybeReportClientClose();
+    }
+  }
+
+  /**
+   * Reports the client's EOF or disconnect, but only after the requests that precede it. The state
+   * machine does not know buffered requests, and would close the connection and lose them.
+   */
+  private void maybeReportClientClose() {
+    if (!state.isClientInputClosed() || (closer.isForwarding() && !state.isClosing())) {
+      return;
+    }
+    if (!state.clientChannel().isOpen()) {
+      handle(new QuiesceEvent.ClientDisconnected(System.nanoTime()));
+      cancelTimer();
+    } else if (!requestHandler.hasBufferedChunks()) {
+      handle(new QuiesceEvent.ClientInputClosed(System.nanoTime()));
+    }
   }
 
   @Override

@@ -14,6 +14,7 @@ import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.ConfigOverrides;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
+import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.ScriptedFilter;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestLimits;
@@ -48,6 +49,8 @@ import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.types.RawTaggedField;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Attacks the memory budget of one virtual cluster. */
 class MemoryLimitTest {
@@ -187,8 +190,10 @@ class MemoryLimitTest {
     }
   }
 
-  @Test
-  void shouldForwardAcksZeroRequestOfClientThatClosedWhileWaitingForMemory() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldForwardAcksZeroRequestOfClientThatClosedWhileWaitingForMemory(boolean drain)
+      throws Exception {
     var received = new ConcurrentLinkedQueue<Integer>();
     try (var broker =
             new StubBroker(
@@ -198,8 +203,11 @@ class MemoryLimitTest {
       await().until(() -> used(proxy) > LARGE);
       proxy.connect().write(produce(2, 0, 20 * KIB)).close();
       await().until(() -> proxy.limitReachedCount(LimitType.MAX_MEMORY, "one") == 1);
+      if (drain) {
+        ProxyOperations.awaitResult(proxy.proxy().drain("one"));
+      }
 
-      unfinished.disconnect();
+      unfinished.reset();
 
       await().until(() -> received.contains(2));
     }
