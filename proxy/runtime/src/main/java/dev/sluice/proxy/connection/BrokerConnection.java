@@ -2,6 +2,7 @@ package dev.sluice.proxy.connection;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.lifecycle.quiesce.ConnectionDrainKey;
 import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.protocol.MetadataProbeCodec.ClusterMetadata;
@@ -21,12 +22,15 @@ import io.netty.channel.socket.SocketChannel;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Forwards one client's requests to a broker.
@@ -37,6 +41,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe; use only on the connection's event loop.
  */
 final class BrokerConnection {
+
+  private static final Logger LOG = LoggerFactory.getLogger(BrokerConnection.class);
 
   interface Listener extends ConnectionErrorListener {
     /**
@@ -73,6 +79,9 @@ final class BrokerConnection {
 
   /** The latest connection attempt. Results of earlier attempts are discarded. */
   private @Nullable Future<Channel> connectFuture;
+
+  /** Equals {@link #connectFuture} while the attempt waits for the {@link ReconnectBarrier}. */
+  private @Nullable Future<Channel> delayedConnect;
 
   /** Whether the next request waits for a lookup or for discovery. */
   private boolean waiting;
@@ -135,13 +144,17 @@ final class BrokerConnection {
     }
     if (connectFuture == null) {
       reads.pause(PauseReason.CONNECTING);
-      state
-          .context()
-          .reconnectBarrier()
-          .find(key())
-          .ifPresentOrElse(this::connectAfter, this::connect);
+      connectInOrder();
     }
     return false;
+  }
+
+  private void connectInOrder() {
+    state
+        .context()
+        .reconnectBarrier()
+        .find(key())
+        .ifPresentOrElse(this::connectAfter, this::connect);
   }
 
   private ConnectionDrainKey key() {
@@ -152,14 +165,23 @@ final class BrokerConnection {
   private void connectAfter(CompletionStage<Void> barrier) {
     Future<Channel> delayed = state.eventLoop().newPromise();
     connectFuture = delayed;
-    var _ =
-        barrier.thenRunAsync(
-            () -> {
-              if (delayed.equals(connectFuture)) {
-                connect();
-              }
-            },
-            state.eventLoop());
+    delayedConnect = delayed;
+    var _ = barrier.thenRunAsync(() -> endDelay(delayed), state.eventLoop());
+  }
+
+  private void endDelay(Future<Channel> delayed) {
+    if (delayed.equals(connectFuture)) {
+      connect();
+    }
+  }
+
+  /** Stops waiting for the {@link ReconnectBarrier} after the given time at the latest. */
+  void limitConnectDelay(long timeoutNanos) {
+    var delayed = delayedConnect;
+    if (delayed != null && delayed.equals(connectFuture)) {
+      var _ =
+          state.eventLoop().schedule(() -> endDelay(delayed), timeoutNanos, TimeUnit.NANOSECONDS);
+    }
   }
 
   private boolean checkRoute(BrokerChannel current, short apiKey, short apiVersion) {
@@ -365,7 +387,7 @@ final class BrokerConnection {
   void onContextSwitched(@Nullable SocketChannel newChannel) {
     var previous = upstream;
     if (connectFuture != null) {
-      connect();
+      connectInOrder();
     } else if (newChannel != null) {
       inFlight.abandonBrokerResponses();
       reads.detachBroker();
@@ -448,7 +470,13 @@ final class BrokerConnection {
     var timer =
         state
             .eventLoop()
-            .schedule(() -> processed.complete(null), timeoutNanos, TimeUnit.NANOSECONDS);
+            .schedule(
+                () -> {
+                  maybeLogBacklog(Duration.ofNanos(timeoutNanos));
+                  processed.complete(null);
+                },
+                timeoutNanos,
+                TimeUnit.NANOSECONDS);
     upstream
         .channel()
         .closeFuture()
@@ -458,6 +486,19 @@ final class BrokerConnection {
               processed.complete(null);
             });
     state.context().reconnectBarrier().add(key(), processed);
+  }
+
+  /** Logs a warning unless the connection is still open only because its client is idle. */
+  private void maybeLogBacklog(Duration timeout) {
+    if (state.isClientInputClosed() || pendingAcksZero > 0) {
+      LOG.atWarn()
+          .addKeyValue("virtualCluster", state.context().name())
+          .addKeyValue("client", state.remoteAddress())
+          .addKeyValue("clientId", clientInfo.clientId())
+          .log(
+              "The broker did not process all acks=0 requests of a drained connection within {}; records that the producer sends after reconnecting may be reordered",
+              DurationFormat.format(timeout));
+    }
   }
 
   /**

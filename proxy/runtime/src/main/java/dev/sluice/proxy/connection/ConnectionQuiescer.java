@@ -116,6 +116,7 @@ final class ConnectionQuiescer implements TrafficInterceptor {
       state.setInterceptor(this);
     }
     long nowNanos = System.nanoTime();
+    broker.limitConnectDelay(options.maxReconnectDelayNanos(nowNanos));
     if (isQuiescing()) {
       handle(new QuiesceEvent.OptionsTightened(nowNanos, options));
     } else {

@@ -7,6 +7,7 @@ import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.cluster.RestartMode;
 import java.io.IOException;
@@ -71,9 +72,55 @@ class AcksZeroReconnectTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void shouldForwardRequestsOfWaitingClientThatClosesDuringShutdown(boolean reset)
+      throws Exception {
+    try (var broker = new StubBroker(this::respond);
+        var proxy = start(broker, Duration.ofMinutes(1))) {
+      drainProducer(proxy);
+      var reconnected = proxy.connect().write(SECOND_PRODUCE);
+      assertOtherClientIsServed(proxy);
+
+      var _ = proxy.proxy().stop("now");
+      if (reset) {
+        reconnected.reset();
+      } else {
+        reconnected.disconnect();
+      }
+
+      await().untilAsserted(() -> assertThat(processed).containsExactly(2));
+      mayProcess.countDown();
+    }
+  }
+
+  @Test
+  void shouldKeepWaitingAfterRestartThatKeepsConnections() throws Exception {
+    try (var broker = new StubBroker(this::respond);
+        var proxy = start(broker, Duration.ofMinutes(1))) {
+      drainProducer(proxy);
+      ProxyOperations.awaitReloadComplete(proxy);
+
+      try (var _ = proxy.connect().write(SECOND_PRODUCE)) {
+        assertOtherClientIsServed(proxy);
+        ProxyOperations.awaitResult(
+            proxy.proxy().restart(ProxyFixture.NAME, RestartMode.KEEP_CONNECTIONS));
+        ProxyOperations.awaitReloadComplete(proxy);
+        assertOtherClientIsServed(proxy);
+        mayProcess.countDown();
+
+        await().until(() -> processed.size() == 2);
+        assertThat(processed).containsExactly(1, 2);
+      }
+    }
+  }
+
   private static ProxyFixture start(StubBroker broker, Duration drainTimeout) {
     return ProxyFixture.serving(
-        broker, ProxyFixture.Options.DEFAULT.withDrainTimeout(drainTimeout));
+        broker,
+        ProxyFixture.Options.DEFAULT
+            .withNetwork(TestLimits.shutdownTimeout(Duration.ofSeconds(4)))
+            .withDrainTimeout(drainTimeout));
   }
 
   private void drainProducer(ProxyFixture proxy) throws IOException {
