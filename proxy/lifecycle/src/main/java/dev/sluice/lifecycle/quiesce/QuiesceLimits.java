@@ -80,7 +80,7 @@ public final class QuiesceLimits {
   /**
    * The maximum time that a new connection waits for its client's earlier {@code acks=0} requests.
    */
-  public static final Duration MAX_RECONNECT_DELAY = Duration.ofSeconds(5);
+  public static final Duration MAX_BACKLOG_WAIT = Duration.ofSeconds(5);
 
   private QuiesceLimits() {}
 }

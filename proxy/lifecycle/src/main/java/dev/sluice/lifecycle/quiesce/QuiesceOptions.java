@@ -96,8 +96,8 @@ public record QuiesceOptions(
    * connection that is half-closed now. The other half of the remaining grace period is left to
    * forward and drain the new connection, because a force-close would lose its requests.
    */
-  public long maxReconnectDelayNanos(long now) {
-    return Math.clamp((graceDeadline - now) / 2, 0, QuiesceLimits.MAX_RECONNECT_DELAY.toNanos());
+  public long maxBacklogWaitNanos(long now) {
+    return Math.clamp((graceDeadline - now) / 2, 0, QuiesceLimits.MAX_BACKLOG_WAIT.toNanos());
   }
 
   /** Returns when fetches must complete to leave time for throttling within the grace period. */

@@ -116,7 +116,7 @@ final class ConnectionQuiescer implements TrafficInterceptor {
       state.setInterceptor(this);
     }
     long nowNanos = System.nanoTime();
-    broker.limitConnectDelay(options.maxReconnectDelayNanos(nowNanos));
+    broker.limitConnectDelay(options.maxBacklogWaitNanos(nowNanos));
     if (isQuiescing()) {
       handle(new QuiesceEvent.OptionsTightened(nowNanos, options));
     } else {
@@ -339,7 +339,7 @@ final class ConnectionQuiescer implements TrafficInterceptor {
       case QuiesceAction.ResumeReading _ -> reads.cancelStop();
       case QuiesceAction.ShutdownOutput _ -> {
         if (quiesceState instanceof QuiesceState.Quiescing quiescing) {
-          broker.delayReconnect(quiescing.options().maxReconnectDelayNanos(System.nanoTime()));
+          broker.delayReconnect(quiescing.options().maxBacklogWaitNanos(System.nanoTime()));
         }
         closer.shutdownOutput();
         reads.cancelStop();
