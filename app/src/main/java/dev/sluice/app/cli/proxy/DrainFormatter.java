@@ -79,7 +79,7 @@ final class DrainFormatter {
     return lines;
   }
 
-  /** A connection that its client closes before its turn in the drain has no outcome. */
+  /** A connection has no outcome if it closed before the drain started to quiesce it. */
   private static Map<String, Integer> outcomesOfAllConnections(DrainJson.Report report) {
     var outcomes = new LinkedHashMap<>(report.totals().outcomes());
     int others =
@@ -87,7 +87,7 @@ final class DrainFormatter {
             + report.lateConnections()
             - outcomes.values().stream().mapToInt(Integer::intValue).sum();
     if (others > 0) {
-      outcomes.put("closed before their turn", others);
+      outcomes.put("already closed", others);
     }
     return outcomes;
   }
