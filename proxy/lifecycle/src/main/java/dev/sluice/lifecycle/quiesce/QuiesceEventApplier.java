@@ -21,6 +21,7 @@ final class QuiesceEventApplier {
       case QuiesceEvent.BytesRead read -> {
         recordRead(builder);
         builder.atFrameBoundary = read.atFrameBoundary();
+        QuiescePhaseRules.onBytesRead(builder);
       }
       case QuiesceEvent.AcksZeroWritten written -> {
         builder.acksZeroCount = Math.max(0, builder.acksZeroCount - written.count());

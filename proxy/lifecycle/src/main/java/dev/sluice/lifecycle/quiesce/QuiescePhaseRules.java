@@ -81,6 +81,22 @@ final class QuiescePhaseRules {
     }
   }
 
+  /**
+   * Half-closes an {@code acks=0} producer right after a request, if the wait for a throttle is in
+   * its last period. The Java client cancels a request that it queues just as the EOF arrives, and
+   * that is least likely when it has just sent one.
+   */
+  static void onBytesRead(QuiesceResultBuilder builder) {
+    if (builder.phase == QuiescePhase.AWAITING_THROTTLE
+        && builder.client.acksZeroProducer()
+        && builder.atFrameBoundary
+        && builder.inFlight.isEmpty()
+        && !builder.clientInputClosed
+        && builder.isPast(throttleWaitDeadline(builder) - builder.throttleNanos())) {
+      builder.halfClose(QuiesceOutcome.QUIESCED, QuiesceReason.ACKS_ZERO_REQUEST_READ);
+    }
+  }
+
   static void advance(QuiesceResultBuilder builder) {
     if (builder.phase == QuiescePhase.HALF_CLOSED) {
       maybeCloseHalfClosed(builder);

@@ -29,6 +29,8 @@ public enum QuiesceReason {
       "The client is still throttled, has no requests in flight and has stopped sending."),
   IDLE("The connection is idle and has no requests in flight."),
   THROTTLE_WAIT_EXPIRED("Timed out waiting for a response that can carry a throttle time."),
+  ACKS_ZERO_REQUEST_READ(
+      "An acks=0 producer cannot be throttled, but it has just finished sending a request."),
   NOTHING_IN_FLIGHT("No requests are in flight, and waiting longer would not make closing safer."),
   OPTIONS_TIGHTENED("An earlier deadline or a stricter mode was requested."),
   READY_TO_SWITCH("No requests are in flight, so the connection can switch."),

@@ -117,6 +117,31 @@ class ThrottleAndCloseTest {
   }
 
   @Test
+  void shouldHalfCloseAcksZeroProducerRightAfterCompleteRequest() {
+    driver.quiesce(THROTTLE_AND_CLOSE);
+    driver.at(399).handle(new QuiesceEvent.AcksZeroRead(driver.now()));
+    driver.handle(new QuiesceEvent.BytesRead(driver.now(), true)).assertNoActions();
+    driver.at(405).handle(new QuiesceEvent.AcksZeroWritten(driver.now(), 1)).assertNoActions();
+    driver
+        .at(410)
+        .handle(new QuiesceEvent.AcksZeroRead(driver.now()))
+        .assertActions(new QuiesceAction.Forward());
+    driver.handle(new QuiesceEvent.BytesRead(driver.now(), false)).assertNoActions();
+    driver
+        .at(411)
+        .handle(new QuiesceEvent.BytesRead(driver.now(), true))
+        .assertActions(SHUTDOWN_OUTPUT)
+        .assertReason(QuiesceReason.ACKS_ZERO_REQUEST_READ);
+  }
+
+  @Test
+  void shouldNotHalfCloseAcksZeroProducerThatAwaitsResponse() {
+    driver.withInFlight(produce(1)).quiesce(THROTTLE_AND_CLOSE);
+    driver.at(410).handle(new QuiesceEvent.AcksZeroRead(driver.now()));
+    driver.handle(new QuiesceEvent.BytesRead(driver.now(), true)).assertNoActions();
+  }
+
+  @Test
   void shouldHalfCloseContinuousAcksZeroProducerWithoutLoss() {
     driver.withAcksZero(3).quiesce(THROTTLE_AND_CLOSE);
     driver

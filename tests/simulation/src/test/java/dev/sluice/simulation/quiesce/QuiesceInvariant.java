@@ -23,6 +23,8 @@ public enum QuiesceInvariant {
   REPORT_MATCHES_CLIENT,
   /** Every {@code acks=0} request that is read is forwarded while the broker is connected. */
   NO_ACKS_ZERO_LOSS,
+  /** A busy {@code acks=0} producer is half-closed right after a request, not by a timer. */
+  HALF_CLOSE_FOLLOWS_ACKS_ZERO_REQUEST,
   /**
    * A client that honors the throttle has nothing in flight when it is closed during the throttle
    * period.

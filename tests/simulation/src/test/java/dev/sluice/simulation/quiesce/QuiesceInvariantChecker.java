@@ -35,6 +35,7 @@ final class QuiesceInvariantChecker {
   private Instant throttledSince = Instant.MIN;
   private Instant throttledUntil = Instant.MIN;
   private Instant halfClosedAt = Instant.MAX;
+  private Instant acksZeroCompletedAt = Instant.MIN;
   private Optional<Instant> acknowledgedAt = Optional.empty();
   private QuiesceReason halfCloseReason = QuiesceReason.EVENT_RECORDED;
   private boolean rejected;
@@ -73,6 +74,12 @@ final class QuiesceInvariantChecker {
       if (action instanceof QuiesceAction.ShutdownOutput) {
         halfClosedAt = simulation.time().now();
         halfCloseReason = result.reason();
+        QuiesceInvariant.HALF_CLOSE_FOLLOWS_ACKS_ZERO_REQUEST.require(
+            halfCloseReason != QuiesceReason.THROTTLE_WAIT_EXPIRED
+                || acksZeroCompletedAt
+                    .plus(simulation.scenario().throttleTime())
+                    .isBefore(halfClosedAt),
+            () -> "not half-closed after the request at " + acksZeroCompletedAt);
       }
       if (action instanceof QuiesceAction.Close && before.phase() == QuiescePhase.HALF_CLOSED) {
         onCloseAfterHalfClose(result.reason());
@@ -198,6 +205,15 @@ final class QuiesceInvariantChecker {
     QuiesceInvariant.NO_ACKS_ZERO_LOSS.require(
         forwarded || simulation.broker().isClosed() || simulation.connection().isClosed(),
         () -> "an acks=0 request was discarded");
+  }
+
+  /** Records a request after which the connection is still open although it could have closed. */
+  void onAcksZeroCompleted() {
+    var connection = simulation.connection();
+    if (connection.state().phase() == QuiescePhase.AWAITING_THROTTLE
+        && connection.requests().stream().noneMatch(TrackedRequest::isInFlight)) {
+      acksZeroCompletedAt = simulation.time().now();
+    }
   }
 
   void onSwitch() {

@@ -196,6 +196,16 @@ final class QuiesceMutants {
                 quiescing.phase() == QuiescePhase.AWAITING_THROTTLE && quiescing.acksZeroCount() > 0
                     ? withPhaseSince(quiescing, quiescing.phaseSince() + NANOS_PER_HOUR)
                     : quiescing),
+        new Mutant<>(
+            "half-closes an acks=0 producer only when the timer fires",
+            QuiesceInvariant.HALF_CLOSE_FOLLOWS_ACKS_ZERO_REQUEST,
+            (Mutation)
+                (state, event) -> {
+                  var result = original(state, event);
+                  return result.reason() == QuiesceReason.ACKS_ZERO_REQUEST_READ
+                      ? new QuiesceResult(state, List.of(), QuiesceReason.EVENT_RECORDED)
+                      : result;
+                }),
         mutateQuiesceRequest(
             "all clients are assumed to ignore throttling",
             QuiesceInvariant.FAULT_FREE_DRAIN_IS_LOSSLESS,

@@ -412,6 +412,9 @@ final class SimConnection {
           });
     }
     handle(new QuiesceEvent.BytesRead(now(), true));
+    if (current.isEmpty() && forwardingAcksZero) {
+      checker.onAcksZeroCompleted();
+    }
   }
 
   void onResponseHeader(TrackedRequest request) {
