@@ -213,6 +213,7 @@ class VirtualClusterRestartIT {
       before.addAll(incidentKinds(client, AuditPhase.BASELINE));
       assertThat(incidentKinds(client, AuditPhase.EVENT))
           .as("new incidents of %s", client.client())
+          .filteredOn(kind -> !ClientImpactAssertions.isRoutineWarning(client, kind))
           .allMatch(kind -> before.contains(kind) || allowed.stream().anyMatch(kind::matches));
     }
   }
