@@ -92,6 +92,10 @@ public final class SocketChannels {
           "received non-TLS data instead of a TLS handshake; the peer may be using plaintext";
       case ClosedChannelException _ ->
           "the connection closed during the TLS handshake; the peer may be using plaintext";
+      case SslHandshakeTimeoutException _ ->
+          "the TLS "
+              + failure.getMessage()
+              + "; if the peer or the proxy is overloaded, increase network.proxy.tlsHandshakeTimeout";
       default -> "the TLS handshake failed: " + handshakeFailureReason(failure);
     };
   }

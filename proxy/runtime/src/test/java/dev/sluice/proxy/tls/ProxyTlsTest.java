@@ -278,6 +278,10 @@ class ProxyTlsTest {
       client.disconnect();
       proxy.awaitDisconnect(DisconnectCause.TLS_FAILED);
       assertThat(proxy.limitReachedCount(LimitType.TLS_HANDSHAKE_TIMEOUT)).isEqualTo(1);
+      assertThat(proxy.log().connectionWarnings())
+          .singleElement()
+          .asString()
+          .contains("300ms", "network.proxy.tlsHandshakeTimeout");
     }
   }
 
