@@ -221,7 +221,7 @@ public final class VirtualCluster {
     maybeLogBackpressure();
     logLimiter.flushSuppressed(
         (cause, count) ->
-            (cause == DisconnectCause.REROUTED ? LOG.atInfo() : LOG.atWarn())
+            LOG.atWarn()
                 .addKeyValue("virtualCluster", lifecycle().name())
                 .addKeyValue("cause", cause.label())
                 .addKeyValue("suppressed", count)

@@ -293,13 +293,13 @@ final class BrokerConnection {
       // A SASL session cannot be moved to another broker.
       listener.onCloseRequired(
           DisconnectCause.REROUTED,
-          "the client authenticated with %s before the address of broker %d was known; it will reach that broker when it reconnects%s"
+          "the client authenticated with %s before the address of broker %d was known; it will reach that broker when it reconnects. Any records that it sent on this connection with acks=0 or retries=0 are lost%s"
               .formatted(
                   current.route().endpoint(),
                   nodeId,
                   state.context().config().discoveryProperties().isPresent()
                       ? ""
-                      : ". Set targetCluster.discovery.propertiesFile to avoid this"));
+                      : ". Set discovery.propertiesFile for the target cluster to avoid this"));
       return;
     }
     upstream = null;

@@ -267,8 +267,7 @@ final class ConnectionCloser {
 
   private void logClose(
       DisconnectCause cause, String reason, @Nullable Throwable failure, long suppressed) {
-    LogRateLimiter.withSuppressed(
-            suppressed, cause == DisconnectCause.REROUTED ? LOG.atInfo() : LOG.atWarn())
+    LogRateLimiter.withSuppressed(suppressed, LOG.atWarn())
         .addKeyValue("virtualCluster", state.context().name())
         .addKeyValue("client", state.remoteAddress())
         .addKeyValue("cause", cause.label())

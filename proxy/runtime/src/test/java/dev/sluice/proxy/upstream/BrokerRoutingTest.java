@@ -5,6 +5,7 @@ import static dev.sluice.proxy.ConfigOverrides.withUpstream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
@@ -94,6 +95,19 @@ class BrokerRoutingTest {
   }
 
   @Test
+  void shouldWarnAboutLostRecordsWhenReroutingClient() throws Exception {
+    try (var proxy = ProxyFixture.serving(bootstrap);
+        var client = login(proxy.node(2))) {
+      assertThat(client.write(KafkaFrames.produce(3, 0, 0)).tryReadFrame()).isEmpty();
+
+      assertThat(proxy.log().connectionWarnings())
+          .singleElement()
+          .asString()
+          .contains("broker 2", "acks=0", "discovery.propertiesFile");
+    }
+  }
+
+  @Test
   void shouldKeepConnectionIfBootstrapServerIsRequestedBroker() throws Exception {
     try (var proxy = ProxyFixture.serving(bootstrap)) {
       assertThat(heartbeat(proxy, 1)).isTrue();
@@ -178,6 +192,26 @@ class BrokerRoutingTest {
       reload(proxy, SwitchMode.DRAIN, newCluster.endpoint());
       assertThat(heartbeat(proxy, 2)).isTrue();
       assertThat(received).containsExactly(ApiKeys.HEARTBEAT);
+    }
+  }
+
+  /** While stopped, the bootstrap address may have been pointed at another Kafka cluster. */
+  @Test
+  void shouldDiscardBrokerAddressesWhenStopped() throws Exception {
+    var received = new ConcurrentLinkedQueue<ApiKeys>();
+    try (var newCluster = new StubBroker(peer -> serve(peer, received), _ -> {});
+        var proxy = ProxyFixture.serving(bootstrap)) {
+      refreshMetadata(proxy);
+      ProxyOperations.awaitResult(proxy.proxy().drain(ProxyFixture.NAME));
+      proxy.awaitState(ProxyFixture.NAME, VirtualClusterState.Stopped.class);
+      advertised.put(2, newCluster.endpoint());
+      ProxyOperations.awaitResult(proxy.proxy().start(ProxyFixture.NAME));
+      proxy.awaitState(ProxyFixture.NAME, VirtualClusterState.Serving.class);
+
+      assertThat(heartbeat(proxy, 2)).as("served before rerouting").isFalse();
+      assertThat(heartbeat(proxy, 2)).isTrue();
+      assertThat(received).containsExactly(ApiKeys.HEARTBEAT);
+      assertThat(otherReceived).isEmpty();
     }
   }
 
