@@ -68,10 +68,10 @@ final class DrainFormatter {
     }
     if (report.totals().outcomes().containsKey("closed_unread")) {
       lines.add(
-          "  closed_unread: the client ignores throttling, so Sluice stopped reading; the client resends any later requests.");
+          "  closed_unread: Sluice stopped reading, usually because the client ignores throttling; the client resends any later requests.");
     }
     if (!report.totals().notForwarded().isEmpty()) {
-      lines.add("  not forwarded: never sent to Kafka; clients can safely resend them.");
+      lines.add("  not forwarded: never sent to Kafka, so resending them causes no duplicates.");
     }
     if (!report.totals().unanswered().isEmpty()) {
       lines.add("  unanswered: the client got no response, but Kafka may have processed them.");

@@ -108,8 +108,8 @@ class ClusterCommandsTest {
             "orders is stopped: Completed.",
             "  3 connections in 0.3s: 2 closed_unread, 1 forced",
             "  requests: completed early 4, rejected 0, not forwarded 1 (1 PRODUCE), unanswered 2 (2 FETCH)",
-            "  closed_unread: the client ignores throttling, so Sluice stopped reading; the client resends any later requests.",
-            "  not forwarded: never sent to Kafka; clients can safely resend them.",
+            "  closed_unread: Sluice stopped reading, usually because the client ignores throttling; the client resends any later requests.",
+            "  not forwarded: never sent to Kafka, so resending them causes no duplicates.",
             "  unanswered: the client got no response, but Kafka may have processed them.");
     assertThat(responses).isEmpty();
   }
