@@ -173,9 +173,9 @@ final class VictimTenant implements AutoCloseable {
 
   private void createClassicGroups() {
     for (var group : CLASSIC_GROUPS) {
-      var member =
-          requests.syncClassicGroup(
-              orders.with("groupId", group, "SessionTimeoutMs", LONG_TIMEOUT_MS));
+      // Kafka removes a member that does not send SyncGroup within its rebalance timeout.
+      var timeouts = orders.withEach(LONG_TIMEOUT_MS, "SessionTimeoutMs", "RebalanceTimeoutMs");
+      var member = requests.syncClassicGroup(timeouts.with("groupId", group));
       broker.sendUntilSuccess(OFFSET_COMMIT, 8, member);
       watch(group, DESCRIBE_GROUPS, 5, member);
       watchOffsets(group, member);
