@@ -197,7 +197,7 @@ final class BrokerConnection {
     switch (action) {
       case FORWARD -> {}
       case VERIFY -> requestMetadata(lookup -> onLookupComplete(current.route(), lookup));
-      case RECONNECT -> reconnect(current, nodeId);
+      case RECONNECT -> reconnect(current);
       case REJECT ->
           listener.onCloseRequired(
               DisconnectCause.UPSTREAM_UNREACHABLE,
@@ -206,6 +206,30 @@ final class BrokerConnection {
                   : target() + " is offline, does not exist, or is not exposed by any gateway");
     }
     return action == BrokerRouteVerifier.Action.FORWARD;
+  }
+
+  /**
+   * Verifies the route after the broker has accepted a SASL login, but before the client learns of
+   * it. Closing a misrouted connection any later would lose the client's {@code acks=0} requests.
+   *
+   * @param completeLogin called after the verification, unless the connection was closed
+   * @return false if the login need not wait, in which case the callback is not called
+   */
+  boolean maybeVerifyRouteBeforeLogin(Runnable completeLogin) {
+    var route = requireNonNull(upstream).route();
+    if (route.isVerified() || waiting || !clientInfo.needsReroutingBeforeLogin()) {
+      return false;
+    }
+    requestMetadata(
+        lookup -> {
+          onLookupComplete(route, lookup);
+          if (route.isMisrouted()) {
+            closeMisrouted(route, "It has sent no records, but may log an authentication error");
+          } else if (!state.isClosing()) {
+            completeLogin.run();
+          }
+        });
+    return true;
   }
 
   /** Pauses reads from the client until the future completes. Does nothing if already waiting. */
@@ -288,18 +312,25 @@ final class BrokerConnection {
     return state.nodeId().getAsInt();
   }
 
-  private void reconnect(BrokerChannel current, int nodeId) {
+  /** Makes the client reconnect, because a SASL session cannot be moved to another broker. */
+  private void closeMisrouted(BrokerRouteVerifier route, String impact) {
+    listener.onCloseRequired(
+        DisconnectCause.REROUTED,
+        "the client authenticated with %s before the address of %s was known; it will reach that broker when it reconnects. %s%s"
+            .formatted(
+                route.endpoint(),
+                target(),
+                impact,
+                state.context().config().discoveryProperties().isPresent()
+                    ? ""
+                    : ". Set discovery.propertiesFile for the target cluster to avoid this"));
+  }
+
+  private void reconnect(BrokerChannel current) {
     if (clientInfo.hasAuthenticated()) {
-      // A SASL session cannot be moved to another broker.
-      listener.onCloseRequired(
-          DisconnectCause.REROUTED,
-          "the client authenticated with %s before the address of broker %d was known; it will reach that broker when it reconnects. Any records that it sent on this connection with acks=0 or retries=0 are lost%s"
-              .formatted(
-                  current.route().endpoint(),
-                  nodeId,
-                  state.context().config().discoveryProperties().isPresent()
-                      ? ""
-                      : ". Set discovery.propertiesFile for the target cluster to avoid this"));
+      closeMisrouted(
+          current.route(),
+          "Any records that it sent on this connection with acks=0 or retries=0 are lost");
       return;
     }
     upstream = null;

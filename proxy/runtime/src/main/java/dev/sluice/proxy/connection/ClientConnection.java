@@ -224,6 +224,7 @@ public final class ClientConnection {
             timeouts,
             memory.responses(),
             filters,
+            broker,
             responseWriter,
             events::onResponseFiltered);
     responseHandler =

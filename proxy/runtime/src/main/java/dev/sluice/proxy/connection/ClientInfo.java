@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClientInfo {
 
-  private static final List<String> HONORS_THROTTLE = List.of("apache-kafka-java", "kgo", "sarama");
+  private static final String JAVA_CLIENT = "apache-kafka-java";
+  private static final List<String> HONORS_THROTTLE = List.of(JAVA_CLIENT, "kgo", "sarama");
 
   /** Parts of the software names of librdkafka and its bindings. */
   private static final List<String> LIBRDKAFKA = List.of("rdkafka", "confluent-kafka");
@@ -57,6 +58,17 @@ final class ClientInfo {
 
   boolean isLibrdkafka() {
     return librdkafka;
+  }
+
+  /**
+   * Returns whether a connection to the wrong broker should be closed before the SASL login
+   * completes, because the client may send records right after it.
+   *
+   * <p>The Java client sends ApiVersions first. Clients without a software name (KIP-511) include
+   * KafkaJS, which treats a disconnect during the login as a fatal authentication error.
+   */
+  boolean needsReroutingBeforeLogin() {
+    return identity.softwareName().filter(name -> !name.equals(JAVA_CLIENT)).isPresent();
   }
 
   /** Returns the client ID, or an empty string if there is none. */

@@ -44,6 +44,7 @@ final class ResponseFrameReader {
   private final ConnectionTimeouts timeouts;
   private final FrameMemory memory;
   private final ConnectionFilters filters;
+  private final BrokerConnection broker;
   private final ResponseWriter responseWriter;
   private final Runnable onFiltered;
 
@@ -84,6 +85,9 @@ final class ResponseFrameReader {
   /** Whether this is a SASL response, which is observed and may have to be translated. */
   private boolean sasl;
 
+  /** Whether this is the last response of a login, and waits until the route is verified. */
+  private boolean awaitingRoute;
+
   /** The number of responses completed since the last write. */
   private int completedResponses;
 
@@ -95,6 +99,7 @@ final class ResponseFrameReader {
       ConnectionTimeouts timeouts,
       FrameMemory memory,
       ConnectionFilters filters,
+      BrokerConnection broker,
       ResponseWriter responseWriter,
       Runnable onFiltered) {
     this.state = state;
@@ -104,6 +109,7 @@ final class ResponseFrameReader {
     this.timeouts = timeouts;
     this.memory = memory;
     this.filters = filters;
+    this.broker = broker;
     this.responseWriter = responseWriter;
     this.onFiltered = onFiltered;
   }
@@ -332,9 +338,17 @@ final class ResponseFrameReader {
       return;
     }
     if (sasl) {
+      boolean wasAuthenticated = state.isAuthenticated();
       authentication.onResponse(apiKey, version, Objects.requireNonNull(buffer));
       if (state.isClosing()) {
         release();
+        return;
+      }
+      awaitingRoute =
+          !wasAuthenticated
+              && state.isAuthenticated()
+              && broker.maybeVerifyRouteBeforeLogin(this::completeLogin);
+      if (awaitingRoute) {
         return;
       }
     }
@@ -348,6 +362,18 @@ final class ResponseFrameReader {
     if (rewritten != null) {
       memory.holdUntilResponded(position, rewritten.readableBytes());
       forward(rewritten);
+    }
+  }
+
+  private void completeLogin() {
+    var frame = Objects.requireNonNull(buffer);
+    buffer = null;
+    awaitingRoute = false;
+    if (filtered) {
+      filtered = false;
+      filters.submitResponse(position, frame, this::onResponseFiltered);
+    } else {
+      onResponseFiltered(frame);
     }
   }
 
@@ -437,6 +463,9 @@ final class ResponseFrameReader {
    * it.
    */
   void onFrameForwarded() {
+    if (awaitingRoute) {
+      return;
+    }
     if (position >= 0 && !dropping) {
       state.interceptor().onResponseQueued(position);
     }

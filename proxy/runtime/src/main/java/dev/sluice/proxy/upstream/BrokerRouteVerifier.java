@@ -65,8 +65,13 @@ public final class BrokerRouteVerifier {
     return endpoint;
   }
 
-  boolean isVerified() {
+  public boolean isVerified() {
     return state == State.VERIFIED;
+  }
+
+  /** Returns whether verification found that the requested broker has another address. */
+  public boolean isMisrouted() {
+    return state == State.MISROUTED;
   }
 
   void requireVerification() {

@@ -5,6 +5,7 @@ import static dev.sluice.proxy.ConfigOverrides.withUpstream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.filter.ApiSelector;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.localcluster.FreePorts;
@@ -13,11 +14,13 @@ import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
+import dev.sluice.proxy.ScriptedFilter;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
+import dev.sluice.proxy.metrics.DisconnectCause;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -25,8 +28,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
@@ -35,19 +40,27 @@ import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslAuthenticateResponseData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.NullSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Routing to brokers that return metadata only to authenticated clients. */
 class BrokerRoutingTest {
 
   private static final byte[] LOGIN =
       KafkaFrames.request(ApiKeys.SASL_AUTHENTICATE, 2, 1, new SaslAuthenticateRequestData());
+  private static final byte[] LOGIN_RESPONSE =
+      KafkaFrames.response(ApiKeys.SASL_AUTHENTICATE, 2, 1, new SaslAuthenticateResponseData());
   private static final byte[] METADATA =
       KafkaFrames.request(
           ApiKeys.METADATA, MetadataProbeCodec.VERSION, 2, new MetadataRequestData());
@@ -55,6 +68,12 @@ class BrokerRoutingTest {
   private final Map<Integer, Endpoint> advertised = new ConcurrentHashMap<>();
   private final Queue<ApiKeys> bootstrapReceived = new ConcurrentLinkedQueue<>();
   private final Queue<ApiKeys> otherReceived = new ConcurrentLinkedQueue<>();
+  private final AtomicInteger lookups = new AtomicInteger();
+
+  /** Completes with whether a broker responds to Metadata or disconnects. */
+  private volatile CompletableFuture<Boolean> lookupAllowed =
+      CompletableFuture.completedFuture(true);
+
   private final StubBroker bootstrap =
       new StubBroker(peer -> serve(peer, bootstrapReceived), _ -> {});
   private final StubBroker other = new StubBroker(peer -> serve(peer, otherReceived), _ -> {});
@@ -86,7 +105,7 @@ class BrokerRoutingTest {
     try (var proxy = ProxyFixture.serving(bootstrap)) {
       try (var client = TestSocket.connect(proxy.node(2))) {
         client.write(KafkaFrames.concat(LOGIN, request)).halfClose();
-        assertThat(client.readToEnd()).isEqualTo(KafkaFrames.echoResponse(LOGIN));
+        assertThat(client.readToEnd()).isEqualTo(LOGIN_RESPONSE);
       }
       assertThat(bootstrapReceived).isEmpty();
       assertThat(heartbeat(proxy, 2)).isTrue();
@@ -104,6 +123,86 @@ class BrokerRoutingTest {
           .singleElement()
           .asString()
           .contains("broker 2", "acks=0", "discovery.propertiesFile");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"librdkafka", "confluent-kafka-python", "kgo", "sarama"})
+  void shouldCloseMisroutedConnectionBeforeLoginCompletes(String software) throws Exception {
+    try (var proxy = ProxyFixture.serving(bootstrap)) {
+      try (var client = TestSocket.connect(proxy.node(2))) {
+        assertThat(startLogin(client, software).tryReadFrame()).isEmpty();
+      }
+      proxy.awaitDisconnect(DisconnectCause.REROUTED);
+      assertThat(proxy.log().connectionWarnings())
+          .singleElement()
+          .asString()
+          .contains("broker 2", "authentication error")
+          .doesNotContain("are lost");
+
+      try (var client = TestSocket.connect(proxy.node(2))) {
+        assertThat(startLogin(client, software).readFrame()).isEqualTo(LOGIN_RESPONSE);
+        client.write(KafkaFrames.heartbeat(3)).readFrame();
+      }
+      assertThat(otherReceived).containsExactly(ApiKeys.HEARTBEAT);
+    }
+  }
+
+  @ParameterizedTest
+  @NullSource
+  @ValueSource(strings = "apache-kafka-java")
+  void shouldCompleteLoginOfJavaOrUnidentifiedClientBeforeRerouting(@Nullable String software)
+      throws Exception {
+    try (var proxy = ProxyFixture.serving(bootstrap);
+        var client = TestSocket.connect(proxy.node(2))) {
+      assertThat(startLogin(client, software).readFrame()).isEqualTo(LOGIN_RESPONSE);
+      assertThat(client.write(KafkaFrames.heartbeat(3)).tryReadFrame()).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldCompleteLoginOnceRouteIsVerified(boolean filtered) throws Exception {
+    var selector = ApiSelector.NONE.withResponses(ApiKeys.SASL_AUTHENTICATE);
+    try (var proxy =
+            filtered
+                ? ProxyFixture.serving(bootstrap, new ScriptedFilter(selector))
+                : ProxyFixture.serving(bootstrap);
+        var client = TestSocket.connect(proxy.node(1))) {
+      var heartbeat = KafkaFrames.heartbeat(3);
+      startLogin(client, "librdkafka").write(heartbeat);
+
+      assertThat(client.readFrame()).isEqualTo(LOGIN_RESPONSE);
+      assertThat(client.readFrame()).isEqualTo(KafkaFrames.echoResponse(heartbeat));
+      assertThat(lookups).hasValue(1);
+    }
+  }
+
+  @Test
+  void shouldCompleteLoginWhenDrainStartsDuringRouteVerification() throws Exception {
+    lookupAllowed = new CompletableFuture<>();
+    try (var proxy = ProxyFixture.serving(bootstrap)) {
+      try (var client = TestSocket.connect(proxy.node(1))) {
+        startLogin(client, "librdkafka");
+        await().until(() -> lookups.get() == 1);
+        ProxyOperations.awaitResult(proxy.proxy().drain(ProxyFixture.NAME));
+        await().until(() -> proxy.onlyConnection().isClosing());
+        lookupAllowed.complete(true);
+
+        assertThat(client.readToEnd()).isEqualTo(LOGIN_RESPONSE);
+      }
+      assertThat(ProxyOperations.awaitDrainReport(proxy).totals().lostRequests()).isZero();
+    }
+  }
+
+  @Test
+  void shouldNotCompleteLoginIfRouteVerificationFails() throws Exception {
+    lookupAllowed = CompletableFuture.completedFuture(false);
+    try (var proxy = ProxyFixture.serving(bootstrap)) {
+      try (var client = TestSocket.connect(proxy.node(1))) {
+        assertThat(startLogin(client, "librdkafka").tryReadFrame()).isEmpty();
+      }
+      proxy.awaitDisconnect(DisconnectCause.UPSTREAM_UNREACHABLE);
     }
   }
 
@@ -262,6 +361,21 @@ class BrokerRoutingTest {
     }
   }
 
+  /** Sends all requests of a PLAIN login, and leaves the last response unread. */
+  private static TestSocket startLogin(TestSocket client, @Nullable String software)
+      throws IOException {
+    if (software != null) {
+      var versions =
+          new ApiVersionsRequestData()
+              .setClientSoftwareName(software)
+              .setClientSoftwareVersion("1");
+      client.write(KafkaFrames.request(ApiKeys.API_VERSIONS, 3, 0, versions)).readFrame();
+    }
+    var handshake = new SaslHandshakeRequestData().setMechanism("PLAIN");
+    client.write(KafkaFrames.request(ApiKeys.SASL_HANDSHAKE, 1, 0, handshake)).readFrame();
+    return client.write(LOGIN);
+  }
+
   private static void refreshMetadata(ProxyFixture proxy) throws IOException {
     try (var client = login(proxy.bootstrap())) {
       client.write(METADATA).readFrame();
@@ -280,13 +394,22 @@ class BrokerRoutingTest {
       var frame = next.get();
       var api = ApiKeys.forId(ByteBuffer.wrap(frame).getShort(Integer.BYTES));
       int correlationId = KafkaFrames.correlationIdOfRequest(frame);
+      short version = ByteBuffer.wrap(frame).getShort(Integer.BYTES + Short.BYTES);
       switch (api) {
         case API_VERSIONS ->
-            peer.write(KafkaFrames.response(api, 0, correlationId, new ApiVersionsResponseData()));
-        case SASL_AUTHENTICATE -> peer.write(KafkaFrames.echoResponse(frame));
-        case METADATA ->
             peer.write(
-                KafkaFrames.response(api, MetadataProbeCodec.VERSION, correlationId, metadata()));
+                KafkaFrames.response(api, version, correlationId, new ApiVersionsResponseData()));
+        case SASL_HANDSHAKE ->
+            peer.write(
+                KafkaFrames.response(api, version, correlationId, new SaslHandshakeResponseData()));
+        case SASL_AUTHENTICATE -> peer.write(LOGIN_RESPONSE);
+        case METADATA -> {
+          lookups.incrementAndGet();
+          if (!lookupAllowed.join()) {
+            return;
+          }
+          peer.write(KafkaFrames.response(api, version, correlationId, metadata()));
+        }
         case HEARTBEAT -> {
           received.add(api);
           peer.write(KafkaFrames.echoResponse(frame));

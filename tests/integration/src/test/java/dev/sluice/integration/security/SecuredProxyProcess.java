@@ -113,6 +113,10 @@ final class SecuredProxyProcess implements AutoCloseable {
     process.awaitOutput("serving");
   }
 
+  String output() {
+    return process.output();
+  }
+
   private SluiceProcess start() throws IOException {
     return SluiceProcess.start("proxy", "-c", directory.resolve("proxy.yaml").toString());
   }
