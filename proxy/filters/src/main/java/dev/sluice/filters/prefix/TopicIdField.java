@@ -169,6 +169,15 @@ record TopicIdField<T>(
     topics.forEach(topic -> action.accept(getId.apply(topic), name(topic)));
   }
 
+  boolean allMatch(BiPredicate<Uuid, String> condition) {
+    for (var topic : topics) {
+      if (!condition.test(getId.apply(topic), name(topic))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   /** Keeps only the matching topics and returns whether any was removed. */
   boolean retain(BiPredicate<Uuid, String> allowed) {
     return TenantPrefix.retain(topics, topic -> allowed.test(getId.apply(topic), name(topic)));

@@ -5,7 +5,9 @@ import dev.sluice.filter.Forward;
 import dev.sluice.filter.RequestFilterResult;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -52,18 +54,29 @@ final class TopicIdGuard {
     } else if (!fields.isEmpty()) {
       context.attach(new RequestedIds(originals, 0));
     }
-    var ids = new HashSet<Uuid>();
-    fields.forEach(field -> field.forEach((id, _) -> ids.add(id)));
-    ids.remove(Uuid.ZERO_UUID);
-    if (ids.isEmpty()) {
+    var unverified = new HashSet<Uuid>();
+    for (var field : fields) {
+      field.forEach(
+          (id, _) -> {
+            if (id.equals(Uuid.ZERO_UUID)) {
+              return;
+            }
+            if (ownership.isCached(id)) {
+              originals.put(id, id);
+            } else {
+              unverified.add(id);
+            }
+          });
+    }
+    if (unverified.isEmpty()) {
       return RequestFilterResult.forward(request);
     }
     return ownership
-        .findOwned(ids, context.upstream())
+        .findOwned(unverified, context.upstream())
         .thenApply(
             owned -> {
               var replacements = new HashMap<Uuid, Uuid>();
-              for (var id : ids) {
+              for (var id : unverified) {
                 var sentId = owned.contains(id) ? id : Uuid.randomUuid();
                 replacements.put(id, sentId);
                 originals.put(sentId, id);
@@ -87,6 +100,10 @@ final class TopicIdGuard {
     }
     Map<Uuid, Uuid> originals = requested == null ? Map.of() : requested.originals();
     var fields = TopicIdField.of(response);
+    // An owned ID is never a replacement, so there is nothing to remove or restore.
+    if (hasOnlyCachedIds(fields)) {
+      return CompletableFuture.completedFuture(response);
+    }
     var unverified = new HashSet<Uuid>();
     for (var field : fields) {
       field.forEach(
@@ -112,6 +129,15 @@ final class TopicIdGuard {
               }
               return removed ? maybeResetSession(response) : response;
             });
+  }
+
+  private boolean hasOnlyCachedIds(List<TopicIdField<?>> fields) {
+    for (var field : fields) {
+      if (!field.allMatch((id, name) -> name.isEmpty() && ownership.isCached(id))) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /**

@@ -33,6 +33,11 @@ final class TopicIdOwnership {
     this.prefix = prefix;
   }
 
+  /** Returns whether the tenant is known to own the ID, without querying the broker. */
+  boolean isCached(Uuid id) {
+    return cache.contains(id);
+  }
+
   /** Returns the IDs that the tenant owns, and queries the broker for those that are not cached. */
   CompletionStage<Set<Uuid>> findOwned(Set<Uuid> ids, FilterKafkaClient broker) {
     var owned = new HashSet<Uuid>();
