@@ -49,11 +49,23 @@ final class MemoryPool {
   }
 
   void enqueue(MemoryReservation reservation) {
+    if (tryGrantWithoutQueuing(reservation)) {
+      reservation.onGranted();
+      return;
+    }
     update(
         () ->
             waiters
                 .computeIfAbsent(reservation.budget(), _ -> new LinkedHashSet<>())
                 .add(reservation));
+  }
+
+  private synchronized boolean tryGrantWithoutQueuing(MemoryReservation reservation) {
+    if (shared || !waiters.isEmpty() || !fits(reservation)) {
+      return false;
+    }
+    setCharged(reservation, reservation.requestedBytes());
+    return true;
   }
 
   /** Grants a waiting reservation regardless of the capacity. */
