@@ -25,9 +25,12 @@ public record DecodedRequest(RequestHeaderData header, ApiMessage body, int elem
   /**
    * Decodes a request of a supported API version.
    *
+   * <p>Like a broker, this ignores trailing bytes, which librdkafka sends when it requests the
+   * metadata of all topics. {@link #encode} omits them, so nothing bypasses a filter. SASL requests
+   * must not have any, because they may be forwarded without being encoded again.
+   *
    * @param frame a complete length-prefixed frame; neither modified nor released
-   * @throws MalformedFrameException if the frame is invalid, exceeds the decoding limits or has
-   *     trailing bytes
+   * @throws MalformedFrameException if the frame is invalid or exceeds the decoding limits
    */
   public static DecodedRequest decode(ByteBuf frame) throws MalformedFrameException {
     var content = MessageCodec.stripLength(frame);
@@ -48,7 +51,7 @@ public record DecodedRequest(RequestHeaderData header, ApiMessage body, int elem
       throw MalformedFrameException.forRequest(
           key, version, "cannot parse " + content.readableBytes() + " bytes", e);
     }
-    if (remaining > 0) {
+    if (remaining > 0 && ApiRegistry.isAuthentication(key)) {
       throw MalformedFrameException.forRequest(key, version, remaining + " trailing bytes", null);
     }
     return new DecodedRequest(header, body, MAX_ELEMENTS - in.elementsLeft());

@@ -255,11 +255,11 @@ class InlineFilterTest {
   @Test
   void shouldNotForwardUnparseableRequest() throws Exception {
     var valid = request(1, 1, 0, 10);
-    var trailing = Arrays.copyOf(valid, valid.length + 1);
-    ByteBuffer.wrap(trailing).putInt(trailing.length - Integer.BYTES);
+    var truncated = Arrays.copyOf(valid, valid.length - 1);
+    ByteBuffer.wrap(truncated).putInt(truncated.length - Integer.BYTES);
     try (var broker = new StubBroker(this::serve);
         var proxy = ProxyFixture.serving(broker, appending(1));
-        var client = proxy.connect().write(trailing)) {
+        var client = proxy.connect().write(truncated)) {
       assertThat(client.tryReadFrame()).isEmpty();
       client.disconnect();
 
