@@ -7,6 +7,7 @@ import dev.sluice.lifecycle.quiesce.CommitHistory;
 import dev.sluice.lifecycle.quiesce.ConnectionDrainKey;
 import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.protocol.RemovedApiVersion;
+import dev.sluice.protocol.RequestHeaderParser;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.SocketChannel;
 import java.net.InetSocketAddress;
@@ -15,6 +16,7 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,11 +25,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClientInfo {
 
-  private static final String JAVA_CLIENT = "apache-kafka-java";
-  private static final List<String> HONORS_THROTTLE = List.of(JAVA_CLIENT, "kgo", "sarama");
+  private static final List<String> HONORS_THROTTLE = List.of("apache-kafka-java", "kgo", "sarama");
 
   /** Parts of the software names of librdkafka and its bindings. */
   private static final List<String> LIBRDKAFKA = List.of("rdkafka", "confluent-kafka");
+
+  /** The Java client reserves the correlation IDs from here on for its SASL login. */
+  private static final int JAVA_MIN_SASL_CORRELATION_ID = Integer.MAX_VALUE - 7;
+
+  /** KafkaJS starts a connection with this version of ApiVersions, or with SaslHandshake v1. */
+  private static final short KAFKAJS_API_VERSIONS_VERSION = 2;
 
   private volatile String clientId = "";
   private volatile ClientIdentity identity = ClientIdentity.ANONYMOUS;
@@ -36,6 +43,7 @@ final class ClientInfo {
   private volatile boolean shareConsumer;
   private boolean authenticated;
   private boolean librdkafka;
+  private boolean needsReroutingBeforeLogin;
   private boolean acksZeroProducer;
   private boolean fetches;
   private CommitHistory commits = CommitHistory.EMPTY;
@@ -50,10 +58,18 @@ final class ClientInfo {
   }
 
   /** Records the client ID and the capabilities that follow from the client's first request. */
-  void onFirstRequest(String clientId, @Nullable String softwareName) {
+  void onFirstRequest(RequestHeaderParser header, String clientId, @Nullable String softwareName) {
     this.clientId = clientId;
     this.librdkafka = softwareName != null && LIBRDKAFKA.stream().anyMatch(softwareName::contains);
     this.throttleSupport = throttleSupport(softwareName);
+    this.needsReroutingBeforeLogin =
+        header.correlationId() < JAVA_MIN_SASL_CORRELATION_ID && !mayBeKafkaJs(header);
+  }
+
+  private static boolean mayBeKafkaJs(RequestHeaderParser firstRequest) {
+    return firstRequest.apiKey() == ApiKeys.API_VERSIONS.id
+        ? firstRequest.apiVersion() == KAFKAJS_API_VERSIONS_VERSION
+        : !firstRequest.isLegacySaslHandshake();
   }
 
   boolean isLibrdkafka() {
@@ -64,11 +80,11 @@ final class ClientInfo {
    * Returns whether a connection to the wrong broker should be closed before the SASL login
    * completes, because the client may send records right after it.
    *
-   * <p>The Java client sends ApiVersions first. Clients without a software name (KIP-511) include
-   * KafkaJS, which treats a disconnect during the login as a fatal authentication error.
+   * <p>The exceptions are the Java client, which sends ApiVersions before any records, and KafkaJS,
+   * which treats a disconnect during the login as a fatal authentication error.
    */
   boolean needsReroutingBeforeLogin() {
-    return identity.softwareName().filter(name -> !name.equals(JAVA_CLIENT)).isPresent();
+    return needsReroutingBeforeLogin;
   }
 
   /** Returns the client ID, or an empty string if there is none. */

@@ -193,6 +193,7 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
     if (!clientIdentified) {
       clientIdentified = true;
       clientInfo.onFirstRequest(
+          headerParser,
           ClientIdentityParser.clientId(in, index, in.writerIndex()),
           needsLocalResponse()
               ? null

@@ -44,18 +44,33 @@ import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.NullSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Routing to brokers that return metadata only to authenticated clients. */
 class BrokerRoutingTest {
+
+  /** The ApiVersions request that a client sends before its login, or version -1 for none. */
+  enum ClientType {
+    LIBRDKAFKA(3, 1),
+    AIOKAFKA(0, 1),
+    JAVA(0, Integer.MAX_VALUE - 7),
+    KAFKAJS(2, 0),
+    KAFKAJS_RECONNECTING(-1, 0);
+
+    final int apiVersionsVersion;
+    final int correlationId;
+
+    ClientType(int apiVersionsVersion, int correlationId) {
+      this.apiVersionsVersion = apiVersionsVersion;
+      this.correlationId = correlationId;
+    }
+  }
 
   private static final byte[] LOGIN =
       KafkaFrames.request(ApiKeys.SASL_AUTHENTICATE, 2, 1, new SaslAuthenticateRequestData());
@@ -127,11 +142,11 @@ class BrokerRoutingTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"librdkafka", "confluent-kafka-python", "kgo", "sarama"})
-  void shouldCloseMisroutedConnectionBeforeLoginCompletes(String software) throws Exception {
+  @EnumSource(names = {"LIBRDKAFKA", "AIOKAFKA"})
+  void shouldCloseMisroutedConnectionBeforeLoginCompletes(ClientType type) throws Exception {
     try (var proxy = ProxyFixture.serving(bootstrap)) {
       try (var client = TestSocket.connect(proxy.node(2))) {
-        assertThat(startLogin(client, software).tryReadFrame()).isEmpty();
+        assertThat(startLogin(client, type).tryReadFrame()).isEmpty();
       }
       proxy.awaitDisconnect(DisconnectCause.REROUTED);
       assertThat(proxy.log().connectionWarnings())
@@ -141,7 +156,7 @@ class BrokerRoutingTest {
           .doesNotContain("are lost");
 
       try (var client = TestSocket.connect(proxy.node(2))) {
-        assertThat(startLogin(client, software).readFrame()).isEqualTo(LOGIN_RESPONSE);
+        assertThat(startLogin(client, type).readFrame()).isEqualTo(LOGIN_RESPONSE);
         client.write(KafkaFrames.heartbeat(3)).readFrame();
       }
       assertThat(otherReceived).containsExactly(ApiKeys.HEARTBEAT);
@@ -149,13 +164,11 @@ class BrokerRoutingTest {
   }
 
   @ParameterizedTest
-  @NullSource
-  @ValueSource(strings = "apache-kafka-java")
-  void shouldCompleteLoginOfJavaOrUnidentifiedClientBeforeRerouting(@Nullable String software)
-      throws Exception {
+  @EnumSource(names = {"JAVA", "KAFKAJS", "KAFKAJS_RECONNECTING"})
+  void shouldCompleteLoginOfJavaAndKafkaJsBeforeRerouting(ClientType type) throws Exception {
     try (var proxy = ProxyFixture.serving(bootstrap);
         var client = TestSocket.connect(proxy.node(2))) {
-      assertThat(startLogin(client, software).readFrame()).isEqualTo(LOGIN_RESPONSE);
+      assertThat(startLogin(client, type).readFrame()).isEqualTo(LOGIN_RESPONSE);
       assertThat(client.write(KafkaFrames.heartbeat(3)).tryReadFrame()).isEmpty();
     }
   }
@@ -170,7 +183,7 @@ class BrokerRoutingTest {
                 : ProxyFixture.serving(bootstrap);
         var client = TestSocket.connect(proxy.node(1))) {
       var heartbeat = KafkaFrames.heartbeat(3);
-      startLogin(client, "librdkafka").write(heartbeat);
+      startLogin(client, ClientType.LIBRDKAFKA).write(heartbeat);
 
       assertThat(client.readFrame()).isEqualTo(LOGIN_RESPONSE);
       assertThat(client.readFrame()).isEqualTo(KafkaFrames.echoResponse(heartbeat));
@@ -183,7 +196,7 @@ class BrokerRoutingTest {
     lookupAllowed = new CompletableFuture<>();
     try (var proxy = ProxyFixture.serving(bootstrap)) {
       try (var client = TestSocket.connect(proxy.node(1))) {
-        startLogin(client, "librdkafka");
+        startLogin(client, ClientType.LIBRDKAFKA);
         await().until(() -> lookups.get() == 1);
         ProxyOperations.awaitResult(proxy.proxy().drain(ProxyFixture.NAME));
         await().until(() -> proxy.onlyConnection().isClosing());
@@ -196,11 +209,24 @@ class BrokerRoutingTest {
   }
 
   @Test
+  void shouldCloseMisroutedConnectionBeforeLegacyLoginCompletes() throws Exception {
+    try (var proxy = ProxyFixture.serving(bootstrap)) {
+      try (var client = TestSocket.connect(proxy.node(2))) {
+        var handshake = new SaslHandshakeRequestData().setMechanism("PLAIN");
+        client.write(KafkaFrames.request(ApiKeys.SASL_HANDSHAKE, 0, 0, handshake)).readFrame();
+        byte[] token = {0, 0, 0, 4, 0, 'u', 0, 'p'};
+        assertThat(client.write(token).tryReadFrame()).isEmpty();
+      }
+      proxy.awaitDisconnect(DisconnectCause.REROUTED);
+    }
+  }
+
+  @Test
   void shouldNotCompleteLoginIfRouteVerificationFails() throws Exception {
     lookupAllowed = CompletableFuture.completedFuture(false);
     try (var proxy = ProxyFixture.serving(bootstrap)) {
       try (var client = TestSocket.connect(proxy.node(1))) {
-        assertThat(startLogin(client, "librdkafka").tryReadFrame()).isEmpty();
+        assertThat(startLogin(client, ClientType.LIBRDKAFKA).tryReadFrame()).isEmpty();
       }
       proxy.awaitDisconnect(DisconnectCause.UPSTREAM_UNREACHABLE);
     }
@@ -362,14 +388,16 @@ class BrokerRoutingTest {
   }
 
   /** Sends all requests of a PLAIN login, and leaves the last response unread. */
-  private static TestSocket startLogin(TestSocket client, @Nullable String software)
-      throws IOException {
-    if (software != null) {
-      var versions =
-          new ApiVersionsRequestData()
-              .setClientSoftwareName(software)
-              .setClientSoftwareVersion("1");
-      client.write(KafkaFrames.request(ApiKeys.API_VERSIONS, 3, 0, versions)).readFrame();
+  private static TestSocket startLogin(TestSocket client, ClientType type) throws IOException {
+    if (type.apiVersionsVersion >= 0) {
+      client
+          .write(
+              KafkaFrames.request(
+                  ApiKeys.API_VERSIONS,
+                  type.apiVersionsVersion,
+                  type.correlationId,
+                  new ApiVersionsRequestData()))
+          .readFrame();
     }
     var handshake = new SaslHandshakeRequestData().setMechanism("PLAIN");
     client.write(KafkaFrames.request(ApiKeys.SASL_HANDSHAKE, 1, 0, handshake)).readFrame();
@@ -402,7 +430,10 @@ class BrokerRoutingTest {
         case SASL_HANDSHAKE ->
             peer.write(
                 KafkaFrames.response(api, version, correlationId, new SaslHandshakeResponseData()));
-        case SASL_AUTHENTICATE -> peer.write(LOGIN_RESPONSE);
+        case SASL_AUTHENTICATE ->
+            peer.write(
+                KafkaFrames.response(
+                    api, version, correlationId, new SaslAuthenticateResponseData()));
         case METADATA -> {
           lookups.incrementAndGet();
           if (!lookupAllowed.join()) {
