@@ -328,7 +328,8 @@ class TrustReloadTest {
   @Test
   void shouldTellClientThatItsCertificateIsNotTrusted() throws Exception {
     try (var _ = start(cluster(trusting(withCrls(alice))));
-        var client = connect(alice)) {
+        var plain = new WriteErrorIgnoringSocket(address);
+        var client = new TestSocket(wrap(plain, tls.sslContext(alice), "TLSv1.3"))) {
       assertThatThrownBy(client::readFrame)
           .hasMessageFindingMatch("bad_certificate|certificate_unknown");
     }
@@ -431,6 +432,31 @@ class TrustReloadTest {
     assertThatThrownBy(() -> client.write(request).readFrame())
         .isInstanceOf(IOException.class)
         .isNotInstanceOf(SocketTimeoutException.class);
+  }
+
+  /**
+   * Lets a client read an alert that arrives while it is still writing its handshake. {@link
+   * SSLSocket} writes each handshake message separately, and would report only the broken pipe.
+   */
+  private static final class WriteErrorIgnoringSocket extends Socket {
+
+    WriteErrorIgnoringSocket(Endpoint endpoint) throws IOException {
+      super(endpoint.host(), endpoint.port());
+    }
+
+    @Override
+    public OutputStream getOutputStream() throws IOException {
+      return new FilterOutputStream(super.getOutputStream()) {
+        @Override
+        public void write(byte[] bytes, int offset, int length) {
+          try {
+            out.write(bytes, offset, length);
+          } catch (IOException _) {
+            // The next read reports why the proxy closed the connection.
+          }
+        }
+      };
+    }
   }
 
   /** Holds back everything that a client sends after its ClientHello. */
