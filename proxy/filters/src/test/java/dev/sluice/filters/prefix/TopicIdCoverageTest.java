@@ -18,6 +18,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
@@ -125,6 +129,26 @@ class TopicIdCoverageTest {
     }
     assertThat(awaitForwarded(sendWithoutBroker(OWN))).isEqualTo(byId(OWN));
     assertThat(sendWithoutBroker(MISSING)).isCompletedExceptionally();
+  }
+
+  @Test
+  void shouldHideForeignIdBetweenCachedIds() {
+    awaitForwarded(
+        filter.onRequest(newContext(ApiKeys.METADATA, 12, TopicIdCoverageTest::lookUp), byId(OWN)));
+    var request = new FetchRequestData();
+    var response = new FetchResponseData();
+    for (var id : List.of(OWN, FOREIGN, OWN)) {
+      request.topics().add(new FetchTopic().setTopicId(id));
+      response.responses().add(new FetchableTopicResponse().setTopicId(id));
+    }
+    var context = newContext(ApiKeys.FETCH, 13, TopicIdCoverageTest::lookUp);
+
+    var sent = (FetchRequestData) awaitForwarded(filter.onRequest(context, request));
+    var returned = (FetchResponseData) awaitForwarded(filter.onResponse(context, response));
+
+    assertThat(sent.topics()).map(FetchTopic::topicId).contains(OWN).doesNotContain(FOREIGN);
+    assertThat(returned.responses()).isEmpty();
+    assertThat(returned.errorCode()).isEqualTo(Errors.FETCH_SESSION_ID_NOT_FOUND.code());
   }
 
   @Test
