@@ -133,6 +133,7 @@ class TopicIdCoverageTest {
 
   @Test
   void shouldHideForeignIdBetweenCachedIds() {
+    // Cache the owned ID first, because the filter skips its checks if all IDs are cached.
     awaitForwarded(
         filter.onRequest(newContext(ApiKeys.METADATA, 12, TopicIdCoverageTest::lookUp), byId(OWN)));
     var request = new FetchRequestData();
