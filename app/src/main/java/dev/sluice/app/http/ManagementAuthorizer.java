@@ -57,6 +57,8 @@ public final class ManagementAuthorizer {
       LOG.atInfo()
           .addKeyValue("method", ctx.method().name())
           .addKeyValue("path", ctx.path())
+          // Operations without a dry run reject this parameter, so it cannot hide a real change.
+          .addKeyValue("dryRun", "true".equals(ctx.queryParam("dryRun")))
           .addKeyValue("remoteAddress", ctx.ip())
           .log("Authorized management request");
     }

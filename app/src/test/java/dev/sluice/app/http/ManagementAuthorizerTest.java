@@ -197,16 +197,21 @@ class ManagementAuthorizerTest {
   }
 
   @Test
-  void shouldLogChangesWithRemoteAddress() throws Exception {
+  void shouldLogChangesWithRemoteAddressAndDryRunFlag() throws Exception {
     var logger = (Logger) LoggerFactory.getLogger(ManagementAuthorizer.class);
     var appender = new ListAppender<ILoggingEvent>();
     appender.start();
     logger.addAppender(appender);
     try {
+      assertThat(status("POST", CLUSTERS + "/orders/drain?dryRun=true", TOKEN)).isEqualTo(200);
       assertThat(status("POST", CLUSTERS + "/orders/drain", TOKEN)).isEqualTo(200);
     } finally {
       logger.detachAppender(appender);
     }
+    assertThat(appender.list)
+        .extracting(event -> String.valueOf(event.getKeyValuePairs()))
+        .anyMatch(fields -> fields.contains("/orders/drain\", dryRun=\"true"))
+        .anyMatch(fields -> fields.contains("/orders/drain\", dryRun=\"false"));
     assertThat(appender.list)
         .anySatisfy(
             event ->
