@@ -130,7 +130,7 @@ function renderChanges(reload) {
         ]),
       ),
     reload.sections?.length > 0 &&
-      element("p", { class: "failure" }, `These changes require a proxy restart: ${reload.sections.join(", ")}.`),
+      element("p", { class: "failure" }, `These changes require a process restart: ${reload.sections.join(", ")}.`),
     changed.length > 0 &&
       table(
         "changes by virtual cluster",

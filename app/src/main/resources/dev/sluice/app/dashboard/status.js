@@ -31,7 +31,7 @@ export function describeClosedConnections(count, outcomes, notForwarded, unanswe
     .map(([outcome, each]) => `${formatCount(each)} ${CONNECTION_OUTCOME_LABELS[outcome] ?? formatCode(outcome)}`);
   return [
     `${pluralize(count, "connection")}${parts.length > 0 ? `: ${parts.join(", ")}` : ""}.`,
-    notForwarded > 0 && `Kafka did not receive ${pluralize(notForwarded, "request")}, so resending causes no duplicates.`,
+    notForwarded > 0 && `Kafka did not receive ${pluralize(notForwarded, "request")}, so a retry causes no duplicates, but it can reorder the records of a non-idempotent producer.`,
     unanswered > 0 && `Clients got no response to ${pluralize(unanswered, "request")} that Kafka may have processed.`,
   ]
     .filter(Boolean)

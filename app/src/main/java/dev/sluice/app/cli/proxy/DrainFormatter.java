@@ -71,7 +71,8 @@ final class DrainFormatter {
           "  closed_unread: Sluice stopped reading, usually because the client ignores throttling; the client resends any later requests.");
     }
     if (!report.totals().notForwarded().isEmpty()) {
-      lines.add("  not forwarded: never sent to Kafka, so resending them causes no duplicates.");
+      lines.add(
+          "  not forwarded: never sent to Kafka, so a retry causes no duplicates, but it can reorder the records of a non-idempotent producer.");
     }
     if (!report.totals().unanswered().isEmpty()) {
       lines.add("  unanswered: the client got no response, but Kafka may have processed them.");

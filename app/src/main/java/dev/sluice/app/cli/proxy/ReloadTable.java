@@ -70,7 +70,7 @@ public final class ReloadTable {
     result.formatIssues().forEach(issue -> lines.add("  " + issue));
     result
         .sections()
-        .forEach(section -> lines.add("  Changing " + section + " requires a proxy restart."));
+        .forEach(section -> lines.add("  Changing " + section + " requires a process restart."));
     if (result.virtualClusters() != null) {
       result.virtualClusters().stream()
           .filter(ReloadTable::hasFailed)

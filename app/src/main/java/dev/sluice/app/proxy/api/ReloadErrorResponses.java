@@ -49,7 +49,7 @@ final class ReloadErrorResponses {
       case Disposition.RestartRequired(var sections) ->
           "Changing "
               + String.join(", ", sections)
-              + " requires a proxy restart. No changes were made.";
+              + " requires a process restart. No changes were made.";
       case Disposition.Completed(var report, _) ->
           switch (report.outcome()) {
             case SUPERSEDED -> "The reload was superseded by a newer one before it started.";

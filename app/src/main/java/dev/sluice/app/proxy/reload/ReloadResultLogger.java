@@ -47,7 +47,7 @@ final class ReloadResultLogger {
               result,
               "Reload rejected: changing "
                   + String.join(", ", sections)
-                  + " requires a proxy restart");
+                  + " requires a process restart");
     }
   }
 

@@ -109,7 +109,7 @@ class ClusterCommandsTest {
             "  3 connections in 0.3s: 2 closed_unread, 1 forced",
             "  requests: completed early 4, rejected 0, not forwarded 1 (1 PRODUCE), unanswered 2 (2 FETCH)",
             "  closed_unread: Sluice stopped reading, usually because the client ignores throttling; the client resends any later requests.",
-            "  not forwarded: never sent to Kafka, so resending them causes no duplicates.",
+            "  not forwarded: never sent to Kafka, so a retry causes no duplicates, but it can reorder the records of a non-idempotent producer.",
             "  unanswered: the client got no response, but Kafka may have processed them.");
     assertThat(responses).isEmpty();
   }
@@ -216,7 +216,7 @@ class ClusterCommandsTest {
       textBlock =
           """
           invalid | "issues":[{"severity":"error","path":"a","message":"unknown key"}] | unknown key
-          restart_required | "sections":["network"] | Changing network requires a proxy restart.
+          restart_required | "sections":["network"] | Changing network requires a process restart.
           failed | "virtualClusters":[{"name":"a","succeeded":false,"message":"No port."}] | a: No port.
           """)
   void shouldShowFailedReloadInStatus(String outcome, String fields, String cause) {
