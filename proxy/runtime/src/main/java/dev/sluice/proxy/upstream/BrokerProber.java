@@ -1,5 +1,6 @@
 package dev.sluice.proxy.upstream;
 
+import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.net.HostResolver;
@@ -15,6 +16,7 @@ import io.netty.util.concurrent.Promise;
 import io.netty.util.concurrent.PromiseNotifier;
 import java.net.ConnectException;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -45,6 +47,7 @@ final class BrokerProber {
   private static final long FALLBACK_DELAY_MS = 1_000;
 
   private final BrokerConnector connector;
+  private final Duration connectTimeout;
   private final EventLoop probeLoop;
   private final List<Server> bootstrapServers;
   private final BrokerAddressCache brokers;
@@ -55,6 +58,7 @@ final class BrokerProber {
   BrokerProber(BrokerAddressCache brokers, BrokerConnector connector, ProxyContext network) {
     this.brokers = brokers;
     this.connector = connector;
+    this.connectTimeout = network.config().connectTimeout();
     this.probeLoop = network.workerGroup().next();
     this.bootstrapServers =
         brokers.bootstrapServers().stream().distinct().map(Server::new).toList();
@@ -205,8 +209,7 @@ final class BrokerProber {
 
   private Future<Responder> probeAddress(Endpoint endpoint, InetAddress address) {
     Promise<Responder> result = probeLoop.newPromise();
-    connector
-        .open(endpoint, address, probeLoop)
+    openProbeConnection(endpoint, address)
         .addListener(
             (Future<Channel> attempt) -> {
               if (!attempt.isSuccess()) {
@@ -225,6 +228,36 @@ final class BrokerProber {
                           result.setFailure(explain(response.cause()));
                         }
                       });
+            });
+    return result;
+  }
+
+  /**
+   * Applies the connect timeout to the TLS handshake too. The handshake timeout is long enough for
+   * a reconnect storm, so it would delay the detection of a hung broker.
+   */
+  private Future<Channel> openProbeConnection(Endpoint endpoint, InetAddress address) {
+    if (!connector.usesTls()) {
+      return connector.open(endpoint, address, probeLoop);
+    }
+    Promise<Channel> result = probeLoop.newPromise();
+    var message =
+        "no TLS connection within connectTimeout of " + DurationFormat.format(connectTimeout);
+    var timer =
+        probeLoop.schedule(
+            () -> result.tryFailure(new ConnectException(message)),
+            connectTimeout.toMillis(),
+            TimeUnit.MILLISECONDS);
+    connector
+        .open(endpoint, address, probeLoop)
+        .addListener(
+            (Future<Channel> attempt) -> {
+              timer.cancel(false);
+              if (!attempt.isSuccess()) {
+                result.tryFailure(attempt.cause());
+              } else if (!result.trySuccess(attempt.getNow())) {
+                attempt.getNow().close();
+              }
             });
     return result;
   }

@@ -107,6 +107,30 @@ class UpstreamHealthMonitorTest {
   }
 
   @Test
+  @Tag("tls")
+  void shouldReportHungTlsBrokerAfterConnectTimeout(@TempDir Path directory) throws Exception {
+    // The kernel completes the TCP handshake, but nothing answers the ClientHello.
+    try (var hung = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+      var config =
+          withUpstream(
+              ProxyFixture.clusterConfig(
+                  ProxyFixture.NAME, refusing, FreePorts.allocateRange(ProxyFixture.NODES + 1)),
+              List.of(new Endpoint("127.0.0.1", hung.getLocalPort())),
+              Optional.of(new ProxyTlsFixture(directory).clientConfig()));
+      try (var proxy =
+          ProxyFixture.start(
+              TestLimits.connectTimeout(200).network(),
+              VirtualClusterFailurePolicy.DEFAULT,
+              List.of(config))) {
+        proxy.awaitState(ProxyFixture.NAME, Serving.class);
+        awaitBrokers(proxy, "bootstrap down");
+        assertThat(errors(proxy))
+            .containsExactly("no TLS connection within connectTimeout of 200ms");
+      }
+    }
+  }
+
+  @Test
   void shouldLearnBrokersOfSaslClusterFromClient() throws Exception {
     try (var broker =
             new StubBroker(
