@@ -12,7 +12,8 @@ import java.time.Duration;
  *     if the target cluster requires SASL, without authenticating
  * @param partialFrameTimeout how long a partial frame may make no progress; also limits the wait
  *     for a response after the client's EOF
- * @param connectTimeout the timeout for connecting to one upstream address
+ * @param connectTimeout the timeout for connecting to one upstream address; for a health check,
+ *     this includes the TLS handshake
  * @param tlsHandshakeTimeout the timeout for a TLS handshake with a client or broker
  * @param logRateLimitInterval the minimum time between log messages about closed or rejected
  *     connections, per virtual cluster and cause
@@ -36,7 +37,14 @@ public record NetworkConfig(
   public static final Duration DEFAULT_PARTIAL_FRAME_TIMEOUT = Duration.ofMinutes(1);
 
   public static final Duration DEFAULT_CONNECT_TIMEOUT = Duration.ofSeconds(10);
-  public static final Duration DEFAULT_TLS_HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
+
+  /**
+   * The default {@code socket.connection.setup.timeout.max.ms} of Kafka clients (KIP-601). The
+   * handshakes of a reconnect storm share the CPU and finish at about the same time, so a shorter
+   * timeout can fail all of them.
+   */
+  public static final Duration DEFAULT_TLS_HANDSHAKE_TIMEOUT = Duration.ofSeconds(30);
+
   public static final Duration DEFAULT_LOG_RATE_LIMIT_INTERVAL = Duration.ofSeconds(10);
 
   /** The default settings. */

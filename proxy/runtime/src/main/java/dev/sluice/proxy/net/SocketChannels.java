@@ -95,7 +95,7 @@ public final class SocketChannels {
       case SslHandshakeTimeoutException _ ->
           "the TLS "
               + failure.getMessage()
-              + "; if the peer or the proxy is overloaded, increase network.proxy.tlsHandshakeTimeout";
+              + "; if the peer or the proxy is overloaded, increase network.proxy.tlsHandshakeTimeout and restart the process";
       default -> "the TLS handshake failed: " + handshakeFailureReason(failure);
     };
   }

@@ -54,6 +54,7 @@ import java.util.stream.IntStream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
+import org.apache.kafka.clients.CommonClientConfigs;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -264,6 +265,12 @@ class ProxyTlsTest {
           .contains("non-TLS data instead of a TLS handshake")
           .doesNotContain("612d636c69656e74"); // The client ID in Netty's hex dump.
     }
+  }
+
+  @Test
+  void shouldWaitForHandshakeAsLongAsKafkaClientsByDefault() {
+    assertThat(NetworkConfig.DEFAULT.tlsHandshakeTimeout().toMillis())
+        .isGreaterThanOrEqualTo(CommonClientConfigs.DEFAULT_SOCKET_CONNECTION_SETUP_TIMEOUT_MAX_MS);
   }
 
   @Test
