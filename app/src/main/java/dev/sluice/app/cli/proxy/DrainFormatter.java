@@ -68,7 +68,7 @@ final class DrainFormatter {
     }
     if (report.totals().outcomes().containsKey("closed_unread")) {
       lines.add(
-          "  closed_unread: Sluice stopped reading, usually because the client ignores throttling; the client resends any later requests.");
+          "  closed_unread: Sluice stopped reading, usually because the client ignores throttling; the client must retry requests that got no response.");
     }
     if (!report.totals().notForwarded().isEmpty()) {
       lines.add(

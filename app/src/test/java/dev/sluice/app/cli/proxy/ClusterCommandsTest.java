@@ -108,7 +108,7 @@ class ClusterCommandsTest {
             "orders is stopped: Completed.",
             "  3 connections in 0.3s: 2 closed_unread, 1 forced",
             "  requests: completed early 4, rejected 0, not forwarded 1 (1 PRODUCE), unanswered 2 (2 FETCH)",
-            "  closed_unread: Sluice stopped reading, usually because the client ignores throttling; the client resends any later requests.",
+            "  closed_unread: Sluice stopped reading, usually because the client ignores throttling; the client must retry requests that got no response.",
             "  not forwarded: never sent to Kafka, so a retry causes no duplicates, but it can reorder the records of a non-idempotent producer.",
             "  unanswered: the client got no response, but Kafka may have processed them.");
     assertThat(responses).isEmpty();
