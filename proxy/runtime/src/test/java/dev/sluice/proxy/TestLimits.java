@@ -49,7 +49,7 @@ public final class TestLimits {
         .withLimits(new LimitsConfig(maxFrameSize, maxConnections, maxInFlightRequests));
   }
 
-  private static NetworkConfig network(Map<LimitType, Duration> timeouts) {
+  public static NetworkConfig network(Map<LimitType, Duration> timeouts) {
     return network(timeouts, NetworkConfig.DEFAULT_SHUTDOWN_TIMEOUT, NO_LOG_RATE_LIMIT);
   }
 

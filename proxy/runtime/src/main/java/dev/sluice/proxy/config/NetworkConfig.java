@@ -9,7 +9,7 @@ import java.time.Duration;
  * @param shutdownTimeout the maximum duration of a graceful shutdown
  * @param idleTimeout how long a connection may be inactive
  * @param authenticationTimeout how long a connection may stay open without completing a request or,
- *     if the target cluster requires SASL, without authenticating
+ *     if the target cluster requires SASL, without authenticating; starts after the TLS handshake
  * @param partialFrameTimeout how long a partial frame may make no progress; also limits the wait
  *     for a response after the client's EOF
  * @param connectTimeout the timeout for connecting to one upstream address; for a health check,

@@ -186,11 +186,13 @@ public final class ClientConnection {
     BackpressureHandler.install(channel, state, memory::unwrittenBytes);
     var sslHandler = SocketChannels.sslHandler(channel);
     if (sslHandler != null) {
+      timeouts.onTlsHandshakeStarted(context.network().config().tlsHandshakeTimeout());
       sslHandler
           .handshakeFuture()
           .addListener(
               handshake -> {
                 if (handshake.isSuccess()) {
+                  timeouts.onTlsHandshakeCompleted();
                   closeIfUntrusted();
                 }
               });

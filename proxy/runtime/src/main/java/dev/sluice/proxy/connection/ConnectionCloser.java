@@ -411,7 +411,8 @@ final class ConnectionCloser {
         close(
             DisconnectCause.UNAUTHENTICATED,
             "the client did not authenticate within authenticationTimeout of "
-                + DurationFormat.format(networkConfig.authenticationTimeout()));
+                + DurationFormat.format(networkConfig.authenticationTimeout())
+                + "; check its security.protocol, and whether the broker or the proxy is overloaded");
       }
       case NEVER_SERVED -> {
         state.metrics().recordLimitReached(LimitType.AUTHENTICATION_TIMEOUT);

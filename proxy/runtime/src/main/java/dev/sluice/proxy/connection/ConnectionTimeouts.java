@@ -14,11 +14,24 @@ final class ConnectionTimeouts {
   private final ConnectionState state;
   private final PartialFrameTracker requestProgress = new PartialFrameTracker();
   private final PartialFrameTracker responseProgress = new PartialFrameTracker();
-  private final long openedNanos = System.nanoTime();
-  private volatile long lastActivityNanos = openedNanos;
+  private volatile long lastActivityNanos = System.nanoTime();
+
+  /**
+   * When the authentication timeout starts. During a TLS handshake, this is the handshake's
+   * deadline.
+   */
+  private volatile long authenticationStartNanos = lastActivityNanos;
 
   ConnectionTimeouts(ConnectionState state) {
     this.state = state;
+  }
+
+  void onTlsHandshakeStarted(Duration handshakeTimeout) {
+    authenticationStartNanos = System.nanoTime() + handshakeTimeout.toNanos();
+  }
+
+  void onTlsHandshakeCompleted() {
+    authenticationStartNanos = System.nanoTime();
   }
 
   void recordActivity() {
@@ -69,14 +82,14 @@ final class ConnectionTimeouts {
 
   IdleStatus idleStatus(long nowNanos, NetworkConfig networkConfig, boolean awaitingResponse) {
     if (!state.isAuthenticated()
-        && nowNanos - openedNanos > networkConfig.authenticationTimeout().toNanos()
+        && nowNanos - authenticationStartNanos > networkConfig.authenticationTimeout().toNanos()
         && !state.context().upstream().allowsAnonymousClients()) {
       return IdleStatus.UNAUTHENTICATED;
     }
     return IdleStatus.of(
         state.wasServed(),
         awaitingResponse,
-        nowNanos - openedNanos,
+        nowNanos - authenticationStartNanos,
         nowNanos - lastActivityNanos,
         networkConfig);
   }

@@ -47,6 +47,7 @@ import java.security.cert.Certificate;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -278,7 +279,9 @@ class ProxyTlsTest {
     try (var broker = StubBroker.echo();
         var proxy =
             startWithGatewayTls(
-                broker, tls.serverConfig(firstCertificate), Duration.ofMillis(300));
+                broker,
+                tls.serverConfig(firstCertificate),
+                TestLimits.handshakeTimeout(Duration.ofMillis(300)));
         var client = proxy.connect()) {
       client.write(new byte[] {22, 3, 1, 2, 0, 1}); // The beginning of a ClientHello.
       awaitClose(client);
@@ -289,6 +292,31 @@ class ProxyTlsTest {
           .singleElement()
           .asString()
           .contains("300ms", "network.proxy.tlsHandshakeTimeout");
+    }
+  }
+
+  @Test
+  void shouldStartAuthenticationTimeoutAfterHandshake() throws Exception {
+    var network =
+        TestLimits.network(
+            Map.of(
+                LimitType.TLS_HANDSHAKE_TIMEOUT, Duration.ofHours(1),
+                LimitType.AUTHENTICATION_TIMEOUT, Duration.ofMillis(200)));
+    try (var broker = StubBroker.echo();
+        var proxy = startWithGatewayTls(broker, tls.serverConfig(firstCertificate), network);
+        var slow = new Socket(proxy.bootstrap().host(), proxy.bootstrap().port())) {
+      // A later client times out, which shows that the slow one is older than the timeout.
+      try (var silent = tls.connect(proxy.bootstrap())) {
+        silent.startHandshake();
+        awaitClose(new TestSocket(silent));
+      }
+      assertThat(proxy.limitReachedCount(LimitType.AUTHENTICATION_TIMEOUT)).isEqualTo(1);
+
+      try (var secured = tls.wrap(slow, proxy.bootstrap(), null)) {
+        secured.startHandshake();
+        awaitClose(new TestSocket(secured));
+      }
+      assertThat(proxy.limitReachedCount(LimitType.AUTHENTICATION_TIMEOUT)).isEqualTo(2);
     }
   }
 
@@ -529,15 +557,11 @@ class ProxyTlsTest {
   }
 
   private static ProxyFixture startWithGatewayTls(
-      StubBroker broker, TlsConfig tlsConfig, Duration handshakeTimeout) {
+      StubBroker broker, TlsConfig tlsConfig, NetworkConfig network) {
     var plain = plaintextCluster(broker.endpoint());
     var cluster =
         withGateways(plain, List.of(plain.gateways().getFirst().withTls(Optional.of(tlsConfig))));
-    var proxy =
-        ProxyFixture.start(
-            TestLimits.handshakeTimeout(handshakeTimeout),
-            VirtualClusterFailurePolicy.DEFAULT,
-            List.of(cluster));
+    var proxy = ProxyFixture.start(network, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster));
     proxy.awaitState(cluster.name(), Serving.class);
     return proxy;
   }
