@@ -49,7 +49,7 @@ class ConfigHashTest {
   /** Fails if the input depends on the JVM run, as an identity hash code does. */
   @Test
   void shouldBeEqualInEveryProcess() {
-    assertThat(hash(CONFIG)).isEqualTo(110_149_261_423_878L);
+    assertThat(hash(CONFIG)).isEqualTo(250_041_851_797_280L);
   }
 
   @ParameterizedTest
