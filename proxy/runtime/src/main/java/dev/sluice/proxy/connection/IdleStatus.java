@@ -18,6 +18,8 @@ enum IdleStatus {
    * @param served whether any request has completed
    * @param awaitingResponse whether a response is outstanding, in which case timeouts are left to
    *     the client and the broker
+   * @param ageNanos the time since the TLS handshake completed, or since a plaintext client
+   *     connected; negative during the handshake
    */
   static IdleStatus of(
       boolean served,
