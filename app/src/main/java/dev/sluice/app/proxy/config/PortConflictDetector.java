@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PortConflictDetector {
 
-  static final int MAX_PORT = 65_535;
+  private static final int MAX_PORT = 65_535;
 
   /** The number of automatic ports if {@code nodePortCount} is not set and there is room. */
   static final int DEFAULT_NODE_PORTS = 64;

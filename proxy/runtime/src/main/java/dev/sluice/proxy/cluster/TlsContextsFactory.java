@@ -1,5 +1,7 @@
 package dev.sluice.proxy.cluster;
 
+import dev.sluice.proxy.config.GatewayConfig;
+import dev.sluice.proxy.config.GatewayHostnameChecker;
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.net.TlsContexts;
@@ -67,14 +69,10 @@ final class TlsContextsFactory {
         if (gateway.tls().isPresent()) {
           var context =
               SslContextLoader.forGateway(gateway.tls().get(), jdkEngineLogger(config, location));
-          // A reload must not introduce an expired certificate, but it may keep one.
-          var expiry = context.certificate().notAfter();
-          if (expiry.isBefore(Instant.now())
-              && serving.isPresent()
-              && !isInUse(context.certificate(), gateway.name(), serving.get())) {
+          var rejection = serving.flatMap(current -> checkReplacement(gateway, context, current));
+          if (rejection.isPresent()) {
             promise.setFailure(
-                new InitializationException(
-                    ERROR_CODE, location + ": the certificate expired at " + expiry));
+                new InitializationException(ERROR_CODE, location + ": " + rejection.get()));
             return;
           }
           var previous = serving.map(tls -> tls.gatewayContexts().get(gateway.name()));
@@ -89,6 +87,25 @@ final class TlsContextsFactory {
     } catch (RuntimeException e) {
       promise.setFailure(e);
     }
+  }
+
+  /**
+   * Returns why a reload must not apply a certificate, if clients would reject it. A problem that
+   * the gateway already has does not block a reload.
+   */
+  private static Optional<String> checkReplacement(
+      GatewayConfig gateway, ServerTlsContext next, TlsContexts serving) {
+    var expiry = next.certificate().notAfter();
+    if (expiry.isBefore(Instant.now()) && !isInUse(next.certificate(), gateway.name(), serving)) {
+      return Optional.of("the certificate expired at " + expiry);
+    }
+    var current = serving.gatewayContexts().get(gateway.name());
+    if (current == null
+        || GatewayHostnameChecker.findMismatch(gateway, current.subjectAltNames()).isPresent()) {
+      return Optional.empty();
+    }
+    return GatewayHostnameChecker.findMismatch(gateway, next.subjectAltNames())
+        .map(mismatch -> mismatch + "; use a certificate for the gateway's advertised hosts");
   }
 
   private static Consumer<String> jdkEngineLogger(VirtualClusterConfig config, String location) {

@@ -11,12 +11,14 @@ import javax.net.ssl.SSLContext;
  * @param context the Netty context
  * @param protocols the enabled protocols
  * @param certificate the certificate presented to clients
+ * @param subjectAltNames all names of that certificate
  */
 public record ServerTlsContext(
     SslContext context,
     List<String> protocols,
     ClientAuth clientAuth,
-    CertificateInfo certificate) {
+    CertificateInfo certificate,
+    SubjectAltNames subjectAltNames) {
 
   public ServerTlsContext {
     protocols = List.copyOf(protocols);

@@ -137,7 +137,8 @@ public final class SslContextLoader {
         build(builder, keyAndChain.key(), config.clientAuth() != TrustConfig.ClientAuth.NONE),
         protocols(),
         config.clientAuth(),
-        CertificateInfo.of(keyAndChain.chain().getFirst()));
+        CertificateInfo.of(keyAndChain.chain().getFirst()),
+        SubjectAltNames.of(keyAndChain.chain().getFirst()));
   }
 
   private SslContext buildClientContext() throws TlsMaterialException {

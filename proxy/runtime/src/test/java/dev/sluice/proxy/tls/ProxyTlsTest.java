@@ -503,6 +503,36 @@ class ProxyTlsTest {
   }
 
   @Test
+  void shouldKeepCertificateWhenReplacementIsForAnotherHost() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy = startWithGatewayTls(broker, tls.serverConfig(firstCertificate))) {
+      var config = withGatewayTls(proxy, tls.serverConfig(tls.issueForWrongHost("wrong")));
+
+      var submission = ProxyOperations.awaitResult(ReloadSteps.of(proxy.proxy()).submit(config));
+      var lifecycle = ProxyOperations.awaitPrepared(proxy, submission.generation());
+
+      assertThat(lifecycle.lastFailure().orElseThrow().cause())
+          .contains("does not cover 127.0.0.1", "DNS:nobody.example");
+      try (var socket = tls.connect(proxy.bootstrap())) {
+        assertThat(peerCertificate(socket)).isEqualTo(firstCertificate.chain().getFirst());
+      }
+    }
+  }
+
+  @Test
+  void shouldRotateCertificateWhenCurrentOneIsAlsoForAnotherHost() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy = startWithGatewayTls(broker, tls.serverConfig(tls.issueForWrongHost("old")))) {
+      var config = withGatewayTls(proxy, tls.serverConfig(tls.issueForWrongHost("new")));
+
+      var submission = ProxyOperations.awaitResult(ReloadSteps.of(proxy.proxy()).submit(config));
+
+      assertThat(ProxyOperations.awaitPrepared(proxy, submission.generation()).lastFailure())
+          .isEmpty();
+    }
+  }
+
+  @Test
   void shouldExplainUnencryptedAlertFromOpenSslClient() throws Exception {
     var engine = SSLContext.getDefault().createSSLEngine();
     engine.setUseClientMode(true);
