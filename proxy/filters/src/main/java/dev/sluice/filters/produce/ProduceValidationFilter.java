@@ -9,6 +9,9 @@ import dev.sluice.filter.ResponseFilterResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.message.ProduceResponseData;
@@ -18,18 +21,22 @@ import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/**
- * Rejects the partitions of a Produce request that contain invalid records. Stateless and
- * thread-safe.
- */
+/** Rejects the partitions of a Produce request that contain invalid records. Thread-safe. */
 final class ProduceValidationFilter implements InlineFilter {
 
   private static final long NO_OFFSET = -1;
+  private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final Logger LOG = LoggerFactory.getLogger(ProduceValidationFilter.class);
 
+  private final String virtualCluster;
   private final RecordRules rules;
+  private final AtomicLong lastLogNanos = new AtomicLong(System.nanoTime() - LOG_INTERVAL_NANOS);
 
-  ProduceValidationFilter(RecordRules rules) {
+  ProduceValidationFilter(String virtualCluster, RecordRules rules) {
+    this.virtualCluster = virtualCluster;
     this.rules = rules;
   }
 
@@ -96,6 +103,9 @@ final class ProduceValidationFilter implements InlineFilter {
     if (rejected.isEmpty()) {
       return RequestFilterResult.forward(body);
     }
+    if (body.acks() == 0) {
+      logDroppedRecords(context, rejected.getFirst());
+    }
     // Kafka's hashed collections take cubic time to shrink or grow if names collide, so this class
     // only fills new ones that have room to spare.
     var accepted = new ProduceRequestData.TopicProduceDataCollection(body.topicData().size() + 1);
@@ -108,6 +118,26 @@ final class ProduceValidationFilter implements InlineFilter {
     }
     context.attach(new RejectedPartitions(rejected));
     return RequestFilterResult.forward(body);
+  }
+
+  /** An {@code acks=0} producer gets no response, so only the log can report the loss. */
+  private void logDroppedRecords(FilterContext context, TopicProduceResponse topic) {
+    long last = lastLogNanos.get();
+    long now = System.nanoTime();
+    if (now - last < LOG_INTERVAL_NANOS || !lastLogNanos.compareAndSet(last, now)) {
+      return;
+    }
+    var partition = topic.partitionResponses().getFirst();
+    boolean hasTopicId = !topic.topicId().equals(Uuid.ZERO_UUID);
+    LOG.atWarn()
+        .addKeyValue("virtualCluster", virtualCluster)
+        .addKeyValue("client", context.clientAddress())
+        .addKeyValue("clientId", context.header().clientId())
+        .addKeyValue(hasTopicId ? "topicId" : "topic", hasTopicId ? topic.topicId() : topic.name())
+        .addKeyValue("partition", partition.index())
+        .addKeyValue("cause", partition.errorMessage())
+        .log(
+            "ProduceValidation dropped a batch with an invalid record. The producer uses acks=0 and is not notified. This is logged at most once a minute.");
   }
 
   /** Removes a topic's invalid partitions and returns their error responses. */

@@ -56,6 +56,7 @@ public final class ProduceValidationFilterFactory implements FilterFactory {
   @Override
   public Filter create(Settings settings, FilterFactoryContext context) {
     return new ProduceValidationFilter(
+        context.virtualCluster(),
         new RecordRules(
             settings.get(MAX_RECORD_SIZE),
             settings.get(KEY_REQUIRED),

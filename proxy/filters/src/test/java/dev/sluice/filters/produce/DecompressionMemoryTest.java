@@ -54,7 +54,8 @@ class DecompressionMemoryTest {
             new ProduceRequestData.TopicProduceData()
                 .setPartitionData(
                     List.of(new ProduceRequestData.PartitionProduceData().setRecords(records))));
-    var filter = new ProduceValidationFilter(new RecordRules(2 << 20, false, List.of(), 64 << 20));
+    var filter =
+        new ProduceValidationFilter("orders", new RecordRules(2 << 20, false, List.of(), 64 << 20));
 
     assertThat(filter.onRequest(context, request)).isCompletedWithValue(new Forward(request));
     assertThat(reserved)

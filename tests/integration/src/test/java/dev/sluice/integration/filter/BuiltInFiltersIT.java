@@ -130,6 +130,37 @@ class BuiltInFiltersIT {
   }
 
   @Test
+  void shouldWarnOnceAboutDroppedAcksZeroRecords() throws Exception {
+    var topic = createTopic();
+    var logger = (Logger) LoggerFactory.getLogger("dev.sluice.filters.produce");
+    var warnings = new RecordingAppender();
+    warnings.start();
+    logger.addAppender(warnings);
+    try (var acksAll = clients.producer(Map.of());
+        var acksZero = clients.producer(Map.of("acks", "0", "enable.idempotence", "false"));
+        var consumer = clients.consumer(topic, Map.of())) {
+      assertThat(acksAll.send(record(topic, null, "rejected"))).failsWithin(JavaClients.TIMEOUT);
+      assertThat(warnings.messages).isEmpty();
+
+      // Waiting for each record puts it in its own request.
+      for (var record :
+          List.of(
+              record(topic, null, "a"), record(topic, null, "b"), record(topic, "k", "valid"))) {
+        assertThat(acksZero.send(record)).succeedsWithin(JavaClients.TIMEOUT);
+      }
+
+      consumer.subscribe(List.of(topic));
+      assertThat(consume(consumer, 1)).containsExactly("valid");
+      assertThat(warnings.messages)
+          .singleElement()
+          .asString()
+          .contains("acks=0", "virtualCluster=" + CLUSTER, "partition=0", "Record has no key");
+    } finally {
+      logger.detachAppender(warnings);
+    }
+  }
+
+  @Test
   void shouldValidateAndAuditKcatRecords() throws Exception {
     assumeTrue(Subprocess.findOnPath("kcat").isPresent(), "kcat is not installed");
     var topic = createTopic();
