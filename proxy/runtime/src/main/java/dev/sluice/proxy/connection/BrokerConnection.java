@@ -44,6 +44,9 @@ final class BrokerConnection {
 
   private static final Logger LOG = LoggerFactory.getLogger(BrokerConnection.class);
 
+  /** Larger than the default socket buffers of Kafka's brokers and producers. */
+  private static final int ACKS_ZERO_SOCKET_BUFFER_BYTES = 256 * 1024;
+
   interface Listener extends ConnectionErrorListener {
     /**
      * Adds the handlers to a new broker channel. The last one must be the one that reads responses.
@@ -465,9 +468,26 @@ final class BrokerConnection {
 
   /** Counts an {@code acks=0} request as in flight until it is written. */
   void onAcksZeroRead() {
+    if (!sentAcksZero) {
+      limitSocketBuffers();
+    }
     pendingAcksZero++;
     sentAcksZero = true;
     clientInfo.onAcksZeroRequest();
+  }
+
+  /**
+   * Only full socket buffers slow down an {@code acks=0} producer, and the kernel would grow them
+   * to many megabytes. A broker may need longer for such a backlog than the {@link
+   * ReconnectBarrier} can wait.
+   */
+  private void limitSocketBuffers() {
+    if (state.clientChannel().isActive()) {
+      state.clientChannel().config().setReceiveBufferSize(ACKS_ZERO_SOCKET_BUFFER_BYTES);
+    }
+    if (upstream != null && upstream.channel().isActive()) {
+      upstream.channel().config().setSendBufferSize(ACKS_ZERO_SOCKET_BUFFER_BYTES);
+    }
   }
 
   /**

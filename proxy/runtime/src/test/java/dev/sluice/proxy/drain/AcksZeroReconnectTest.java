@@ -17,6 +17,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,6 +31,9 @@ class AcksZeroReconnectTest {
   private static final byte[] FIRST_PRODUCE = KafkaFrames.produce(1, 0, 100);
 
   private static final byte[] SECOND_PRODUCE = KafkaFrames.produce(2, 0, 100);
+
+  /** A broker's default {@code socket.receive.buffer.bytes}. */
+  private static final int KAFKA_SOCKET_BUFFER_BYTES = 100 * 1024;
 
   private final CountDownLatch firstProduceRead = new CountDownLatch(1);
   private final CountDownLatch mayProcess = new CountDownLatch(1);
@@ -112,6 +117,48 @@ class AcksZeroReconnectTest {
         await().until(() -> processed.size() == 2);
         assertThat(processed).containsExactly(1, 2);
       }
+    }
+  }
+
+  /** The broker first keeps up, so that the kernel would enlarge the socket buffers. */
+  @Test
+  void shouldLimitBacklogWhenBrokerFallsBehind() throws Exception {
+    var request = KafkaFrames.produce(1, 0, 16 * 1024);
+    int stallAfter = 2_000;
+    int total = 5_000;
+    var sent = new AtomicInteger();
+    var received = new AtomicInteger();
+    StubBroker.Script stallingBroker =
+        client -> {
+          client.socket().setReceiveBufferSize(KAFKA_SOCKET_BUFFER_BYTES);
+          while (client.tryReadFrame().isPresent()) {
+            if (received.incrementAndGet() == stallAfter) {
+              mayProcess.await();
+            }
+          }
+        };
+    try (var executor = Executors.newSingleThreadExecutor();
+        var broker = new StubBroker(stallingBroker);
+        var proxy = start(broker, Duration.ofMinutes(1));
+        var producer = proxy.connect()) {
+      producer.socket().setSendBufferSize(KAFKA_SOCKET_BUFFER_BYTES);
+      var producing =
+          executor.submit(
+              () -> {
+                for (; sent.get() < total; sent.incrementAndGet()) {
+                  producer.write(request);
+                }
+                return null;
+              });
+      await().until(() -> received.get() == stallAfter);
+      var previous = new AtomicInteger();
+      await().until(sent::get, count -> count == previous.getAndSet(count));
+      long backlogBytes = (long) (sent.get() - stallAfter) * request.length;
+      mayProcess.countDown();
+
+      assertThat(producing).succeedsWithin(Duration.ofMinutes(1));
+      await().until(() -> received.get() == total);
+      assertThat(backlogBytes).isLessThan(3 << 20);
     }
   }
 

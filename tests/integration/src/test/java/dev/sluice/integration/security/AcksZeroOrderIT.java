@@ -61,7 +61,9 @@ class AcksZeroOrderIT {
         consumer.assign(List.of(new TopicPartition(TOPIC, 0)));
         var values = JavaClients.consume(consumer, sent);
         assertThat(values.size()).as("records in the log").isEqualTo(sent);
-        assertThat(countReordered(values)).as("reordered records").isZero();
+        assertThat(countReordered(values))
+            .as("reordered records; proxy log:%n%s", proxy.output())
+            .isZero();
       }
     }
   }
