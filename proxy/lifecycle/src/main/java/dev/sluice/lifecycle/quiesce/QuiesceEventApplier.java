@@ -92,22 +92,26 @@ final class QuiesceEventApplier {
     switch (builder.phase) {
       case HANDSHAKING, AWAITING_THROTTLE, THROTTLED -> admit(builder, request);
       case REJECTING -> admitWhileRejecting(builder, request);
-      case OPEN,
-          AWAITING_COMMIT,
-          SWITCHED,
-          SWITCH_DEFERRED,
-          AWAITING_IN_FLIGHT,
-          SWITCHING,
-          READ_SUSPENDED ->
+      case OPEN, AWAITING_COMMIT, SWITCHED, SWITCH_DEFERRED, AWAITING_IN_FLIGHT, SWITCHING ->
           forward(builder, request);
-      case HALF_CLOSED, CLOSED -> {
-        builder.addAction(QuiesceReason.CLOSING, new QuiesceAction.Discard());
-        builder.counters.recordNotForwarded(request);
-      }
+      case READ_SUSPENDED, HALF_CLOSED, CLOSED -> discard(builder, request);
     }
     if (violatesThrottle && builder.phase == QuiescePhase.THROTTLED) {
       builder.stopReading(QuiescePhase.READ_SUSPENDED, QuiesceReason.THROTTLE_IGNORED);
+    } else if (builder.isIn(QuiescePhase.AWAITING_THROTTLE, QuiescePhase.THROTTLED)
+        && builder.inFlight.size() >= QuiesceLimits.MAX_IN_FLIGHT_WHILE_CLOSING) {
+      builder.stopReading(QuiescePhase.READ_SUSPENDED, QuiesceReason.TOO_MANY_IN_FLIGHT);
     }
+  }
+
+  /**
+   * Drops a request that the client can safely resend. Even with reads suspended, the read buffer
+   * can hold more requests than the broker would answer before the deadline.
+   */
+  private static void discard(QuiesceResultBuilder builder, RequestSummary request) {
+    builder.deferred = new DeferredRequest.None(); // This request, if it was deferred earlier.
+    builder.addAction(QuiesceReason.CLOSING, new QuiesceAction.Discard());
+    builder.counters.recordNotForwarded(request);
   }
 
   /** Returns whether the request was probably sent after the client had seen the throttle. */

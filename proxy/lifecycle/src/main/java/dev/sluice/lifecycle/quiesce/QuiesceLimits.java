@@ -26,6 +26,13 @@ public final class QuiesceLimits {
   /** The maximum reconnect wait. It applies once per node. */
   public static final Duration MAX_RECONNECT_WAIT = Duration.ofSeconds(2);
 
+  /**
+   * The number of in-flight requests at which a closing connection stops reading. Such a client is
+   * sending faster than the broker responds, and a throttle does not stop the requests that it has
+   * already sent.
+   */
+  public static final int MAX_IN_FLIGHT_WHILE_CLOSING = 32;
+
   /** The time without reads required before a throttled connection is half-closed. */
   public static final Duration QUIET_PERIOD = Duration.ofMillis(10);
 

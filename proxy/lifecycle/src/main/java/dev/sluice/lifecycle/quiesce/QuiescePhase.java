@@ -19,8 +19,9 @@ public enum QuiescePhase {
    */
   REJECTING,
   /**
-   * Reads are suspended because the client ignores throttling or cannot be served. In-flight
-   * requests complete.
+   * Reads are suspended because the client ignores throttling, has too many requests in flight or
+   * cannot be served. In-flight requests complete, and buffered ones that expect a response are
+   * discarded.
    */
   READ_SUSPENDED,
   /** The switch is deferred by a pending group request or a share consumer. */

@@ -25,6 +25,8 @@ public enum QuiesceReason {
   NOT_REJECTABLE("The API has no error that clients retry silently, so the connection is closed."),
   GRACE_EXPIRED("The grace period has expired."),
   THROTTLE_IGNORED("The client sent a request while throttled."),
+  TOO_MANY_IN_FLIGHT(
+      "So many requests are in flight that the broker might not answer more before the deadline."),
   QUIET_PERIOD_ELAPSED(
       "The client is still throttled, has no requests in flight and has stopped sending."),
   IDLE("The connection is idle and has no requests in flight."),

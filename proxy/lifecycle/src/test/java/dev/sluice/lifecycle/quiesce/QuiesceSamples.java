@@ -36,6 +36,11 @@ final class QuiesceSamples {
         "commit due", newDriver().expectingCommitAt(100).quiesce(THROTTLE_AND_CLOSE).state());
     states.put("throttled", throttled().state());
     states.put("throttled, request in flight", throttled().readRequest(produce(2)).state());
+    var backlogged = newDriver().quiesce(THROTTLE_AND_CLOSE);
+    for (int i = 1; i < QuiesceLimits.MAX_IN_FLIGHT_WHILE_CLOSING; i++) {
+      backlogged.readRequest(produce(i + 3));
+    }
+    states.put("quiescing, many requests in flight", backlogged.state());
     states.put("throttled, fetch deferred", throttled().readRequest(fetch(2, 30_000)).state());
     states.put(
         "throttled, known client",

@@ -377,6 +377,36 @@ class ThrottleAndCloseTest {
   }
 
   @Test
+  void shouldStopReadingWhenTooManyRequestsAreInFlight() {
+    int limit = QuiesceLimits.MAX_IN_FLIGHT_WHILE_CLOSING;
+    driver.withThrottleBehavior(ThrottleBehavior.HONORS).quiesce(THROTTLE_AND_CLOSE);
+    for (int sequence = 1; sequence < limit; sequence++) {
+      driver.readRequest(produce(sequence)).assertActions(new QuiesceAction.Forward());
+    }
+    driver
+        .readRequest(produce(limit))
+        .assertActions(new QuiesceAction.Forward(), new QuiesceAction.StopReading())
+        .assertReason(QuiesceReason.TOO_MANY_IN_FLIGHT);
+  }
+
+  @Test
+  void shouldForwardOnlyAcksZeroRequestsWhileReadsAreSuspended() {
+    driver
+        .withThrottleBehavior(ThrottleBehavior.IGNORES)
+        .withInFlight(produce(1))
+        .quiesce(THROTTLE_AND_CLOSE);
+    driver.readRequest(produce(2)).assertActions(new QuiesceAction.Discard());
+    driver
+        .handle(new QuiesceEvent.AcksZeroRead(driver.now()))
+        .assertActions(new QuiesceAction.Forward());
+    driver.handle(new QuiesceEvent.AcksZeroWritten(driver.now(), 1));
+    driver.respond(1).assertActions(SHUTDOWN_OUTPUT);
+    driver.handle(new QuiesceEvent.ClientInputClosed(driver.now()));
+    assertThat(driver.report().notForwarded().values()).containsExactly(1);
+    assertThat(driver.report().unanswered()).isEmpty();
+  }
+
+  @Test
   void shouldKeepReadingClientKnownToHonorThrottle() {
     driver
         .withThrottleBehavior(ThrottleBehavior.HONORS)

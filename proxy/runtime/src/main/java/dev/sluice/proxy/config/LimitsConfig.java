@@ -23,7 +23,12 @@ public record LimitsConfig(
 
   public static final int DEFAULT_MAX_FRAME_SIZE = 100 * 1024 * 1024;
   public static final int DEFAULT_MAX_CONNECTIONS = 10_000;
-  public static final int DEFAULT_MAX_IN_FLIGHT_REQUESTS = 1_024;
+
+  /**
+   * A broker processes a connection's requests one at a time, and a drain must wait for all that
+   * were forwarded. At 150 ms each, this many take half of the default drain timeout.
+   */
+  public static final int DEFAULT_MAX_IN_FLIGHT_REQUESTS = 32;
 
   /** No limit, because all clients behind a load balancer or NAT can have the same address. */
   public static final int DEFAULT_MAX_CONNECTIONS_PER_ADDRESS = Integer.MAX_VALUE;

@@ -49,6 +49,8 @@ public enum QuiesceInvariant {
   SHARE_CONSUMERS_KEEP_UPSTREAM,
   /** Reads continue for a client known to honor the throttle, as long as it can be served. */
   COMPLIANT_CLIENTS_ARE_READ,
+  /** A pipelining client's backlog is not forwarded faster than a drain can complete it. */
+  SLOW_BROKER_ANSWERS_FORWARDED_REQUESTS,
   /** A consumer that commits at a fixed interval has reconnected before its next commit. */
   PERIODIC_COMMITS_SUCCEED,
   /** Without faults, a drain completes within the grace period and cancels no requests. */

@@ -125,6 +125,7 @@ final class QuiesceInvariantChecker {
             || simulation.scenario().assumedBehavior() != ThrottleBehavior.HONORS
             || result.reason() == QuiesceReason.NOT_REJECTABLE
             || result.reason() == QuiesceReason.UPSTREAM_LOST
+            || simulation.scenario().exceedsProxyInFlightLimit()
             || simulation.broker().isClosed(),
         () -> "not read because of " + result.reason());
   }
@@ -261,6 +262,9 @@ final class QuiesceInvariantChecker {
         simulation.connection().requests().stream().filter(request -> !request.written).toList();
     long forwarded = lost.stream().filter(request -> request.forwarded).count();
     int deferred = simulation.connection().hasDeferredRequest() ? 1 : 0;
+    QuiesceInvariant.SLOW_BROKER_ANSWERS_FORWARDED_REQUESTS.require(
+        !simulation.scenario().exceedsProxyInFlightLimit() || forwarded == 0,
+        () -> forwarded + " forwarded requests got no response");
     checkCount("unanswered", report.unanswered(), forwarded);
     checkCount("not forwarded", report.notForwarded(), lost.size() - forwarded + deferred);
   }

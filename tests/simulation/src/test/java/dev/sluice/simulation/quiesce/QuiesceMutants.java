@@ -57,6 +57,18 @@ final class QuiesceMutants {
             (HalfClosedMutation)
                 (result, event) -> event instanceof RequestRead ? forceForward(result) : result),
         new Mutant<>(
+            "reads continue however many requests are in flight",
+            QuiesceInvariant.SLOW_BROKER_ANSWERS_FORWARDED_REQUESTS,
+            (Mutation) QuiesceMutants::ignoreInFlightCount),
+        new Mutant<>(
+            "buffered requests are forwarded while reads are suspended",
+            QuiesceInvariant.SLOW_BROKER_ANSWERS_FORWARDED_REQUESTS,
+            (Mutation)
+                (state, event) ->
+                    state.phase() == QuiescePhase.READ_SUSPENDED && event instanceof RequestRead
+                        ? forceForward(original(state, event))
+                        : original(state, event)),
+        new Mutant<>(
             "an acks=0 request is discarded after half-close",
             QuiesceInvariant.NO_ACKS_ZERO_LOSS,
             (HalfClosedMutation)
@@ -340,12 +352,14 @@ final class QuiesceMutants {
 
   private static QuiesceState withTimes(
       Quiescing quiescing, ThrottleState throttle, long lastReadAt, long lastActivityAt) {
-    return copyWith(quiescing, quiescing.phaseSince(), throttle, lastReadAt, lastActivityAt);
+    return copyWith(
+        quiescing, quiescing.phase(), quiescing.phaseSince(), throttle, lastReadAt, lastActivityAt);
   }
 
   private static QuiesceState withPhaseSince(Quiescing quiescing, long phaseSince) {
     return copyWith(
         quiescing,
+        quiescing.phase(),
         phaseSince,
         quiescing.throttle(),
         quiescing.lastReadAt(),
@@ -354,12 +368,13 @@ final class QuiesceMutants {
 
   private static QuiesceState copyWith(
       Quiescing quiescing,
+      QuiescePhase phase,
       long phaseSince,
       ThrottleState throttle,
       long lastReadAt,
       long lastActivityAt) {
     return new Quiescing(
-        quiescing.phase(),
+        phase,
         phaseSince,
         quiescing.startedAt(),
         quiescing.options(),
@@ -379,6 +394,26 @@ final class QuiesceMutants {
         quiescing.timerAt(),
         quiescing.outcome(),
         quiescing.report());
+  }
+
+  private static QuiesceResult ignoreInFlightCount(QuiesceState state, QuiesceEvent event) {
+    var result = original(state, event);
+    if (result.reason() != QuiesceReason.TOO_MANY_IN_FLIGHT
+        || !(state instanceof Quiescing before && result.state() instanceof Quiescing after)) {
+      return result;
+    }
+    return new QuiesceResult(
+        copyWith(
+            after,
+            before.phase(),
+            before.phaseSince(),
+            after.throttle(),
+            after.lastReadAt(),
+            after.lastActivityAt()),
+        result.actions().stream()
+            .filter(action -> !(action instanceof QuiesceAction.StopReading))
+            .toList(),
+        QuiesceReason.EVENT_RECORDED);
   }
 
   private static QuiesceResult throttleEveryResponse(QuiesceState state, QuiesceEvent event) {

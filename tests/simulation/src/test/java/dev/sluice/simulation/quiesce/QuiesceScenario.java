@@ -126,6 +126,36 @@ record QuiesceScenario(
     return requestTypes.equals(List.of(OFFSET_COMMIT));
   }
 
+  /** Returns a producer that pipelines requests much faster than the broker answers them. */
+  static QuiesceScenario slowBroker(SeededRandom random) {
+    var behavior = random.oneOf(List.of(ThrottleBehavior.values()));
+    return new QuiesceScenario(
+        false,
+        behavior == ThrottleBehavior.HONORS
+            || (behavior == ThrottleBehavior.UNKNOWN && random.oneIn(2)),
+        behavior,
+        Duration.ofMillis(random.between(0, 25)),
+        0,
+        random.between(200, 400),
+        random.durationMs(2, 5),
+        random.between(80, 140),
+        List.of(PRODUCE),
+        !random.oneIn(4),
+        false,
+        false,
+        false,
+        false,
+        random.oneOf(List.of(QuiesceMode.values())),
+        random.durationMs(50, 200),
+        Duration.ofSeconds(10),
+        random.durationMs(100, 2_000),
+        random.oneIn(5));
+  }
+
+  boolean exceedsProxyInFlightLimit() {
+    return maxInFlightRequests > SimConnection.MAX_IN_FLIGHT_REQUESTS;
+  }
+
   private static QuiesceScenario withoutFaults(SeededRandom random) {
     return new QuiesceScenario(
         true,

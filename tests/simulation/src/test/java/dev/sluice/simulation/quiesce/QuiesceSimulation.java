@@ -41,13 +41,19 @@ public final class QuiesceSimulation implements Simulation {
     this.logic = logic;
     this.traced = traced;
     random = new SeededRandom(seed);
-    scenario =
-        seed % 10 == 9 ? QuiesceScenario.periodicCommits(random) : QuiesceScenario.of(random);
+    scenario = chooseScenario(seed, random);
     checker = new QuiesceInvariantChecker(this);
     client = new SimClient(this);
     broker = new SimBroker(this);
     connection = new SimConnection(this);
     log(scenario::toString);
+  }
+
+  private static QuiesceScenario chooseScenario(long seed, SeededRandom random) {
+    if (seed % 50 == 8) {
+      return QuiesceScenario.slowBroker(random);
+    }
+    return seed % 10 == 9 ? QuiesceScenario.periodicCommits(random) : QuiesceScenario.of(random);
   }
 
   /** Runs until some time after the connection has closed or switched. */

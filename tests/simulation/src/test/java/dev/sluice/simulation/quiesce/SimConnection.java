@@ -30,6 +30,9 @@ import java.util.Queue;
  */
 final class SimConnection {
 
+  /** The proxy's default {@code maxInFlightRequests}. */
+  static final int MAX_IN_FLIGHT_REQUESTS = 32;
+
   /** A request that was read, and its progress. */
   static final class TrackedRequest {
     private final int id;
@@ -93,6 +96,11 @@ final class SimConnection {
   private boolean acksZeroProducer;
   private CommitHistory commits = CommitHistory.EMPTY;
   private int acksZeroCount;
+  private int inFlightCount;
+
+  /** The chunks that were read before a pause, and are parsed even if reads are suspended. */
+  private int bufferedChunks;
+
   private int timerEpoch;
 
   SimConnection(QuiesceSimulation simulation) {
@@ -252,7 +260,7 @@ final class SimConnection {
         forwardResponse(findRequest(sequence), Duration.ofNanos(throttle));
       }
       case QuiesceAction.DropResponse _ -> {}
-      case QuiesceAction.StopReading _ -> reading = false;
+      case QuiesceAction.StopReading _ -> stopReading();
       case QuiesceAction.ResumeReading _ -> {
         reading = true;
         time.schedule(Duration.ZERO, this::readAvailable);
@@ -264,6 +272,14 @@ final class SimConnection {
       case QuiesceAction.ShutdownOutput _ -> shutdownOutput();
       case QuiesceAction.Close _ -> close();
       case QuiesceAction.ScheduleTimer(long at) -> scheduleTimer(at);
+    }
+  }
+
+  private void stopReading() {
+    reading = false;
+    if (requestDeferred) {
+      // As in the runtime, a request that is still unread no longer counts as a partial frame.
+      handle(new QuiesceEvent.BytesRead(now(), true));
     }
   }
 
@@ -343,7 +359,12 @@ final class SimConnection {
   }
 
   private void readAvailable() {
-    while (!closed && !receiveBuffer.isEmpty() && (reading || withinFrame)) {
+    while (!closed && !receiveBuffer.isEmpty() && (reading || withinFrame || hasUnparsedChunks())) {
+      if (!withinFrame && isAtInFlightLimit()) {
+        bufferedChunks = reading ? receiveBuffer.size() : bufferedChunks;
+        return;
+      }
+      bufferedChunks = Math.max(0, bufferedChunks - 1);
       switch (receiveBuffer.removeFirst()) {
         case Chunk.Header header -> readHeader(header);
         case Chunk.Body _ -> readBody();
@@ -353,6 +374,14 @@ final class SimConnection {
     if (closed) {
       receiveBuffer.clear();
     }
+  }
+
+  private boolean hasUnparsedChunks() {
+    return bufferedChunks > 0 && !requestDeferred;
+  }
+
+  private boolean isAtInFlightLimit() {
+    return inFlightCount >= MAX_IN_FLIGHT_REQUESTS;
   }
 
   private void readHeader(Chunk.Header header) {
@@ -384,6 +413,7 @@ final class SimConnection {
         requests.removeLast();
         return;
       }
+      inFlightCount += request.isInFlight() ? 1 : 0;
     }
     withinFrame = true;
     handle(new QuiesceEvent.BytesRead(now(), false));
@@ -455,6 +485,7 @@ final class SimConnection {
       return;
     }
     request.written = true;
+    inFlightCount--;
     lastActivityAt = time.now();
     checker.onResponseWritten(request);
     nextClientReadAt =
@@ -463,6 +494,9 @@ final class SimConnection {
     time.scheduleAt(
         nextClientReadAt, () -> simulation.client().onResponse(request.id, request.throttle));
     handle(new QuiesceEvent.ResponsesWritten(now(), request.sequence + 1));
+    if (simulation.scenario().exceedsProxyInFlightLimit()) {
+      readAvailable();
+    }
   }
 
   private Duration clientDelay() {

@@ -1,0 +1,116 @@
+package dev.sluice.proxy.drain;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.lifecycle.quiesce.QuiesceOptions;
+import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
+import dev.sluice.proxy.KafkaFrames;
+import dev.sluice.proxy.ProxyFixture;
+import dev.sluice.proxy.ProxyOperations;
+import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.config.LimitType;
+import dev.sluice.proxy.metrics.DisconnectCause;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests a client that pipelines more requests than its broker can process within the default drain
+ * timeout, as librdkafka does. A retry of a forwarded request that got no response is a duplicate.
+ */
+class SlowBrokerDrainTest {
+
+  private static final int PIPELINED_REQUESTS = 500;
+
+  /** The number of requests that a broker processes in ten seconds, at 50 ms each. */
+  private static final int BROKER_CAPACITY = 200;
+
+  private final CountDownLatch mayRespond = new CountDownLatch(1);
+  private final CountDownLatch mayExceedCapacity = new CountDownLatch(1);
+  private final AtomicInteger forwarded = new AtomicInteger();
+
+  @Test
+  void shouldSwitchWithoutDisconnectingClient() throws Exception {
+    try (var broker = new StubBroker(this::respondUpToCapacity);
+        var proxy = ProxyFixture.serving(broker);
+        var client = proxy.connect()) {
+      sendBacklog(proxy, client);
+      ProxyOperations.switchTo(proxy, proxy.status().config(), SwitchMode.IN_PLACE);
+      await().until(() -> proxy.status().drain().isPresent());
+      awaitPendingTasks(proxy);
+
+      mayRespond.countDown();
+
+      var report = ProxyOperations.awaitDrainReport(proxy).totals();
+      assertThat(report.unanswered()).isEmpty();
+      assertThat(report.count(QuiesceOutcome.SWITCHED)).isEqualTo(1);
+      mayExceedCapacity.countDown();
+      for (int id = 0; id < PIPELINED_REQUESTS; id++) {
+        assertThat(KafkaFrames.correlationIdOfResponse(client.readFrame())).isEqualTo(id);
+      }
+      client.disconnect();
+    }
+  }
+
+  @Test
+  void shouldAnswerEveryForwardedRequestBeforeClosing() throws Exception {
+    try (var broker = new StubBroker(this::respondUpToCapacity);
+        var proxy = ProxyFixture.serving(broker);
+        var client = proxy.connect()) {
+      sendBacklog(proxy, client);
+      proxy
+          .onlyConnection()
+          .quiesce(
+              QuiesceOptions.of(
+                  QuiesceOptions.QuiesceMode.THROTTLE_AND_CLOSE,
+                  Duration.ofMillis(100),
+                  System.nanoTime(),
+                  Duration.ofSeconds(10)));
+      awaitPendingTasks(proxy);
+
+      mayRespond.countDown();
+
+      int responses = 0;
+      for (var frame = client.tryReadFrame(); frame.isPresent(); frame = client.tryReadFrame()) {
+        assertThat(KafkaFrames.correlationIdOfResponse(frame.get())).isEqualTo(responses++);
+      }
+      client.disconnect();
+      assertThat(forwarded).hasValue(responses);
+      proxy.awaitDisconnect(DisconnectCause.DRAINED);
+    }
+  }
+
+  private void respondUpToCapacity(TestSocket peer) throws IOException, InterruptedException {
+    mayRespond.await();
+    for (var frame = peer.tryReadFrame(); frame.isPresent(); frame = peer.tryReadFrame()) {
+      if (forwarded.incrementAndGet() > BROKER_CAPACITY) {
+        mayExceedCapacity.await();
+      }
+      peer.write(KafkaFrames.echoResponse(frame.get()));
+    }
+  }
+
+  private static void sendBacklog(ProxyFixture proxy, TestSocket client) throws IOException {
+    client.write(
+        KafkaFrames.concat(
+            IntStream.range(0, PIPELINED_REQUESTS)
+                .mapToObj(KafkaFrames::heartbeat)
+                .toArray(byte[][]::new)));
+    await()
+        .ignoreExceptions()
+        .until(
+            () ->
+                proxy.status().requestsInFlight() == PIPELINED_REQUESTS
+                    || proxy.limitReachedCount(LimitType.MAX_IN_FLIGHT_REQUESTS) > 0);
+  }
+
+  private static void awaitPendingTasks(ProxyFixture proxy) throws InterruptedException {
+    proxy.onlyConnection().eventLoop().submit(() -> {}).sync();
+  }
+}
