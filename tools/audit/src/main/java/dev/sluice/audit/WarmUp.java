@@ -5,6 +5,7 @@ import dev.sluice.audit.config.LoadProfile;
 import dev.sluice.audit.ledger.ClientLedger;
 import dev.sluice.audit.ledger.ProducerLedger;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -74,24 +75,38 @@ public final class WarmUp {
     return stalledClients();
   }
 
-  /**
-   * Ramps up to the full rate or falls back to the last sustained one, because overload would
-   * invalidate the audit.
-   */
+  /** Ramps up to the full rate or falls back, because overload would invalidate the audit. */
   private void rampUp() throws InterruptedException {
-    int sustainedRate = LoadProfile.initialRate(fullRate);
+    var lowerRates = new ArrayDeque<>(List.of(LoadProfile.initialRate(fullRate)));
     for (int divisor : RATE_DIVISORS) {
       int nextRate = rate(fullRate, divisor);
-      boolean sustained = tryRate(nextRate) || overloadedClients(nextRate).isEmpty();
-      if (!sustained) {
-        progressListener.accept(
-            "falling back to %d records/s because clients cannot sustain %d"
-                .formatted(sustainedRate, nextRate));
-        tryRate(sustainedRate);
+      if (!sustains(nextRate)) {
+        fallBack(nextRate, lowerRates);
         return;
       }
-      sustainedRate = nextRate;
+      lowerRates.push(nextRate);
     }
+  }
+
+  /**
+   * Tries the lower rates, highest first. A rate that was sustained earlier may be too high for the
+   * clients to clear their backlog.
+   */
+  private void fallBack(int failedRate, Iterable<Integer> lowerRates) throws InterruptedException {
+    int previousRate = failedRate;
+    for (int rate : lowerRates) {
+      progressListener.accept(
+          "falling back to %d records/s because clients cannot sustain %d"
+              .formatted(rate, previousRate));
+      if (sustains(rate)) {
+        return;
+      }
+      previousRate = rate;
+    }
+  }
+
+  private boolean sustains(int rate) throws InterruptedException {
+    return tryRate(rate) || overloadedClients(rate).isEmpty();
   }
 
   private void startClients() throws InterruptedException {

@@ -10,6 +10,7 @@ import dev.sluice.audit.ledger.ProducerLedger;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -29,10 +30,10 @@ class WarmUpTest {
   private final class FakeProducer implements AuditedClient {
 
     private final ProducerLedger producerTopic;
-    private final int maxRate;
+    private final IntSupplier maxRate;
     private long sequence;
 
-    FakeProducer(ProducerLedger producerTopic, int maxRate) {
+    FakeProducer(ProducerLedger producerTopic, IntSupplier maxRate) {
       this.producerTopic = producerTopic;
       this.maxRate = maxRate;
     }
@@ -52,7 +53,7 @@ class WarmUpTest {
     private void send(int recordsPerSecond) {
       sequence += 2L * recordsPerSecond;
       producerTopic.produced().recordSent(sequence);
-      if (recordsPerSecond <= maxRate) {
+      if (recordsPerSecond <= maxRate.getAsInt()) {
         producerTopic.recordAcknowledged(sequence);
       }
     }
@@ -106,7 +107,7 @@ class WarmUpTest {
     warmUp(
         new WarmUp.Timeouts(SHORT_TIMEOUT, SHORT_TIMEOUT, STABLE_PERIOD, LONG_TIMEOUT),
         pendingClient("one", true),
-        new ClientDefinition(blocked, () -> new FakeProducer(other, NO_CAPACITY)));
+        new ClientDefinition(blocked, () -> new FakeProducer(other, () -> NO_CAPACITY)));
 
     assertThat(events).noneMatch(event -> event.endsWith(": stable"));
   }
@@ -157,6 +158,19 @@ class WarmUpTest {
             "100 records/s per producer: stable");
   }
 
+  @Test
+  void shouldFallBackFurtherWhenClientsDoNotCatchUp() throws Exception {
+    warmUp(
+        new WarmUp.Timeouts(LONG_TIMEOUT, STEP_TIMEOUT, STABLE_PERIOD, LONG_TIMEOUT),
+        pendingClient("one", () -> events.contains("one at 200") ? 50 : 100));
+
+    assertThat(events)
+        .containsSubsequence(
+            "falling back to 100 records/s because clients cannot sustain 200",
+            "falling back to 50 records/s because clients cannot sustain 100")
+        .endsWith("one at 50", "50 records/s per producer: stable");
+  }
+
   private List<String> warmUp(Duration timeout, ClientDefinition... pendingClients)
       throws InterruptedException {
     return warmUp(new WarmUp.Timeouts(timeout, timeout, STABLE_PERIOD, timeout), pendingClients);
@@ -173,6 +187,10 @@ class WarmUpTest {
   }
 
   private ClientDefinition pendingClient(String name, int maxRate) {
+    return pendingClient(name, () -> maxRate);
+  }
+
+  private ClientDefinition pendingClient(String name, IntSupplier maxRate) {
     var producerTopic = ProducerLedger.of("topic", name);
     return new ClientDefinition(producerTopic, () -> new FakeProducer(producerTopic, maxRate));
   }
