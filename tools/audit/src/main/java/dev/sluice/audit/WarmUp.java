@@ -36,6 +36,12 @@ public final class WarmUp {
   /** The divisor of the full rate in each step. */
   private static final List<Integer> RATE_DIVISORS = List.of(4, 2, 1);
 
+  /**
+   * How much a producer's backlog may grow in one step, in seconds of records. A larger backlog can
+   * outlast the producer's request timeout, which causes duplicates without idempotence.
+   */
+  private static final int MAX_BACKLOG_GROWTH_SECONDS = 3;
+
   private final List<ClientDefinition> pendingClients;
   private final RunningClients runningClients;
   private final int fullRate;
@@ -152,8 +158,13 @@ public final class WarmUp {
 
   /** Sets the rate and returns whether all clients sustained it. */
   private boolean tryRate(int rate) throws InterruptedException {
+    long maxBacklog = maxProducerLag() + (long) MAX_BACKLOG_GROWTH_SECONDS * rate;
+    BooleanSupplier overloaded = () -> maxProducerLag() > maxBacklog;
+    BooleanSupplier isStable = stabilityCondition(rate);
     runningClients.setRate(rate);
-    boolean stable = await(timeouts.step(), stabilityCondition(rate));
+    boolean stable =
+        await(timeouts.step(), () -> isStable.getAsBoolean() || overloaded.getAsBoolean())
+            && laggingClients(rate).isEmpty();
     List<String> laggingClients = laggingClients(rate);
     String problem =
         laggingClients.isEmpty() ? "not stable" : "lagging: " + String.join(", ", laggingClients);
@@ -178,6 +189,16 @@ public final class WarmUp {
         return now - stableSinceNanos >= timeouts.stablePeriod().toNanos();
       }
     };
+  }
+
+  /** Excludes producers that never made progress, since a lower rate would not help them. */
+  private long maxProducerLag() {
+    return pendingClients.stream()
+        .map(ClientDefinition::ledger)
+        .filter(ledger -> ledger instanceof ProducerLedger && ledger.incidents().hasProgressed())
+        .mapToLong(ClientLedger::lag)
+        .max()
+        .orElse(0);
   }
 
   private List<String> stalledClients() {

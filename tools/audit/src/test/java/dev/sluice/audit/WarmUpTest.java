@@ -171,6 +171,27 @@ class WarmUpTest {
         .endsWith("one at 50", "50 records/s per producer: stable");
   }
 
+  /** The step would otherwise use up the total time, and the lower rate could not become stable. */
+  @Test
+  void shouldEndStepEarlyWhenProducerBacklogGrows() throws Exception {
+    var ledger = ProducerLedger.of("topic", "one");
+    IntSupplier maxRate =
+        () -> {
+          if (events.getLast().equals("one at 200")) {
+            ledger.produced().recordSent(10_000);
+          } else if (events.contains("one at 200")) {
+            ledger.recordAcknowledged(10_000);
+          }
+          return 100;
+        };
+
+    warmUp(
+        Duration.ofSeconds(20),
+        new ClientDefinition(ledger, () -> new FakeProducer(ledger, maxRate)));
+
+    assertThat(events).endsWith("one at 100", "100 records/s per producer: stable");
+  }
+
   private List<String> warmUp(Duration timeout, ClientDefinition... pendingClients)
       throws InterruptedException {
     return warmUp(new WarmUp.Timeouts(timeout, timeout, STABLE_PERIOD, timeout), pendingClients);
