@@ -13,18 +13,25 @@ import dev.sluice.bench.report.TargetTable;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Random;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
 /** The entry point of {@code tools/bench/run}. */
 @Command(
@@ -39,7 +46,7 @@ import picocli.CommandLine.Option;
       "",
       "Examples:",
       "  tools/bench/run --targets                          the target table (15 minutes on two cores)",
-      "  tools/bench/run                                    all workloads (about an hour)",
+      "  tools/bench/run                                    all workloads (an estimated 45 minutes)",
       "  tools/bench/run --workloads small,latency          selected workloads",
       "  tools/bench/run --targets --rounds 3 --report none  a quick run that changes no file",
       "  JAVA_OPTS=... tools/bench/run --variants sluice    with JVM options for the proxy"
@@ -66,14 +73,14 @@ final class BenchCommand implements Callable<Integer> {
       names = "--warmup-gb",
       paramLabel = "GB",
       description =
-          "Warm-up data per workload and JVM variant (default: 4 but at most 20 seconds, or 1).")
+          "Warm-up data per workload and JVM variant. By default, small, large, tls, prefix, validation and metadata warm up for 4 GB or 20 seconds, whichever comes first.")
   private @Nullable Double warmUpGigabytes;
 
   @Option(
       names = "--rounds",
       paramLabel = "COUNT",
       description =
-          "Number of rounds; a 95%% confidence interval needs at least 6 (default: 6 or 7, and more if they are short).")
+          "Number of rounds; a 95%% confidence interval needs at least 6 (default: at least 6; workloads with short rounds run more).")
   private @Nullable Integer rounds;
 
   @Option(
@@ -138,6 +145,8 @@ final class BenchCommand implements Callable<Integer> {
   @Option(names = "--revision", hidden = true, defaultValue = "unknown")
   private String revision = "";
 
+  @Spec private CommandSpec spec = CommandSpec.create();
+
   private final PrintStream out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
 
   public static void main(String[] args) {
@@ -149,10 +158,11 @@ final class BenchCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
+    validateOptions();
     var binaries = VariantBinaries.find(sluice, peers).withBaseline(Optional.ofNullable(baseline));
     var config = buildConfig(binaries);
+    validateReport(config);
     var report = new BenchReport(config, binaries, revision);
-    publish(PerformancePage.HEADER_SECTION, report.header());
     var results = new ArrayList<WorkloadResult>();
     try (var runner = BenchmarkRunner.start(config, binaries, out)) {
       for (var workload : config.workloads()) {
@@ -196,18 +206,82 @@ final class BenchCommand implements Callable<Integer> {
                 .unavailableReason(variant)
                 .ifPresent(
                     reason -> out.printf("SKIPPED: variant %s: %s%n", variant.label(), reason)));
+    var availableVariants =
+        selectedVariants.stream()
+            .distinct()
+            .filter(variant -> binaries.unavailableReason(variant).isEmpty())
+            .toList();
+    var runnableWorkloads = runnableWorkloads(selectedWorkloads, availableVariants);
+    require(!runnableWorkloads.isEmpty(), "None of the selected variants is available");
     return new BenchConfig(
         Optional.ofNullable(gigabytes),
         Optional.ofNullable(warmUpGigabytes),
         Optional.ofNullable(rounds),
-        selectedVariants.stream()
-            .distinct()
-            .filter(variant -> binaries.unavailableReason(variant).isEmpty())
-            .toList(),
-        selectedWorkloads.stream().distinct().toList(),
+        availableVariants,
+        runnableWorkloads,
         FileDescriptorLimit.capConnections(idleConnections),
         lingerMs,
         Optional.ofNullable(seed).orElseGet(() -> (long) new Random().nextInt(SEED_BOUND)),
         variantCpu == null ? OptionalInt.empty() : OptionalInt.of(variantCpu));
+  }
+
+  /** Skips the workloads to which no variant applies, or fails if the user named one of them. */
+  private List<Workload> runnableWorkloads(List<Workload> selected, List<ProxyVariant> available) {
+    var runnable = new ArrayList<Workload>();
+    for (var workload : new LinkedHashSet<>(selected)) {
+      if (Collections.disjoint(workload.variants(), available)) {
+        String problem =
+            "Workload %s needs one of these variants: %s"
+                .formatted(
+                    workload.label(),
+                    workload.variants().stream()
+                        .map(ProxyVariant::label)
+                        .collect(Collectors.joining(", ")));
+        require(workloads == null, problem);
+        out.printf("SKIPPED: %s%n", problem);
+      } else {
+        runnable.add(workload);
+      }
+    }
+    return runnable;
+  }
+
+  private void validateOptions() {
+    requirePositive("--gb", gigabytes);
+    requirePositive("--warmup-gb", warmUpGigabytes);
+    requirePositive("--rounds", rounds);
+    requirePositive("--connections", idleConnections);
+    require(lingerMs >= 0, "--linger-ms must not be negative");
+  }
+
+  /** Checks the report in advance, because a workload can run for minutes before it is written. */
+  private void validateReport(BenchConfig config) throws IOException {
+    if (reportFile.equals(NO_REPORT)) {
+      return;
+    }
+    var file = Path.of(reportFile);
+    require(Files.isRegularFile(file) && Files.isReadable(file), "Cannot read the report " + file);
+    require(Files.isWritable(file), "Cannot write the report " + file);
+    String page = Files.readString(file);
+    try {
+      config.workloads().forEach(workload -> PerformancePage.checkSection(page, workload.label()));
+      if (targets) {
+        PerformancePage.checkSection(page, PerformancePage.TARGETS_SECTION);
+      }
+    } catch (IllegalArgumentException e) {
+      throw new ParameterException(spec.commandLine(), e.getMessage(), e);
+    }
+  }
+
+  private void requirePositive(String option, @Nullable Number value) {
+    require(
+        value == null || (value.doubleValue() > 0 && Double.isFinite(value.doubleValue())),
+        option + " must be positive and finite, but is " + value);
+  }
+
+  private void require(boolean condition, String problem) {
+    if (!condition) {
+      throw new ParameterException(spec.commandLine(), problem);
+    }
   }
 }

@@ -34,11 +34,6 @@ public record BenchConfig(
   public BenchConfig {
     variants = List.copyOf(variants);
     workloads = List.copyOf(workloads);
-    if (!(gigabytes.orElse(1.0) > 0)
-        || !(warmUpGigabytes.orElse(1.0) > 0)
-        || rounds.orElse(1) < 1) {
-      throw new IllegalArgumentException("--gb, --warmup-gb and --rounds must be positive");
-    }
   }
 
   /** Returns a workload's schedule with the overrides applied. */

@@ -156,7 +156,7 @@ public enum Workload {
   }
 
   /** Returns the variants that apply to this workload. */
-  List<ProxyVariant> variants() {
+  public List<ProxyVariant> variants() {
     return variants;
   }
 }

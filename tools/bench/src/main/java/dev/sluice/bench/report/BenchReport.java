@@ -15,25 +15,22 @@ import java.util.stream.Collectors;
 /** Formats the environment and results of a benchmark run as Markdown. */
 public record BenchReport(BenchConfig config, VariantBinaries binaries, String revision) {
 
-  /** Describes the machine and software versions. */
-  public String header() throws IOException {
+  /** Describes the machine and versions. Each section has its own, as a run can be partial. */
+  private String environment() throws IOException {
     return """
         * machine: %s; broker data on %s
         * pinning: %s
-        * versions: Sluice %s, Kafka %s, Netty %s, JDK %s, %s, %s
-        * date of the last run: %s
+        * versions: Kafka %s, Netty %s, JDK %s, %s, %s
         """
         .formatted(
             MachineInfo.describe(),
             Files.getFileStore(Path.of(System.getProperty("java.io.tmpdir"))).type(),
             config.describePinning(),
-            revision,
             kafkaVersion(),
             nettyVersion(),
             Runtime.version(),
             binaries.haproxyVersion(),
-            binaries.kroxyliciousVersion(),
-            today());
+            binaries.kroxyliciousVersion());
   }
 
   /**
@@ -47,7 +44,7 @@ public record BenchReport(BenchConfig config, VariantBinaries binaries, String r
 
         %s
         %s* %s, Sluice %s; load average %s before and %s after (the benchmark itself adds 1 to 2)
-        * `%s`
+        %s* `%s`
         """
         .formatted(
             result.workload().label(),
@@ -58,17 +55,18 @@ public record BenchReport(BenchConfig config, VariantBinaries binaries, String r
             revision,
             loadBefore,
             MachineInfo.loadAverages(),
+            environment(),
             config.command(result.workload()));
   }
 
   /** Formats the target table. The sections of its workloads have the details. */
-  public String targets(TargetTable table) {
+  public String targets(TargetTable table) throws IOException {
     return """
         %s
         * %s, Sluice %s; medians of the ratios within each round, with confidence intervals
-        * `tools/bench/run --targets`
+        %s* `tools/bench/run --targets`
         """
-        .formatted(table.markdown(), today(), revision);
+        .formatted(table.markdown(), today(), revision, environment());
   }
 
   private static LocalDate today() {

@@ -10,9 +10,6 @@ import java.nio.file.Path;
  */
 public final class PerformancePage {
 
-  /** The section that describes the machine and software versions. */
-  public static final String HEADER_SECTION = "head";
-
   /** The section with the {@link TargetTable}. */
   public static final String TARGETS_SECTION = "targets";
 
@@ -22,16 +19,27 @@ public final class PerformancePage {
     Files.writeString(page, replaceSection(Files.readString(page), section, report));
   }
 
-  public static String replaceSection(String page, String section, String report) {
+  /**
+   * Checks that a page has the markers of a section.
+   *
+   * @throws IllegalArgumentException if a marker is missing or the markers are out of order
+   */
+  public static void checkSection(String page, String section) {
     String startMarker = marker(section, "begin");
     String endMarker = marker(section, "end");
     int start = page.indexOf(startMarker);
-    int end = page.indexOf(endMarker);
-    if (start < 0 || end < start) {
+    if (start < 0 || page.indexOf(endMarker) < start) {
       throw new IllegalArgumentException(
           "The report must contain the line '%s', followed by '%s'"
               .formatted(startMarker, endMarker));
     }
+  }
+
+  public static String replaceSection(String page, String section, String report) {
+    checkSection(page, section);
+    String startMarker = marker(section, "begin");
+    int start = page.indexOf(startMarker);
+    int end = page.indexOf(marker(section, "end"));
     return page.substring(0, start + startMarker.length())
         + "\n\n"
         + report.strip()
