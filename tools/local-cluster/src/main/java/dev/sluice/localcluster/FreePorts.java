@@ -1,14 +1,20 @@
 package dev.sluice.localcluster;
 
 import java.io.IOException;
-import java.net.ServerSocket;
-import java.util.ArrayList;
-import java.util.BitSet;
-import java.util.List;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.IntStream;
 
 /**
- * Allocates unused ports. Thread-safe.
+ * Allocates unused ports. Thread-safe, and concurrent processes of one user get distinct ports.
  *
  * <p>The ports are below the ephemeral range. While a node restarts, a reconnecting client could
  * otherwise be assigned the node's port, or even connect to itself.
@@ -32,10 +38,10 @@ public final class FreePorts {
   private static final int MAX_ATTEMPTS = 10_000;
 
   /**
-   * An allocated port is never reused in this process, because the caller may not have bound it
-   * yet.
+   * An empty file that the user's processes share. A lock on the byte at a port's offset reserves
+   * that port until the process exits, because the caller may bind it much later.
    */
-  private static final BitSet RESERVED = new BitSet();
+  private static final FileChannel RESERVATIONS = openReservations();
 
   private FreePorts() {}
 
@@ -62,36 +68,49 @@ public final class FreePorts {
             .formatted(count, MIN_PORT, end - 1, MAX_ATTEMPTS));
   }
 
-  private static boolean tryReserve(int first, int count) {
-    synchronized (RESERVED) {
-      int nextReserved = RESERVED.nextSetBit(first);
-      if ((nextReserved >= 0 && nextReserved < first + count) || !areFree(first, count)) {
+  /** Reserves the ports if no process has reserved or bound any of them. */
+  static synchronized boolean tryReserve(int first, int count) {
+    try {
+      FileLock reservation = RESERVATIONS.tryLock(first, count, false);
+      if (reservation == null) {
         return false;
       }
-      RESERVED.set(first, first + count);
-      return true;
+      if (IntStream.range(first, first + count).allMatch(FreePorts::isFree)) {
+        return true;
+      }
+      reservation.release();
+      return false;
+    } catch (OverlappingFileLockException _) {
+      return false; // Reserved by this process.
+    } catch (IOException e) {
+      throw new UncheckedIOException("Cannot reserve port " + first, e);
     }
   }
 
-  private static boolean areFree(int first, int count) {
-    List<ServerSocket> sockets = new ArrayList<>();
-    try {
-      for (int port = first; port < first + count; port++) {
-        sockets.add(new ServerSocket(port));
-      }
+  /**
+   * Binds without listening. A child process that starts at this moment briefly inherits the
+   * socket, and a listening one would then keep the caller from binding the port.
+   */
+  private static boolean isFree(int port) {
+    try (var socket = new Socket()) {
+      socket.setReuseAddress(true);
+      socket.bind(new InetSocketAddress(port));
       return true;
     } catch (IOException _) {
       return false;
-    } finally {
-      sockets.forEach(FreePorts::close);
     }
   }
 
-  private static void close(ServerSocket socket) {
+  private static FileChannel openReservations() {
+    Path file =
+        Path.of(
+            System.getProperty("java.io.tmpdir"),
+            "sluice-ports-" + System.getProperty("user.name") + ".lock");
     try {
-      socket.close();
+      return FileChannel.open(
+          file, StandardOpenOption.CREATE, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS);
     } catch (IOException e) {
-      throw new java.io.UncheckedIOException(e);
+      throw new UncheckedIOException("Cannot open " + file, e);
     }
   }
 }
