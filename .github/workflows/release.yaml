@@ -35,7 +35,7 @@ jobs:
       - name: Build and test the archive
         run: |
           git ls-files -z '*pom.xml' | xargs -0 sed -i "s/>[0-9.]*-SNAPSHOT</>$VERSION</"
-          mvn --batch-mode verify
+          mvn --batch-mode -Pchecks,archive verify
           mkdir -p target/release
           cp "app/target/sluice-$VERSION.tar.gz" target/release/
       - name: Build the image
