@@ -74,19 +74,19 @@
     <!-- Error Prone options that a module can override. -->
     <errorprone.module></errorprone.module>
 
-    <!-- -Pquick skips the static checks but still runs the tests. -->
-    <checks.skip>false</checks.skip>
-    <checks.warnings>-Werror</checks.warnings>
-    <checks.errorprone></checks.errorprone>
-    <!-- "check" fails the build on unformatted files; "apply" formats them. -->
+    <!-- "check" fails the checks profile on unformatted files; "apply" formats them. -->
     <format>check</format>
-    <!-- Tests with these tags run in the profiles of the same names. -->
-    <tests.excluded>integration,acceptance</tests.excluded>
-    <!-- Modules that start many short-lived JVMs set tests.jit to this value, because C2 would compete with the tests
-         for CPU time. Fuzz tests, simulations and benchmarks keep C2. -->
-    <tests.jit.fastStartup>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m -Dsluice.localcluster.fastStartup=true</tests.jit.fastStartup>
-    <tests.jit></tests.jit>
-    <tests.jvm>-Xmx1g ${tests.jit} -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</tests.jvm>
+
+    <!-- The JUnit tag expression that selects a tier. See docs/design/testing.md. -->
+    <tests.tags>!integration &amp; !acceptance</tests.tags>
+    <tests.skipUnit>false</tests.skipUnit>
+    <!-- The number of JVMs that run a module's test classes concurrently. -->
+    <tests.forks>1</tests.forks>
+    <!-- Most tests are too short to benefit from the C2 compiler, which would compete with them for CPU time. Modules
+         with fuzz tests, simulations or benchmarks clear this property. -->
+    <tests.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m -Dsluice.localcluster.fastStartup=true</tests.jit>
+    <tests.heap>1g</tests.heap>
+    <tests.jvm>-Xmx${tests.heap} -XX:+UseSerialGC ${tests.jit} -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</tests.jvm>
   </properties>
 
   <dependencyManagement>
@@ -349,6 +349,11 @@
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-dependency-plugin</artifactId>
+          <version>3.11.0</version>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-assembly-plugin</artifactId>
           <version>3.8.0</version>
         </plugin>
@@ -358,7 +363,8 @@
           <version>3.6.1</version>
           <configuration>
             <argLine>${tests.jvm}</argLine>
-            <excludedGroups>${tests.excluded}</excludedGroups>
+            <groups>${tests.tags}</groups>
+            <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
           <executions>
@@ -397,37 +403,7 @@
         <configuration>
           <fork>true</fork>
           <parameters>true</parameters>
-          <showWarnings>true</showWarnings>
-          <annotationProcessorPaths>
-            <path>
-              <groupId>com.google.errorprone</groupId>
-              <artifactId>error_prone_core</artifactId>
-              <version>${errorprone.version}</version>
-            </path>
-            <path>
-              <groupId>com.uber.nullaway</groupId>
-              <artifactId>nullaway</artifactId>
-              <version>${nullaway.version}</version>
-            </path>
-          </annotationProcessorPaths>
           <compilerArgs>
-            <arg>-Xlint:all,-path,-processing,-requires-automatic,-requires-transitive-automatic</arg>
-            <arg>${checks.warnings}</arg>
-            <arg>-XDcompilePolicy=simple</arg>
-            <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-            <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-Xplugin:ErrorProne ${checks.errorprone} -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true ${errorprone.module}</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-            <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-            <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
-            <arg>-J--sun-misc-unsafe-memory-access=allow</arg>
             <!-- Each compiler process lives for seconds, too short to benefit from the C2 compiler. -->
             <arg>-J-XX:TieredStopAtLevel=1</arg>
             <arg>-J-XX:+UseSerialGC</arg>
@@ -441,184 +417,217 @@
         <version>3.6.1</version>
         <configuration>
           <argLine>${tests.jvm}</argLine>
-          <excludedGroups>${tests.excluded}</excludedGroups>
+          <groups>${tests.tags}</groups>
+          <skip>${tests.skipUnit}</skip>
+          <forkCount>${tests.forks}</forkCount>
+          <redirectTestOutputToFile>true</redirectTestOutputToFile>
+          <printSummary>false</printSummary>
           <trimStackTrace>false</trimStackTrace>
         </configuration>
-      </plugin>
-
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.7.0</version>
-        <executions>
-          <execution>
-            <id>enforce-common-rules</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <skip>${checks.skip}</skip>
-              <rules>
-                <requireMavenVersion>
-                  <version>[3.8,)</version>
-                </requireMavenVersion>
-                <banDuplicatePomDependencyVersions></banDuplicatePomDependencyVersions>
-                <bannedDependencies>
-                  <message>Use only the project's logging backend and test libraries. See docs/reference/dependencies.md.</message>
-                  <excludes>
-                    <exclude>commons-logging:commons-logging</exclude>
-                    <exclude>log4j:log4j</exclude>
-                    <exclude>junit:junit</exclude>
-                    <exclude>org.mockito:*</exclude>
-                  </excludes>
-                </bannedDependencies>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.11.0</version>
-        <executions>
-          <execution>
-            <id>analyze-dependencies</id>
-            <goals>
-              <goal>analyze-only</goal>
-            </goals>
-            <phase>verify</phase>
-            <configuration>
-              <skip>${checks.skip}</skip>
-              <failOnWarning>true</failOnWarning>
-              <ignoreNonCompile>true</ignoreNonCompile>
-              <ignoredUsedUndeclaredDependencies>
-                <!-- These come from the aggregate artifacts junit-jupiter and archunit-junit6. -->
-                <ignoredUsedUndeclaredDependency>org.junit.jupiter:*</ignoredUsedUndeclaredDependency>
-                <ignoredUsedUndeclaredDependency>com.tngtech.archunit:*</ignoredUsedUndeclaredDependency>
-              </ignoredUsedUndeclaredDependencies>
-            </configuration>
-          </execution>
-          <execution>
-            <id>copy-formatter</id>
-            <goals>
-              <goal>copy</goal>
-            </goals>
-            <phase>initialize</phase>
-            <inherited>false</inherited>
-            <configuration>
-              <skip>${checks.skip}</skip>
-              <silent>true</silent>
-              <outputDirectory>${project.build.directory}/formatter</outputDirectory>
-              <artifactItems>
-                <artifactItem>
-                  <groupId>com.google.googlejavaformat</groupId>
-                  <artifactId>google-java-format</artifactId>
-                  <version>${google-java-format.version}</version>
-                  <classifier>all-deps</classifier>
-                  <destFileName>google-java-format.jar</destFileName>
-                </artifactItem>
-              </artifactItems>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-
-      <!-- Runs google-java-format on the toolchain JDK. Spotless would use Maven's JDK, which may be too old to parse
-           Java 25. -->
-      <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
-        <version>3.6.3</version>
-        <inherited>false</inherited>
-        <executions>
-          <execution>
-            <id>format</id>
-            <goals>
-              <goal>exec</goal>
-            </goals>
-            <phase>process-sources</phase>
-            <configuration>
-              <skip>${checks.skip}</skip>
-              <executable>java</executable>
-              <arguments>
-                <argument>-XX:TieredStopAtLevel=1</argument>
-                <argument>-XX:+UseSerialGC</argument>
-                <argument>--class-path</argument>
-                <argument>${project.build.directory}/formatter/google-java-format.jar</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</argument>
-                <argument>--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</argument>
-                <argument>${project.basedir}/tools/build/Format.java</argument>
-                <argument>${format}</argument>
-                <argument>${project.basedir}</argument>
-              </arguments>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-
-      <plugin>
-        <groupId>com.diffplug.spotless</groupId>
-        <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
-        <inherited>false</inherited>
-        <configuration>
-          <formats>
-            <format>
-              <includes>
-                <include>**/*.java</include>
-                <include>**/*.md</include>
-                <include>**/*.xml</include>
-                <include>**/*.yaml</include>
-                <include>**/*.py</include>
-                <include>**/*.mjs</include>
-                <include>**/*.go</include>
-              </includes>
-              <excludes>
-                <exclude>**/target/**</exclude>
-                <exclude>**/node_modules/**</exclude>
-              </excludes>
-              <trimTrailingWhitespace></trimTrailingWhitespace>
-              <endWithNewline></endWithNewline>
-            </format>
-          </formats>
-        </configuration>
-        <executions>
-          <execution>
-            <goals>
-              <goal>check</goal>
-            </goals>
-            <phase>process-sources</phase>
-            <configuration>
-              <skip>${checks.skip}</skip>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>
 
   <profiles>
+    <!-- Static analysis. In app, this profile also checks the licenses and writes the SBOM. -->
     <profile>
-      <id>quick</id>
-      <properties>
-        <checks.skip>true</checks.skip>
-        <checks.warnings>-nowarn</checks.warnings>
-        <checks.errorprone>-XepDisableAllChecks</checks.errorprone>
-      </properties>
+      <id>checks</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${errorprone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
+              <compilerArgs combine.children="append">
+                <arg>-Xlint:all,-path,-processing,-requires-automatic,-requires-transitive-automatic</arg>
+                <arg>-Werror</arg>
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true ${errorprone.module}</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
+                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
+                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
+                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+                <arg>-J--sun-misc-unsafe-memory-access=allow</arg>
+              </compilerArgs>
+            </configuration>
+          </plugin>
+
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <version>3.7.0</version>
+            <executions>
+              <execution>
+                <id>enforce-common-rules</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <requireMavenVersion>
+                      <version>[3.8,)</version>
+                    </requireMavenVersion>
+                    <banDuplicatePomDependencyVersions></banDuplicatePomDependencyVersions>
+                    <bannedDependencies>
+                      <message>Use only the project's logging backend and test libraries. See docs/reference/dependencies.md.</message>
+                      <excludes>
+                        <exclude>commons-logging:commons-logging</exclude>
+                        <exclude>log4j:log4j</exclude>
+                        <exclude>junit:junit</exclude>
+                        <exclude>org.mockito:*</exclude>
+                      </excludes>
+                    </bannedDependencies>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>analyze-dependencies</id>
+                <goals>
+                  <goal>analyze-only</goal>
+                </goals>
+                <phase>verify</phase>
+                <configuration>
+                  <failOnWarning>true</failOnWarning>
+                  <ignoreNonCompile>true</ignoreNonCompile>
+                  <ignoredUsedUndeclaredDependencies>
+                    <!-- These come from the aggregate artifacts junit-jupiter and archunit-junit6. -->
+                    <ignoredUsedUndeclaredDependency>org.junit.jupiter:*</ignoredUsedUndeclaredDependency>
+                    <ignoredUsedUndeclaredDependency>com.tngtech.archunit:*</ignoredUsedUndeclaredDependency>
+                  </ignoredUsedUndeclaredDependencies>
+                </configuration>
+              </execution>
+              <execution>
+                <id>copy-formatter</id>
+                <goals>
+                  <goal>copy</goal>
+                </goals>
+                <phase>initialize</phase>
+                <inherited>false</inherited>
+                <configuration>
+                  <silent>true</silent>
+                  <outputDirectory>${project.build.directory}/formatter</outputDirectory>
+                  <artifactItems>
+                    <artifactItem>
+                      <groupId>com.google.googlejavaformat</groupId>
+                      <artifactId>google-java-format</artifactId>
+                      <version>${google-java-format.version}</version>
+                      <classifier>all-deps</classifier>
+                      <destFileName>google-java-format.jar</destFileName>
+                    </artifactItem>
+                  </artifactItems>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+
+          <!-- Runs google-java-format on the toolchain JDK. Spotless would use Maven's JDK, which may be too old to parse
+               Java 25. -->
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <version>3.6.3</version>
+            <inherited>false</inherited>
+            <executions>
+              <execution>
+                <id>format</id>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <phase>process-sources</phase>
+                <configuration>
+                  <executable>java</executable>
+                  <arguments>
+                    <argument>-XX:TieredStopAtLevel=1</argument>
+                    <argument>-XX:+UseSerialGC</argument>
+                    <argument>--class-path</argument>
+                    <argument>${project.build.directory}/formatter/google-java-format.jar</argument>
+                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</argument>
+                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</argument>
+                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</argument>
+                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</argument>
+                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</argument>
+                    <argument>--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</argument>
+                    <argument>${project.basedir}/tools/build/Format.java</argument>
+                    <argument>${format}</argument>
+                    <argument>${project.basedir}</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <version>3.11.0</version>
+            <inherited>false</inherited>
+            <configuration>
+              <formats>
+                <format>
+                  <includes>
+                    <include>**/*.java</include>
+                    <include>**/*.md</include>
+                    <include>**/*.xml</include>
+                    <include>**/*.yaml</include>
+                    <include>**/*.py</include>
+                    <include>**/*.mjs</include>
+                    <include>**/*.go</include>
+                  </includes>
+                  <excludes>
+                    <exclude>**/target/**</exclude>
+                    <exclude>**/node_modules/**</exclude>
+                  </excludes>
+                  <trimTrailingWhitespace></trimTrailingWhitespace>
+                  <endWithNewline></endWithNewline>
+                </format>
+              </formats>
+            </configuration>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+                <phase>process-sources</phase>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
+
     <profile>
       <id>integration</id>
       <properties>
-        <tests.excluded>acceptance</tests.excluded>
+        <tests.tags>!acceptance</tests.tags>
       </properties>
     </profile>
-    <!-- Runs every test. Declared last so that it overrides the integration profile. -->
     <profile>
       <id>acceptance</id>
       <modules>
@@ -627,9 +636,57 @@
         <module>tools/local-cluster/kafka-4.0</module>
       </modules>
       <properties>
-        <tests.excluded>none</tests.excluded>
-        <!-- Acceptance tests measure latency, so they use the JVM's default compilers. -->
-        <tests.jit.fastStartup>-Dsluice.localcluster.fastStartup=false</tests.jit.fastStartup>
+        <tests.tags>acceptance</tests.tags>
+      </properties>
+    </profile>
+
+    <!-- The profiles below override those above. A test that is selected by name runs whatever its tier. -->
+    <profile>
+      <id>named-unit-test</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <tests.tags>any() | none()</tests.tags>
+      </properties>
+    </profile>
+    <profile>
+      <id>named-end-to-end-test</id>
+      <activation>
+        <property>
+          <name>it.test</name>
+        </property>
+      </activation>
+      <properties>
+        <tests.tags>any() | none()</tests.tags>
+        <tests.skipUnit>true</tests.skipUnit>
+      </properties>
+    </profile>
+
+    <!-- The shard "unit" is all modules except tests/integration, whose POM defines the other shards. -->
+    <profile>
+      <id>shard</id>
+      <activation>
+        <property>
+          <name>shard</name>
+        </property>
+      </activation>
+      <properties>
+        <tests.skipUnit>true</tests.skipUnit>
+      </properties>
+    </profile>
+    <profile>
+      <id>shard-unit</id>
+      <activation>
+        <property>
+          <name>shard</name>
+          <value>unit</value>
+        </property>
+      </activation>
+      <properties>
+        <tests.skipUnit>false</tests.skipUnit>
       </properties>
     </profile>
   </profiles>

@@ -13,7 +13,7 @@
   <description>The command line, configuration loading, management API and distribution.</description>
 
   <properties>
-    <archive.skip>${checks.skip}</archive.skip>
+    <tests.forks>2</tests.forks>
   </properties>
 
   <dependencies>
@@ -250,83 +250,105 @@
               </descriptors>
             </configuration>
           </execution>
-          <execution>
-            <id>distribution-archive</id>
-            <goals>
-              <goal>single</goal>
-            </goals>
-            <phase>package</phase>
-            <configuration>
-              <skipAssembly>${archive.skip}</skipAssembly>
-              <descriptors>
-                <descriptor>src/main/distribution/archive.xml</descriptor>
-              </descriptors>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <!-- Writes the software bill of materials to target/sbom.json. -->
-      <plugin>
-        <groupId>org.cyclonedx</groupId>
-        <artifactId>cyclonedx-maven-plugin</artifactId>
-        <version>2.9.3</version>
-        <executions>
-          <execution>
-            <id>sbom</id>
-            <goals>
-              <goal>makeBom</goal>
-            </goals>
-            <phase>prepare-package</phase>
-            <configuration>
-              <skip>${checks.skip}</skip>
-              <outputName>sbom</outputName>
-              <outputFormat>json</outputFormat>
-              <includeTestScope>false</includeTestScope>
-              <includeProvidedScope>false</includeProvidedScope>
-              <skipAttach>true</skipAttach>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <!-- Fails the build if a shipped dependency has an unlisted license. See docs/reference/dependencies.md. -->
-      <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>license-maven-plugin</artifactId>
-        <version>2.7.1</version>
-        <executions>
-          <execution>
-            <id>check-licenses</id>
-            <goals>
-              <goal>add-third-party</goal>
-            </goals>
-            <phase>prepare-package</phase>
-            <configuration>
-              <skipAddThirdParty>${checks.skip}</skipAddThirdParty>
-              <excludedScopes>test,provided,system</excludedScopes>
-              <excludedGroups>dev\.sluice</excludedGroups>
-              <failOnMissing>true</failOnMissing>
-              <failOnBlacklist>true</failOnBlacklist>
-              <licenseMerges>
-                <licenseMerge>Apache-2.0|Apache License 2.0|Apache License Version 2.0|Apache License, Version 2.0|The Apache License, Version 2.0|The Apache Software License, Version 2.0|The Apache Software License, version 2.0</licenseMerge>
-                <licenseMerge>BSD-2-Clause|BSD 2-Clause License</licenseMerge>
-                <licenseMerge>EPL-2.0|EPL 2.0</licenseMerge>
-              </licenseMerges>
-              <includedLicenses>
-                <includedLicense>Apache-2.0</includedLicense>
-                <includedLicense>BSD-2-Clause</includedLicense>
-                <includedLicense>BSD-3-Clause</includedLicense>
-                <includedLicense>EPL-2.0</includedLicense>
-                <includedLicense>Go License</includedLicense>
-                <includedLicense>MIT</includedLicense>
-                <includedLicense>Public Domain, per Creative Commons CC0</includedLicense>
-                <!-- Allowed only for dual-licensed dependencies: Logback and Jakarta Annotations. -->
-                <includedLicense>LGPL-2.1-only</includedLicense>
-                <includedLicense>GPL2 w/ CPE</includedLicense>
-              </includedLicenses>
-            </configuration>
-          </execution>
         </executions>
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- Builds the release archive. -->
+    <profile>
+      <id>archive</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-assembly-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>distribution-archive</id>
+                <goals>
+                  <goal>single</goal>
+                </goals>
+                <phase>package</phase>
+                <configuration>
+                  <descriptors>
+                    <descriptor>src/main/distribution/archive.xml</descriptor>
+                  </descriptors>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <id>checks</id>
+      <build>
+        <plugins>
+          <!-- Writes the software bill of materials to target/sbom.json. -->
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <version>2.9.3</version>
+            <executions>
+              <execution>
+                <id>sbom</id>
+                <goals>
+                  <goal>makeBom</goal>
+                </goals>
+                <phase>prepare-package</phase>
+                <configuration>
+                  <outputName>sbom</outputName>
+                  <outputFormat>json</outputFormat>
+                  <includeTestScope>false</includeTestScope>
+                  <includeProvidedScope>false</includeProvidedScope>
+                  <skipAttach>true</skipAttach>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+
+          <!-- Fails the build if a shipped dependency has an unlisted license. See docs/reference/dependencies.md. -->
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>license-maven-plugin</artifactId>
+            <version>2.7.1</version>
+            <executions>
+              <execution>
+                <id>check-licenses</id>
+                <goals>
+                  <goal>add-third-party</goal>
+                </goals>
+                <phase>prepare-package</phase>
+                <configuration>
+                  <excludedScopes>test,provided,system</excludedScopes>
+                  <excludedGroups>dev\.sluice</excludedGroups>
+                  <failOnMissing>true</failOnMissing>
+                  <failOnBlacklist>true</failOnBlacklist>
+                  <licenseMerges>
+                    <licenseMerge>Apache-2.0|Apache License 2.0|Apache License Version 2.0|Apache License, Version 2.0|The Apache License, Version 2.0|The Apache Software License, Version 2.0|The Apache Software License, version 2.0</licenseMerge>
+                    <licenseMerge>BSD-2-Clause|BSD 2-Clause License</licenseMerge>
+                    <licenseMerge>EPL-2.0|EPL 2.0</licenseMerge>
+                  </licenseMerges>
+                  <includedLicenses>
+                    <includedLicense>Apache-2.0</includedLicense>
+                    <includedLicense>BSD-2-Clause</includedLicense>
+                    <includedLicense>BSD-3-Clause</includedLicense>
+                    <includedLicense>EPL-2.0</includedLicense>
+                    <includedLicense>Go License</includedLicense>
+                    <includedLicense>MIT</includedLicense>
+                    <includedLicense>Public Domain, per Creative Commons CC0</includedLicense>
+                    <!-- Allowed only for dual-licensed dependencies: Logback and Jakarta Annotations. -->
+                    <includedLicense>LGPL-2.1-only</includedLicense>
+                    <includedLicense>GPL2 w/ CPE</includedLicense>
+                  </includedLicenses>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

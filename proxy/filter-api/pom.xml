@@ -34,34 +34,38 @@
     </dependency>
   </dependencies>
 
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-enforcer-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>enforce-module-dependencies</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <skip>${checks.skip}</skip>
-              <rules>
-                <bannedDependencies>
-                  <message>filter-api is a public API and may depend only on kafka-clients and JSpecify.</message>
-                  <excludes>
-                    <exclude>dev.sluice:*</exclude>
-                    <exclude>io.netty:*</exclude>
-                    <exclude>io.micrometer:*</exclude>
-                    <exclude>com.fasterxml.jackson.core:*</exclude>
-                  </excludes>
-                </bannedDependencies>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
+  <profiles>
+    <profile>
+      <id>checks</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>enforce-module-dependencies</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <bannedDependencies>
+                      <message>filter-api is a public API and may depend only on kafka-clients and JSpecify.</message>
+                      <excludes>
+                        <exclude>dev.sluice:*</exclude>
+                        <exclude>io.netty:*</exclude>
+                        <exclude>io.micrometer:*</exclude>
+                        <exclude>com.fasterxml.jackson.core:*</exclude>
+                      </excludes>
+                    </bannedDependencies>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

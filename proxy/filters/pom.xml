@@ -56,36 +56,40 @@
     </dependency>
   </dependencies>
 
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-enforcer-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>enforce-module-dependencies</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <skip>${checks.skip}</skip>
-              <rules>
-                <bannedDependencies>
-                  <message>Like third-party filters, the built-in filters may use no Sluice module other than filter-api.</message>
-                  <excludes>
-                    <exclude>dev.sluice:*</exclude>
-                    <exclude>io.netty:*</exclude>
-                    <exclude>io.micrometer:*</exclude>
-                  </excludes>
-                  <includes>
-                    <include>dev.sluice:filter-api</include>
-                  </includes>
-                </bannedDependencies>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
+  <profiles>
+    <profile>
+      <id>checks</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>enforce-module-dependencies</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <bannedDependencies>
+                      <message>Like third-party filters, the built-in filters may use no Sluice module other than filter-api.</message>
+                      <excludes>
+                        <exclude>dev.sluice:*</exclude>
+                        <exclude>io.netty:*</exclude>
+                        <exclude>io.micrometer:*</exclude>
+                      </excludes>
+                      <includes>
+                        <include>dev.sluice:filter-api</include>
+                      </includes>
+                    </bannedDependencies>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

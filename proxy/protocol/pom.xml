@@ -13,6 +13,10 @@
 
   <description>Parses, scans and rewrites Kafka protocol frames, without network I/O.</description>
 
+  <properties>
+    <tests.jit></tests.jit>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.jspecify</groupId>
@@ -61,33 +65,42 @@
           <argLine>${tests.jvm} -Dio.netty.leakDetection.level=paranoid</argLine>
         </configuration>
       </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-enforcer-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>enforce-module-dependencies</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <skip>${checks.skip}</skip>
-              <rules>
-                <bannedDependencies>
-                  <message>protocol must not depend on network transports or other Sluice modules.</message>
-                  <excludes>
-                    <exclude>dev.sluice:*</exclude>
-                    <exclude>io.netty:netty-transport*</exclude>
-                    <exclude>io.netty:netty-handler*</exclude>
-                    <exclude>org.slf4j:slf4j-simple</exclude>
-                    <exclude>io.micrometer:*</exclude>
-                  </excludes>
-                </bannedDependencies>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>checks</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>enforce-module-dependencies</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <bannedDependencies>
+                      <message>protocol must not depend on network transports or other Sluice modules.</message>
+                      <excludes>
+                        <exclude>dev.sluice:*</exclude>
+                        <exclude>io.netty:netty-transport*</exclude>
+                        <exclude>io.netty:netty-handler*</exclude>
+                        <exclude>org.slf4j:slf4j-simple</exclude>
+                        <exclude>io.micrometer:*</exclude>
+                      </excludes>
+                    </bannedDependencies>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

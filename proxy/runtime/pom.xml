@@ -16,6 +16,10 @@
   <properties>
     <!-- Every Netty write and close returns a future, but failures are handled as channel events. -->
     <errorprone.module>-Xep:FutureReturnValueIgnored:OFF</errorprone.module>
+    <!-- The slower tiers repeat the tests tagged "tls" on the JDK's TLS engine. -->
+    <jdk-tls-engine.phase>none</jdk-tls-engine.phase>
+    <!-- Socket tests mostly wait. -->
+    <tests.forks>4</tests.forks>
   </properties>
 
   <dependencies>
@@ -184,11 +188,12 @@
         <executions>
           <execution>
             <id>jdk-tls-engine</id>
+            <phase>${jdk-tls-engine.phase}</phase>
             <goals>
               <goal>test</goal>
             </goals>
             <configuration>
-              <groups>tls</groups>
+              <groups>tls &amp; (${tests.tags})</groups>
               <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
               <reportNameSuffix>jdk-tls-engine</reportNameSuffix>
               <systemPropertyVariables>
@@ -198,32 +203,53 @@
           </execution>
         </executions>
       </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-enforcer-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>enforce-module-dependencies</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <skip>${checks.skip}</skip>
-              <rules>
-                <bannedDependencies>
-                  <message>proxy must not depend on the roller or app, and may use local-cluster only in tests.</message>
-                  <excludes>
-                    <exclude>dev.sluice:planner</exclude>
-                    <exclude>dev.sluice:roller</exclude>
-                    <exclude>dev.sluice:app</exclude>
-                    <exclude>dev.sluice:local-cluster:*:*:compile</exclude>
-                  </excludes>
-                </bannedDependencies>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>checks</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>enforce-module-dependencies</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <bannedDependencies>
+                      <message>proxy must not depend on the roller or app, and may use local-cluster only in tests.</message>
+                      <excludes>
+                        <exclude>dev.sluice:planner</exclude>
+                        <exclude>dev.sluice:roller</exclude>
+                        <exclude>dev.sluice:app</exclude>
+                        <exclude>dev.sluice:local-cluster:*:*:compile</exclude>
+                      </excludes>
+                    </bannedDependencies>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <id>integration</id>
+      <properties>
+        <jdk-tls-engine.phase>test</jdk-tls-engine.phase>
+      </properties>
+    </profile>
+    <profile>
+      <id>acceptance</id>
+      <properties>
+        <jdk-tls-engine.phase>test</jdk-tls-engine.phase>
+      </properties>
+    </profile>
+  </profiles>
 </project>

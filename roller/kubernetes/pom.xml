@@ -13,10 +13,6 @@
 
   <description>Roller support for Kafka nodes that run in Kubernetes pods.</description>
 
-  <properties>
-    <tests.jit>${tests.jit.fastStartup}</tests.jit>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>org.jspecify</groupId>
@@ -125,34 +121,43 @@
           </execution>
         </executions>
       </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-enforcer-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>enforce-module-dependencies</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <skip>${checks.skip}</skip>
-              <rules>
-                <bannedDependencies>
-                  <message>kubernetes may use only the planner and roller modules, and must not use the Vert.x HTTP client.</message>
-                  <excludes>
-                    <exclude>dev.sluice:*</exclude>
-                    <exclude>io.fabric8:kubernetes-httpclient-vertx*</exclude>
-                  </excludes>
-                  <includes>
-                    <include>dev.sluice:planner</include>
-                    <include>dev.sluice:roller</include>
-                  </includes>
-                </bannedDependencies>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>checks</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>enforce-module-dependencies</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <bannedDependencies>
+                      <message>kubernetes may use only the planner and roller modules, and must not use the Vert.x HTTP client.</message>
+                      <excludes>
+                        <exclude>dev.sluice:*</exclude>
+                        <exclude>io.fabric8:kubernetes-httpclient-vertx*</exclude>
+                      </excludes>
+                      <includes>
+                        <include>dev.sluice:planner</include>
+                        <include>dev.sluice:roller</include>
+                      </includes>
+                    </bannedDependencies>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

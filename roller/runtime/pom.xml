@@ -13,6 +13,10 @@
 
   <description>The roller runtime: observes a Kafka cluster and executes the planner's decisions.</description>
 
+  <properties>
+    <tests.forks>2</tests.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.jspecify</groupId>
@@ -55,36 +59,40 @@
     </dependency>
   </dependencies>
 
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-enforcer-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>enforce-module-dependencies</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <skip>${checks.skip}</skip>
-              <rules>
-                <bannedDependencies>
-                  <message>roller must not depend on Netty, Fabric8 or any Sluice module other than planner.</message>
-                  <excludes>
-                    <exclude>dev.sluice:*</exclude>
-                    <exclude>io.netty:*</exclude>
-                    <exclude>io.fabric8:*</exclude>
-                  </excludes>
-                  <includes>
-                    <include>dev.sluice:planner</include>
-                  </includes>
-                </bannedDependencies>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
+  <profiles>
+    <profile>
+      <id>checks</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>enforce-module-dependencies</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <bannedDependencies>
+                      <message>roller must not depend on Netty, Fabric8 or any Sluice module other than planner.</message>
+                      <excludes>
+                        <exclude>dev.sluice:*</exclude>
+                        <exclude>io.netty:*</exclude>
+                        <exclude>io.fabric8:*</exclude>
+                      </excludes>
+                      <includes>
+                        <include>dev.sluice:planner</include>
+                      </includes>
+                    </bannedDependencies>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

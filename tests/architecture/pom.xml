@@ -13,10 +13,6 @@
 
   <description>Architecture tests for all modules, and the generators of docs/reference.</description>
 
-  <properties>
-    <tests.jit>${tests.jit.fastStartup}</tests.jit>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>org.jspecify</groupId>

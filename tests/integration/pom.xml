@@ -14,7 +14,9 @@
   <description>Integration tests with real Kafka clusters and clients.</description>
 
   <properties>
-    <tests.jit>${tests.jit.fastStartup}</tests.jit>
+    <tests.heap>2g</tests.heap>
+    <!-- A regular expression for the packages whose tests run. -->
+    <shard.packages>\w+</shard.packages>
   </properties>
 
   <dependencies>
@@ -260,6 +262,9 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
+          <includes>
+            <include>%regex[.*/integration/(${shard.packages})/.*IT\.class]</include>
+          </includes>
           <systemPropertyVariables>
             <sluice.localcluster.classDataDir>${project.build.directory}</sluice.localcluster.classDataDir>
           </systemPropertyVariables>
@@ -288,7 +293,8 @@
                   <goal>verify</goal>
                 </goals>
                 <configuration>
-                  <groups>tls</groups>
+                  <groups>tls &amp; (${tests.tags})</groups>
+                  <failIfNoTests>false</failIfNoTests>
                   <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
                   <reportNameSuffix>jdk-tls-engine</reportNameSuffix>
                   <summaryFile>${project.build.directory}/failsafe-reports/failsafe-summary-jdk-tls-engine.xml</summaryFile>
@@ -346,6 +352,80 @@
           </exclusions>
         </dependency>
       </dependencies>
+    </profile>
+
+    <!-- A shard runs the package of its name, unless a later profile lists more packages. -->
+    <profile>
+      <id>shard</id>
+      <activation>
+        <property>
+          <name>shard</name>
+        </property>
+      </activation>
+      <properties>
+        <shard.packages>${shard}</shard.packages>
+        <failIfNoTests>true</failIfNoTests>
+      </properties>
+    </profile>
+    <profile>
+      <id>shard-unit</id>
+      <activation>
+        <property>
+          <name>shard</name>
+          <value>unit</value>
+        </property>
+      </activation>
+      <properties>
+        <skipITs>true</skipITs>
+      </properties>
+    </profile>
+    <profile>
+      <id>shard-proxy</id>
+      <activation>
+        <property>
+          <name>shard</name>
+          <value>proxy</value>
+        </property>
+      </activation>
+      <properties>
+        <shard.packages>proxy|reload</shard.packages>
+      </properties>
+    </profile>
+    <profile>
+      <id>shard-clients</id>
+      <activation>
+        <property>
+          <name>shard</name>
+          <value>clients</value>
+        </property>
+      </activation>
+      <properties>
+        <shard.packages>abuse|availability|compatibility</shard.packages>
+      </properties>
+    </profile>
+    <profile>
+      <id>shard-security</id>
+      <activation>
+        <property>
+          <name>shard</name>
+          <value>security</value>
+        </property>
+      </activation>
+      <properties>
+        <shard.packages>security|filter|tenant</shard.packages>
+      </properties>
+    </profile>
+    <profile>
+      <id>shard-docs</id>
+      <activation>
+        <property>
+          <name>shard</name>
+          <value>docs</value>
+        </property>
+      </activation>
+      <properties>
+        <shard.packages>docs|cli</shard.packages>
+      </properties>
     </profile>
   </profiles>
 </project>

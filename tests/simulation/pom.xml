@@ -13,6 +13,11 @@
 
   <description>Deterministic simulation tests with fault injection and invariant checks.</description>
 
+  <properties>
+    <tests.jit></tests.jit>
+    <tests.forks>2</tests.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.jspecify</groupId>
@@ -41,35 +46,39 @@
     </dependency>
   </dependencies>
 
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-enforcer-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>enforce-module-dependencies</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <skip>${checks.skip}</skip>
-              <rules>
-                <bannedDependencies>
-                  <message>The simulations may depend only on modules that perform no I/O.</message>
-                  <excludes>
-                    <exclude>io.netty:*</exclude>
-                    <exclude>org.apache.kafka:*</exclude>
-                    <exclude>org.slf4j:*</exclude>
-                    <exclude>dev.sluice:proxy</exclude>
-                    <exclude>dev.sluice:app</exclude>
-                  </excludes>
-                </bannedDependencies>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
+  <profiles>
+    <profile>
+      <id>checks</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>enforce-module-dependencies</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <bannedDependencies>
+                      <message>The simulations may depend only on modules that perform no I/O.</message>
+                      <excludes>
+                        <exclude>io.netty:*</exclude>
+                        <exclude>org.apache.kafka:*</exclude>
+                        <exclude>org.slf4j:*</exclude>
+                        <exclude>dev.sluice:proxy</exclude>
+                        <exclude>dev.sluice:app</exclude>
+                      </excludes>
+                    </bannedDependencies>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -13,10 +13,6 @@
 
   <description>Runs Kafka clients against a bootstrap address and reports lost, duplicated and reordered records and client errors.</description>
 
-  <properties>
-    <tests.jit>${tests.jit.fastStartup}</tests.jit>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>org.jspecify</groupId>
@@ -86,37 +82,41 @@
     </dependency>
   </dependencies>
 
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-enforcer-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>enforce-module-dependencies</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <skip>${checks.skip}</skip>
-              <rules>
-                <bannedDependencies>
-                  <message>audit must be independent of the code that it verifies, and may use local-cluster only in tests.</message>
-                  <excludes>
-                    <exclude>dev.sluice:*</exclude>
-                  </excludes>
-                  <includes>
-                    <include>dev.sluice:local-cluster:*:*:test</include>
-                    <include>dev.sluice:proxy:*:*:test</include>
-                    <include>dev.sluice:protocol:*:*:test</include>
-                    <include>dev.sluice:lifecycle:*:*:test</include>
-                  </includes>
-                </bannedDependencies>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
+  <profiles>
+    <profile>
+      <id>checks</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>enforce-module-dependencies</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <bannedDependencies>
+                      <message>audit must be independent of the code that it verifies, and may use local-cluster only in tests.</message>
+                      <excludes>
+                        <exclude>dev.sluice:*</exclude>
+                      </excludes>
+                      <includes>
+                        <include>dev.sluice:local-cluster:*:*:test</include>
+                        <include>dev.sluice:proxy:*:*:test</include>
+                        <include>dev.sluice:protocol:*:*:test</include>
+                        <include>dev.sluice:lifecycle:*:*:test</include>
+                      </includes>
+                    </bannedDependencies>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

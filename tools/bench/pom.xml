@@ -17,6 +17,7 @@
     <!-- Every Netty write and close returns a future, but failures are handled as channel events. -->
     <!-- JMH does not mark its generated sources as generated. -->
     <errorprone.module>-Xep:FutureReturnValueIgnored:OFF -XepExcludedPaths:.*/generated-sources/.*</errorprone.module>
+    <tests.jit></tests.jit>
   </properties>
 
   <dependencies>
@@ -161,6 +162,9 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
+        <configuration>
+          <skip>${tests.skipUnit}</skip>
+        </configuration>
       </plugin>
     </plugins>
   </build>

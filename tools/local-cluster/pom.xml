@@ -13,10 +13,6 @@
 
   <description>Runs a local KRaft cluster from Maven artifacts, with one JVM per node.</description>
 
-  <properties>
-    <tests.jit>${tests.jit.fastStartup}</tests.jit>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>org.jspecify</groupId>
@@ -108,33 +104,42 @@
           </execution>
         </executions>
       </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-enforcer-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>enforce-module-dependencies</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <skip>${checks.skip}</skip>
-              <rules>
-                <bannedDependencies>
-                  <message>local-cluster may depend on no Sluice modules other than planner and roller.</message>
-                  <excludes>
-                    <exclude>dev.sluice:*</exclude>
-                  </excludes>
-                  <includes>
-                    <include>dev.sluice:planner</include>
-                    <include>dev.sluice:roller</include>
-                  </includes>
-                </bannedDependencies>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>checks</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>enforce-module-dependencies</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <bannedDependencies>
+                      <message>local-cluster may depend on no Sluice modules other than planner and roller.</message>
+                      <excludes>
+                        <exclude>dev.sluice:*</exclude>
+                      </excludes>
+                      <includes>
+                        <include>dev.sluice:planner</include>
+                        <include>dev.sluice:roller</include>
+                      </includes>
+                    </bannedDependencies>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -13,7 +13,7 @@ import java.nio.file.Path;
 public record GeneratedPage(Path file) {
 
   private static final String REGENERATE_COMMAND =
-      "mvn -Pquick -pl app -am test -Dtest='*PageTest' -Dgenerate=true"
+      "mvn -pl app -am test -Dtest='*PageTest' -Dgenerate=true"
           + " -Dsurefire.failIfNoSpecifiedTests=false";
 
   public static GeneratedPage of(String name) {

@@ -15,7 +15,7 @@ class GeneratedDocsTest {
 
   private static final Path DOCS_DIR = Path.of("../..", "docs/reference");
   private static final String COMMAND =
-      "mvn -Pquick -pl tests/architecture -am test -Dtest='GeneratedDocs*' -Dgenerate=true"
+      "mvn -pl tests/architecture -am test -Dtest='GeneratedDocs*' -Dgenerate=true"
           + " -Dsurefire.failIfNoSpecifiedTests=false";
 
   @Test

@@ -70,7 +70,7 @@ public final class SeedRunner<S extends Simulation> {
     }
     assertThat(hashes)
         .as(
-            "The traces changed. If that is intended, run: mvn -Pquick -pl tests/simulation -am"
+            "The traces changed. If that is intended, run: mvn -pl tests/simulation -am"
                 + " test -Dtest='*SimulationTest#*Traces' -Dgenerate=true"
                 + " -Dsurefire.failIfNoSpecifiedTests=false")
         .isEqualTo(Files.readAllLines(file));

@@ -25,7 +25,7 @@ class QuiesceMatrixTest {
 
   private static final Path PAGE = Path.of("../..", "docs/reference/quiescing.md");
   private static final String COMMAND =
-      "mvn -Pquick -pl proxy/lifecycle test -Dtest='QuiesceMatrix*' -Dgenerate=true";
+      "mvn -pl proxy/lifecycle test -Dtest='QuiesceMatrix*' -Dgenerate=true";
 
   @Test
   void shouldMatchGeneratedPage() throws IOException {
