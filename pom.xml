@@ -380,6 +380,8 @@
     </pluginManagement>
 
     <plugins>
+      <!-- Not marked as thread-safe, but its only shared state is a cache of the installed JDKs, which this POM fills
+           before any module starts. .mvn/jvm.config silences the warning that Maven would print for every module. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-toolchains-plugin</artifactId>
