@@ -26,6 +26,11 @@ public final class SeedRunner<S extends Simulation> {
     this.tracingFactory = tracingFactory;
   }
 
+  /** Returns the seeds of an acceptance run. {@code -Dseeds} overrides their number. */
+  public static LongStream acceptanceSeeds(long defaultCount) {
+    return LongStream.range(0, Long.getLong("seeds", defaultCount)).parallel();
+  }
+
   public void runAll(LongStream seeds) {
     seeds.forEach(this::run);
   }

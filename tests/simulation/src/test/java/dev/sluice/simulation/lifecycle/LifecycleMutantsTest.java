@@ -11,19 +11,22 @@ import java.util.EnumSet;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Verifies that the simulation detects deliberately injected bugs. */
+@Tag("integration")
 class LifecycleMutantsTest {
+
+  private static final int SEED_COUNT = 3_000;
 
   @ParameterizedTest
   @MethodSource("dev.sluice.simulation.lifecycle.LifecycleMutants#all")
   void shouldDetectMutantWithExpectedInvariant(Mutant<Supplier<LifecycleUnderTest>> mutant) {
     mutant.assertDetected(
-        LifecycleSimulationTest.DEFAULT_SEED_COUNT,
-        seed -> new LifecycleSimulation(seed, mutant.logic().get()).run());
+        SEED_COUNT, seed -> new LifecycleSimulation(seed, mutant.logic().get()).run());
   }
 
   @Test
@@ -35,7 +38,7 @@ class LifecycleMutantsTest {
   void shouldCoverEveryReasonCode() {
     var seen = EnumSet.of(TransitionReason.Code.FIRST_CONFIGURATION);
     LifecycleSimulationTest.runner(new RecordingLogic(seen))
-        .runAll(LongStream.range(0, LifecycleSimulationTest.DEFAULT_SEED_COUNT));
+        .runAll(LongStream.range(0, SEED_COUNT));
     assertThat(seen).containsExactlyInAnyOrder(TransitionReason.Code.values());
   }
 

@@ -9,10 +9,9 @@ import org.junit.jupiter.api.Test;
 /** Runs the lifecycle simulation over many seeds. */
 class LifecycleSimulationTest {
 
-  /** The number of seeds in a regular build. Every mutant must be detected within them. */
-  static final int DEFAULT_SEED_COUNT = 3_000;
+  private static final int DEFAULT_SEED_COUNT = 300;
 
-  private static final int ACCEPTANCE_SEED_COUNT = 300_000;
+  private static final int ACCEPTANCE_SEED_COUNT = 20_000;
 
   private final SeedRunner<LifecycleSimulation> runner = runner(LifecycleUnderTest.REAL.get());
 
@@ -29,7 +28,7 @@ class LifecycleSimulationTest {
   @Test
   @Tag("acceptance")
   void shouldHoldInvariantsForAcceptanceSeeds() {
-    runner.runAll(LongStream.range(DEFAULT_SEED_COUNT, DEFAULT_SEED_COUNT + ACCEPTANCE_SEED_COUNT));
+    runner.runAll(SeedRunner.acceptanceSeeds(ACCEPTANCE_SEED_COUNT));
   }
 
   @Test

@@ -20,12 +20,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("integration")
 class QuiesceMutantsTest {
 
+  private static final int SEED_COUNT = 3_000;
+
   @ParameterizedTest
   @MethodSource("dev.sluice.simulation.quiesce.QuiesceMutants#all")
   void shouldDetectMutantWithExpectedInvariant(Mutant<QuiesceUnderTest> mutant) {
     mutant.assertDetected(
-        QuiesceSimulationTest.DEFAULT_SEED_COUNT,
-        seed -> new QuiesceSimulation(seed, mutant.logic(), false).run());
+        SEED_COUNT, seed -> new QuiesceSimulation(seed, mutant.logic(), false).run());
   }
 
   @Test
@@ -38,7 +39,12 @@ class QuiesceMutantsTest {
     var reasons = EnumSet.noneOf(QuiesceReason.class);
     var outcomes = EnumSet.noneOf(QuiesceOutcome.class);
     QuiesceSimulationTest.runner(new RecordingLogic(reasons, outcomes))
-        .runAll(LongStream.range(0, QuiesceSimulationTest.DEFAULT_SEED_COUNT));
+        .runAll(
+            LongStream.range(0, SEED_COUNT)
+                .takeWhile(
+                    _ ->
+                        !EnumSet.complementOf(reasons).isEmpty()
+                            || !EnumSet.complementOf(outcomes).isEmpty()));
     assertThat(reasons).containsExactlyInAnyOrder(QuiesceReason.values());
     assertThat(outcomes).containsExactlyInAnyOrder(QuiesceOutcome.values());
   }

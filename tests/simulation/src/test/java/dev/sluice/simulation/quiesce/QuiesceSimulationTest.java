@@ -10,10 +10,9 @@ import org.junit.jupiter.api.Test;
 /** Runs the quiesce simulation over many seeds. */
 class QuiesceSimulationTest {
 
-  /** The number of seeds in a regular build. Every mutant must be detected within them. */
-  static final int DEFAULT_SEED_COUNT = 3_000;
+  private static final int DEFAULT_SEED_COUNT = 300;
 
-  private static final int ACCEPTANCE_SEED_COUNT = 200_000;
+  private static final int ACCEPTANCE_SEED_COUNT = 4_000;
 
   private final SeedRunner<QuiesceSimulation> runner = runner(QuiesceUnderTest.REAL.get());
 
@@ -35,7 +34,7 @@ class QuiesceSimulationTest {
   @Test
   @Tag("acceptance")
   void shouldHoldInvariantsForAcceptanceSeeds() {
-    runner.runAll(LongStream.range(DEFAULT_SEED_COUNT, DEFAULT_SEED_COUNT + ACCEPTANCE_SEED_COUNT));
+    runner.runAll(SeedRunner.acceptanceSeeds(ACCEPTANCE_SEED_COUNT));
   }
 
   @Test

@@ -3,18 +3,21 @@ package dev.sluice.simulation.reload;
 import dev.sluice.simulation.InvariantViolation;
 import dev.sluice.simulation.Mutant;
 import java.util.EnumSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Verifies that the simulation detects deliberately injected bugs. */
+@Tag("integration")
 class ReloadMutantsTest {
+
+  private static final int SEED_COUNT = 3_000;
 
   @ParameterizedTest
   @MethodSource("dev.sluice.simulation.reload.ReloadMutants#all")
   void shouldDetectMutantWithExpectedInvariant(Mutant<ReloadUnderTest> mutant) {
-    mutant.assertDetected(
-        ReloadSimulationTest.DEFAULT_SEED_COUNT, seed -> runIgnoringCrashes(seed, mutant.logic()));
+    mutant.assertDetected(SEED_COUNT, seed -> runIgnoringCrashes(seed, mutant.logic()));
   }
 
   /** Excludes {@code RELEASED_ONCE}, which the lifecycle mutants cover. */

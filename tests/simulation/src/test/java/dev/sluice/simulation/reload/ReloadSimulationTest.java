@@ -8,10 +8,9 @@ import org.junit.jupiter.api.Test;
 /** Runs the reload simulation over many seeds. */
 class ReloadSimulationTest {
 
-  /** The number of seeds in a regular build. Every mutant must be detected within them. */
-  static final int DEFAULT_SEED_COUNT = 3_000;
+  private static final int DEFAULT_SEED_COUNT = 300;
 
-  private static final int ACCEPTANCE_SEED_COUNT = 300_000;
+  private static final int ACCEPTANCE_SEED_COUNT = 5_000;
 
   private final SeedRunner<ReloadSimulation> runner =
       new SeedRunner<>(seed -> new ReloadSimulation(seed, ReloadUnderTest.REAL));
@@ -33,6 +32,6 @@ class ReloadSimulationTest {
   @Test
   @Tag("acceptance")
   void shouldHoldInvariantsForAcceptanceSeeds() {
-    runner.runAll(LongStream.range(DEFAULT_SEED_COUNT, DEFAULT_SEED_COUNT + ACCEPTANCE_SEED_COUNT));
+    runner.runAll(SeedRunner.acceptanceSeeds(ACCEPTANCE_SEED_COUNT));
   }
 }

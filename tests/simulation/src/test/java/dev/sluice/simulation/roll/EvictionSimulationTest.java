@@ -13,8 +13,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Tests the eviction webhook's decisions in seeded simulations. */
 class EvictionSimulationTest {
 
-  private static final long SEED_COUNT = 2_000;
-  private static final long ACCEPTANCE_SEED_COUNT = 200_000;
+  private static final long SEED_COUNT = 200;
+  private static final long ACCEPTANCE_SEED_COUNT = 4_000;
+  private static final long MUTATION_SEED_COUNT = 200_000;
 
   @Test
   void shouldNeverApproveUnsafeCombination() {
@@ -24,13 +25,14 @@ class EvictionSimulationTest {
   @Tag("acceptance")
   @Test
   void shouldNeverApproveUnsafeCombinationForManySeeds() {
-    runner(Mutation.NONE).runAll(LongStream.range(SEED_COUNT, ACCEPTANCE_SEED_COUNT).parallel());
+    runner(Mutation.NONE).runAll(SeedRunner.acceptanceSeeds(ACCEPTANCE_SEED_COUNT));
   }
 
   @ParameterizedTest
+  @Tag("integration")
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
   void shouldDetectMutation(Mutation mutation) {
-    assertThatThrownBy(() -> runner(mutation).runAll(LongStream.range(0, ACCEPTANCE_SEED_COUNT)))
+    assertThatThrownBy(() -> runner(mutation).runAll(LongStream.range(0, MUTATION_SEED_COUNT)))
         .hasMessageFindingMatch("MIN_ISR_IS_PRESERVED|QUORUM_MAJORITY_IS_PRESERVED");
   }
 

@@ -3,19 +3,21 @@ package dev.sluice.simulation.roll;
 import dev.sluice.simulation.Mutant;
 import java.util.EnumSet;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Verifies that the simulation detects faulty planners. */
+@Tag("integration")
 class PlannerMutantsTest {
+
+  private static final int SEED_COUNT = 20_000;
 
   @ParameterizedTest
   @MethodSource("dev.sluice.simulation.roll.PlannerMutants#all")
   void shouldDetectMutantWithExpectedInvariant(Mutant<Supplier<PlannerUnderTest>> mutant) {
-    mutant.assertDetected(
-        RollSimulationTest.DEFAULT_SEED_COUNT,
-        seed -> new RollSimulation(seed, mutant.logic().get()).run());
+    mutant.assertDetected(SEED_COUNT, seed -> new RollSimulation(seed, mutant.logic().get()).run());
   }
 
   @Test

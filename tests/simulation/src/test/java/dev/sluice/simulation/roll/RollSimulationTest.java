@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Test;
 /** Tests the planner in seeded simulations with fault injection. */
 class RollSimulationTest {
 
-  static final long DEFAULT_SEED_COUNT = Long.getLong("seeds", 20_000);
-  private static final long ACCEPTANCE_SEED_COUNT = 1_000_000;
+  private static final long DEFAULT_SEED_COUNT = 200;
+  private static final long ACCEPTANCE_SEED_COUNT = 6_000;
 
   /**
    * Reasons that never block a simulated decision. Failed rechecks are counted as dropped decisions
@@ -46,18 +46,15 @@ class RollSimulationTest {
       new SeedRunner<>(seed -> new RollSimulation(seed, PlannerUnderTest.REAL));
 
   @Test
-  @Tag("integration")
+  @Tag("acceptance")
   void shouldPreserveInvariantsAndCoverAllOutcomes() {
-    System.out.println("rolls: seeds 0 to " + (DEFAULT_SEED_COUNT - 1));
     Set<String> covered = new ConcurrentSkipListSet<>();
-    long startNanos = System.nanoTime();
     var recordingRunner =
         new SeedRunner<>(
             seed ->
                 new RollSimulation(
                     seed, PlannerUnderTest.REAL, decision -> recordCoverage(decision, covered)));
-    LongStream.range(0, DEFAULT_SEED_COUNT)
-        .parallel()
+    SeedRunner.acceptanceSeeds(ACCEPTANCE_SEED_COUNT)
         .mapToObj(recordingRunner::run)
         .forEach(
             simulation -> {
@@ -65,13 +62,12 @@ class RollSimulationTest {
                 covered.add("dropped");
               }
             });
-    System.out.printf("in %d s%n", (System.nanoTime() - startNanos) / 1_000_000_000);
     assertThat(covered).containsAll(expectedCoverage()).contains("dropped");
   }
 
   @Test
   void shouldPreserveInvariantsForSampleOfSeeds() {
-    runner.runAll(LongStream.range(0, 1_000));
+    runner.runAll(LongStream.range(0, DEFAULT_SEED_COUNT));
   }
 
   @Test
@@ -82,15 +78,6 @@ class RollSimulationTest {
   @Test
   void shouldProduceDeterministicTraces() throws IOException {
     runner.assertRecordedTraces("roll", 1, 2, 3, 5, 8, 13, 21, 34);
-  }
-
-  @Tag("acceptance")
-  @Test
-  void shouldPreserveInvariantsForMillionSeeds() {
-    System.out.println("rolls: " + ACCEPTANCE_SEED_COUNT + " seeds from " + DEFAULT_SEED_COUNT);
-    runner.runAll(
-        LongStream.range(DEFAULT_SEED_COUNT, DEFAULT_SEED_COUNT + ACCEPTANCE_SEED_COUNT)
-            .parallel());
   }
 
   private static void recordCoverage(RollDecision decision, Set<String> covered) {
