@@ -26,7 +26,7 @@ class ArchitectureRulesTest {
 
   @Test
   void shouldImportEveryModule() {
-    assertThat(ProductionClasses.importAll().stream().map(JavaClass::getPackageName))
+    assertThat(ProductionClasses.ALL.stream().map(JavaClass::getPackageName))
         .contains(
             "dev.sluice.lifecycle",
             "dev.sluice.planner",

@@ -47,7 +47,7 @@ class NamingConventionsTest {
   @Test
   void shouldAnnotateEveryPackageWithNullMarked() {
     var unmarked = new TreeSet<String>();
-    for (JavaClass javaClass : ProductionClasses.importAll()) {
+    for (JavaClass javaClass : ProductionClasses.ALL) {
       JavaPackage javaPackage = javaClass.getPackage();
       if (!javaPackage.isAnnotatedWith(NullMarked.class)) {
         unmarked.add(javaPackage.getName());

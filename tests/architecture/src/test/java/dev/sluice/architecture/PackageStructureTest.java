@@ -5,7 +5,6 @@ import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
-import com.tngtech.archunit.core.domain.JavaClasses;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +26,6 @@ class PackageStructureTest {
 
   private static final String PREFIX = "dev.sluice.";
   private static final int MAX_CYCLE_SIZE = 5;
-  private static final JavaClasses CLASSES = ProductionClasses.importAll();
 
   /** Dependencies between top-level classes, named without the common prefix. */
   private static final Map<String, Set<String>> DEPENDENCIES = importDependencies();
@@ -107,7 +105,7 @@ class PackageStructureTest {
   @Test
   void shouldSetAutoReadOfConnectionsOnlyInReadController() {
     var callers =
-        CLASSES.getPackage("dev.sluice.proxy.connection").getClasses().stream()
+        ProductionClasses.ALL.getPackage("dev.sluice.proxy.connection").getClasses().stream()
             .flatMap(type -> type.getMethodCallsFromSelf().stream())
             .filter(call -> call.getName().equals("setAutoRead"))
             .map(call -> call.getOriginOwner().getSimpleName());
@@ -171,7 +169,7 @@ class PackageStructureTest {
 
   private static Map<String, Set<String>> importDependencies() {
     var dependencies = new TreeMap<String, Set<String>>();
-    for (var origin : CLASSES) {
+    for (var origin : ProductionClasses.ALL) {
       var targets = dependencies.computeIfAbsent(topLevelName(origin), _ -> new TreeSet<>());
       origin.getDirectDependenciesFromSelf().stream()
           .map(dependency -> dependency.getTargetClass().getBaseComponentType())

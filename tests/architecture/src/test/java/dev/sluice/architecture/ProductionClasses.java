@@ -10,17 +10,17 @@ final class ProductionClasses implements ImportOption {
 
   static final String ROOT_PACKAGE = "dev.sluice";
 
+  /** Shared by all tests, because an import takes seconds. */
+  static final JavaClasses ALL =
+      new ClassFileImporter()
+          .withImportOption(new ProductionClasses())
+          .importPackages(ROOT_PACKAGE);
+
   @Override
   public boolean includes(Location location) {
     return new DoNotIncludeTests().includes(location)
         && !location.contains("-tests.jar")
         && !location.contains("/jmh_generated/")
         && !location.contains("/dev/sluice/architecture/");
-  }
-
-  static JavaClasses importAll() {
-    return new ClassFileImporter()
-        .withImportOption(new ProductionClasses())
-        .importPackages(ROOT_PACKAGE);
   }
 }

@@ -96,7 +96,7 @@ class RuntimeModulesTest {
   @Test
   void shouldSwitchOnStateInAppOnlyForPresentation() {
     var violations =
-        ProductionClasses.importAll().stream()
+        ProductionClasses.ALL.stream()
             .filter(javaClass -> javaClass.getPackageName().startsWith("dev.sluice.app"))
             .filter(javaClass -> !isPresentationClass(javaClass))
             .filter(StateSwitchDetector::hasStateSwitch)
@@ -110,7 +110,7 @@ class RuntimeModulesTest {
   @Test
   void shouldDetectStateSwitchesInLifecycleModule() {
     var detected =
-        ProductionClasses.importAll().stream()
+        ProductionClasses.ALL.stream()
             .filter(javaClass -> javaClass.getPackageName().startsWith("dev.sluice.lifecycle"))
             .filter(StateSwitchDetector::hasStateSwitch)
             .map(JavaClass::getSimpleName);
