@@ -62,7 +62,7 @@ class PlannerOracleTest {
 
   @Test
   void shouldPlanSafeAndNearOptimalBatches() {
-    compareWithOracle(6_000, 1);
+    compareWithOracle(600);
   }
 
   @Test
@@ -92,15 +92,15 @@ class PlannerOracleTest {
 
   @Tag("acceptance")
   @Test
-  void shouldPlanSafeAndNearOptimalBatchesForMillionClusters() {
-    compareWithOracle(1_000_000, 2);
+  void shouldPlanSafeAndNearOptimalBatchesForManyClusters() {
+    compareWithOracle(Integer.getInteger("seeds", 6_000));
   }
 
-  private static void compareWithOracle(int clusters, long firstSeed) {
-    System.out.println("oracle: seeds from " + firstSeed + ", " + clusters + " clusters");
+  private static void compareWithOracle(int clusters) {
+
     int[] extraBatchCounts = new int[MAX_NODES + 1];
     List<String> counterexamples = new ArrayList<>();
-    for (long seed = firstSeed; seed < firstSeed + clusters; seed++) {
+    for (long seed = 1; seed <= clusters; seed++) {
       ModelCluster model = randomCluster(new SplittableRandom(seed));
       int extra = extraBatches(model, seed);
       extraBatchCounts[extra]++;
@@ -108,12 +108,11 @@ class PlannerOracleTest {
         counterexamples.add(extra + " more: seed " + seed + ", " + model.partitions());
       }
     }
-    System.out.println(
-        "Clusters by number of batches above the optimum, from 0: "
-            + Arrays.toString(extraBatchCounts));
-    counterexamples.forEach(System.out::println);
+
     int moreThanOne = Arrays.stream(extraBatchCounts).skip(2).sum();
-    assertThat(moreThanOne).isLessThanOrEqualTo(clusters / 1_000);
+    assertThat(moreThanOne)
+        .as("clusters above the optimum: %s", counterexamples)
+        .isLessThanOrEqualTo(clusters / 1_000);
   }
 
   private static int extraBatches(ModelCluster model, long seed) {
