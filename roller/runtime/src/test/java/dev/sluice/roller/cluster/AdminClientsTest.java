@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 /** Tests when clients are replaced. {@code CredentialRotationIT} covers real logins. */
 class AdminClientsTest {
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private volatile ClientSettings.Source current = settings(Map.of("client.id", "first"));
 

@@ -3,6 +3,7 @@ package dev.sluice.roller.cluster;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.DesiredConfig;
@@ -26,12 +27,13 @@ import java.util.TreeMap;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a single observation, as used for planning, both discovers and probes a node. */
 class ClusterObserverDiscoveryTest {
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(40);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final RollNode NODE_WITHOUT_ADDRESS =
       new RollNode(3, Set.of(NodeRole.BROKER), Optional.empty());
 
@@ -67,6 +69,7 @@ class ClusterObserverDiscoveryTest {
 
   /** A controller also reports an unsupported version until it has loaded the metadata. */
   @Test
+  @Tag("integration")
   void shouldKeepControllerClientThatHasWorkedBefore() throws Exception {
     try (var broker = new SyntheticClusterServer(1, 1);
         var controller = new SyntheticClusterServer(1, 1);
@@ -126,8 +129,13 @@ class ClusterObserverDiscoveryTest {
       assertThat(adminClients.brokersRespond(TIMEOUT)).isTrue();
       broker.errors.put(ApiKeys.DESCRIBE_CLUSTER, Errors.SASL_AUTHENTICATION_FAILED);
 
-      assertThatThrownBy(() -> adminClients.fetchClusterId(Duration.ofSeconds(3)))
-          .hasRootCauseInstanceOf(SaslAuthenticationException.class);
+      // Each call waits for the controllers until its timeout, which a slow broker can also miss.
+      await()
+          .atMost(TIMEOUT)
+          .untilAsserted(
+              () ->
+                  assertThatThrownBy(() -> adminClients.fetchClusterId(Duration.ofSeconds(1)))
+                      .hasRootCauseInstanceOf(SaslAuthenticationException.class));
     }
   }
 

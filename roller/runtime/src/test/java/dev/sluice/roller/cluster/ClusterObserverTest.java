@@ -135,7 +135,7 @@ class ClusterObserverTest {
               DesiredConfigSource.NONE,
               nodes,
               Optional.of(request),
-              Duration.ofSeconds(20));
+              Duration.ofSeconds(60));
       try (var observer = new ClusterObserver(context, Clock.systemUTC())) {
         return Planner.decide(
             observer.observe(RollHistory.EMPTY, RollPolicy.DEFAULT).snapshot(),

@@ -24,17 +24,20 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ClusterRollActionExecutorTest {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
   @Test
   void shouldReportCauseOfCommandThatFailsAfterBatchTimeout(@TempDir Path dir) throws Exception {
     Path gate = dir.resolve("gate");
     var command =
         new CommandTemplate(
             List.of("sh", "-c", "seq 1000; mkfifo \"$0\"; cat \"$0\"; exit 1", gate.toString()));
-    var timeout = Duration.ofMinutes(1);
+
     var platform =
         new CommandPlatform(
             new CommandPlatform.Commands(
-                command, command, Optional.empty(), Optional.empty(), timeout, timeout),
+                command, command, Optional.empty(), Optional.empty(), TIMEOUT, TIMEOUT),
             new TreeMap<>(),
             dir);
     var node = new RollNode(1, Set.of(NodeRole.BROKER), Optional.empty());
@@ -52,12 +55,13 @@ class ClusterRollActionExecutorTest {
     try (var clients = AdminClients.open("127.0.0.1:1", Optional.empty(), Map.of());
         var executor =
             new ClusterRollActionExecutor(
-                clients, platform, List.of(node), timeout, Duration.ZERO)) {
+                clients, platform, List.of(node), TIMEOUT, Duration.ZERO)) {
       assertThat(executor.execute(batch).getFirst().failure()).isEmpty();
-      await().until(() -> Files.exists(gate));
+      await().atMost(TIMEOUT).until(() -> Files.exists(gate));
       Files.writeString(gate, "sudo: a password is required");
 
-      var results = await().until(executor::pollLateResults, late -> !late.isEmpty());
+      var results =
+          await().atMost(TIMEOUT).until(executor::pollLateResults, late -> !late.isEmpty());
 
       assertThat(results.getFirst().failure().orElseThrow())
           .endsWith("sudo: a password is required");

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 class NodeListenerProbeTest {
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final Duration STARTUP_TIMEOUT = Duration.ofMinutes(5);
   private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
 

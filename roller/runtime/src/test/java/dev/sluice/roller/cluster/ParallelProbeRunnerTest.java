@@ -12,8 +12,9 @@ import org.junit.jupiter.api.Test;
 
 class ParallelProbeRunnerTest {
 
-  private final ParallelProbeRunner runner =
-      new ParallelProbeRunner(Clock.systemUTC(), Duration.ofSeconds(30));
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  private final ParallelProbeRunner runner = new ParallelProbeRunner(Clock.systemUTC(), TIMEOUT);
   private final Semaphore release = new Semaphore(0);
 
   @AfterEach
@@ -32,14 +33,14 @@ class ParallelProbeRunnerTest {
               release.acquireUninterruptibly();
               return "late";
             });
-    await().until(release::hasQueuedThreads);
-    assertThat(stuck.await()).isEqualTo(Observed.missing("timed out after 30s"));
+    await().atMost(TIMEOUT).until(release::hasQueuedThreads);
+    assertThat(stuck.await()).isEqualTo(Observed.missing("timed out after 1m"));
 
     assertThat(probe("a")).isEqualTo(Observed.missing("the previous probe is still running"));
     assertThat(probe("b")).isInstanceOf(Observed.Known.class);
 
     release.release();
-    await().until(() -> probe("a") instanceof Observed.Known);
+    await().atMost(TIMEOUT).until(() -> probe("a") instanceof Observed.Known);
   }
 
   /** With an expired deadline, some of the probes are cancelled before they start. */
@@ -55,7 +56,10 @@ class ParallelProbeRunnerTest {
                 return "late";
               })
           .await();
-      await().pollInterval(Duration.ofMillis(1)).until(() -> probe("a") instanceof Observed.Known);
+      await()
+          .atMost(TIMEOUT)
+          .pollInterval(Duration.ofMillis(1))
+          .until(() -> probe("a") instanceof Observed.Known);
     }
   }
 

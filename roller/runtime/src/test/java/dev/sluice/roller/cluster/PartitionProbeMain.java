@@ -12,19 +12,15 @@ final class PartitionProbeMain {
   public static void main(String[] arguments) throws Exception {
     try (AdminClients adminClients = AdminClients.open(arguments[0], Optional.empty(), Map.of())) {
       for (int iteration = 1; iteration <= 2; iteration++) {
-        long startNanos = System.nanoTime();
+
         var result =
             PartitionProbe.describe(
                 adminClients,
                 adminClients.brokers().describeCluster().nodes().get(),
                 Duration.ofSeconds(60));
         System.out.printf(
-            "probe %d: %d partitions, %d bytes, %d ms, heap %d MB%n",
-            iteration,
-            result.partitions().count(),
-            result.partitions().sizeInBytes(),
-            Duration.ofNanos(System.nanoTime() - startNanos).toMillis(),
-            Runtime.getRuntime().maxMemory() >> 20);
+            "probe %d: %d partitions, %d bytes%n",
+            iteration, result.partitions().count(), result.partitions().sizeInBytes());
       }
     }
   }

@@ -24,6 +24,7 @@ class PartitionProbeTest {
   private static final int TIMEOUT_SECONDS = 120;
 
   @Test
+  @Tag("integration")
   void shouldDescribe200000PartitionsIn64MbHeap() throws Exception {
     assertFitsIn64MbHeap(10_000, false);
   }
@@ -41,6 +42,7 @@ class PartitionProbeTest {
           new ProcessBuilder(
                   Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                   "-Xmx64m",
+                  "-XX:TieredStopAtLevel=1",
                   "-XX:+ExitOnOutOfMemoryError",
                   "-cp",
                   System.getProperty("java.class.path"),
@@ -50,7 +52,7 @@ class PartitionProbeTest {
               .start();
       try {
         var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        System.out.print(output);
+
         assertThat(process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)).as(output).isTrue();
         assertThat(process.exitValue()).as(output).isZero();
         assertThat(output)

@@ -263,11 +263,16 @@ class CommandPlatformTest {
 
   @Test
   void shouldAllowBackgroundProcessToOutliveRestartCommand() throws Exception {
+    var releaseFile = dir.resolve("release");
     var markerFile = dir.resolve("mark");
-    var platform =
-        platform("(sleep 2; touch " + markerFile + ") & exit 0", "true", Optional.empty());
+    var script =
+        "(while [ ! -e %s ]; do sleep 0.05; done; touch %s) & exit 0"
+            .formatted(releaseFile, markerFile);
+    var platform = platform(script, "true", Optional.empty());
 
     platform.restart(NODE, Optional.empty());
+    Files.createFile(releaseFile);
+
     await().atMost(TIMEOUT).untilAsserted(() -> assertThat(markerFile).exists());
   }
 

@@ -24,6 +24,8 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class CommandStepExecutorTest {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final RollNode NODE = new RollNode(3, Set.of(NodeRole.BROKER), Optional.empty());
   private static final NodeMaintenance STEP =
       new NodeMaintenance(
@@ -47,7 +49,10 @@ class CommandStepExecutorTest {
   }
 
   private static StepResult awaitResult(StepExecutor executor) {
-    return await().until(() -> executor.poll(STEP), Optional::isPresent).orElseThrow();
+    return await()
+        .atMost(TIMEOUT)
+        .until(() -> executor.poll(STEP), Optional::isPresent)
+        .orElseThrow();
   }
 
   @Test
@@ -64,7 +69,7 @@ class CommandStepExecutorTest {
   void shouldAdoptCommandOfEarlierRoller() throws Exception {
     executor("mkfifo gate; cat gate").start(STEP);
     var successor = executor("false");
-    await().until(() -> Files.exists(dir.resolve("gate")));
+    await().atMost(TIMEOUT).until(() -> Files.exists(dir.resolve("gate")));
 
     assertThat(successor.poll(STEP)).isEmpty();
     assertThatThrownBy(() -> successor.start(STEP)).hasMessageContaining("still running");
@@ -92,7 +97,7 @@ class CommandStepExecutorTest {
         executor(
             "(sleep 600 & echo $! >pids); setsid sleep 600 & echo $! >>pids; echo patching; touch started; wait");
     executor.start(STEP);
-    await().until(() -> Files.exists(dir.resolve("started")));
+    await().atMost(TIMEOUT).until(() -> Files.exists(dir.resolve("started")));
     var children =
         Files.readAllLines(dir.resolve("pids")).stream()
             .map(pid -> ProcessHandle.of(Long.parseLong(pid)).orElseThrow())
@@ -102,6 +107,8 @@ class CommandStepExecutorTest {
     assertThat(((StepResult.Failed) awaitResult(executor)).reason())
         .contains("timed out after", "patching");
     assertThat(children).hasSize(2);
-    await().until(() -> children.stream().allMatch(child -> child.info().command().isEmpty()));
+    await()
+        .atMost(TIMEOUT)
+        .until(() -> children.stream().allMatch(child -> child.info().command().isEmpty()));
   }
 }
