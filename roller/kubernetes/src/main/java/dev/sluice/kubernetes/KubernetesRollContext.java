@@ -153,7 +153,8 @@ public final class KubernetesRollContext implements AutoCloseable {
 
   /** Creates an acquirer that competes for the cluster's lease under the given identity. */
   public LeaseAcquirer leaseAcquirer(String clusterId, String identity) {
-    return new LeaseAcquirer(api, clusterId, identity, LeaseAcquirer.LEASE_DURATION);
+    return new LeaseAcquirer(
+        api, clusterId, identity, LeaseAcquirer.LEASE_DURATION, LeaseAcquirer.RENEW_INTERVAL);
   }
 
   /** Creates a reviewer for the eviction webhook, which the caller must close. */

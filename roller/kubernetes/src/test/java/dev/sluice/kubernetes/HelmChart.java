@@ -55,10 +55,8 @@ public enum HelmChart {
     boolean installed =
         Stream.of(System.getenv().getOrDefault("PATH", "").split(":", -1))
             .anyMatch(dir -> Files.isExecutable(Path.of(dir, "helm")));
-    if (!installed) {
-      System.out.println("SKIPPED: tests of the Helm charts, helm is not installed");
-    }
-    assumeTrue(installed, "helm");
+
+    assumeTrue(installed, "helm is not installed");
   }
 
   /**

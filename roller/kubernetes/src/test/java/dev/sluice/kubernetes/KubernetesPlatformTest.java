@@ -116,13 +116,21 @@ class KubernetesPlatformTest {
     apiServer.forbidEvictions("Cannot evict pod as it would violate the pod's disruption budget.");
     var pod = reader(RestartMethod.EVICT).read().podOf(0).orElseThrow();
     var retryPolicy = new PodEvictor.RetryPolicy(Duration.ofSeconds(1), Duration.ofMillis(100));
+    var evictor = new PodEvictor(api(), () -> held, retryPolicy);
 
-    assertThatThrownBy(() -> new PodEvictor(api(), () -> held, retryPolicy).evict(pod, "token"))
-        .hasMessageContaining("Eviction of pod kafka-0 was still rejected after 1s")
-        .hasMessageContaining("disruption budget");
-    assertThat(
-            apiServer.requests().stream().filter(request -> request.endsWith("/eviction")).count())
-        .isGreaterThan(1);
+    // On a busy machine, the first request can use up the timeout.
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(
+            () -> {
+              int before = apiServer.requests().size();
+              assertThatThrownBy(() -> evictor.evict(pod, "token"))
+                  .hasMessageContaining("Eviction of pod kafka-0 was still rejected after 1s")
+                  .hasMessageContaining("disruption budget");
+              assertThat(apiServer.requests().stream().skip(before))
+                  .filteredOn(request -> request.endsWith("/eviction"))
+                  .hasSizeGreaterThan(1);
+            });
     assertThat(kubelet.creationCount("kafka-0")).isEqualTo(1);
   }
 

@@ -8,9 +8,6 @@ import io.fabric8.kubernetes.api.model.coordination.v1.Lease;
 import io.fabric8.kubernetes.api.model.coordination.v1.LeaseBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.time.Duration;
-import java.util.EnumSet;
-import java.util.List;
-import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
@@ -36,21 +33,6 @@ public final class LeaseTakeoverInjector implements PodRollHarness.StepListener 
     this.admin = admin;
     this.step = step;
     this.occurrence = occurrence;
-  }
-
-  /** Picks a step that every three-node roll reaches before its last restart. */
-  static LeaseTakeoverInjector random(KubernetesClient admin, long seed) {
-    var random = new Random(seed);
-    List<Step> steps = List.copyOf(EnumSet.allOf(Step.class));
-    Step step = steps.get(random.nextInt(steps.size()));
-    int maxOccurrence =
-        switch (step) {
-          case OBSERVED -> 6;
-          case DECIDED, BATCH_STARTED -> 3;
-          case LEASE_CHECKED -> 2 * LEASE_CHECKS_PER_EVICTION;
-          case BATCH_EXECUTED -> 2;
-        };
-    return new LeaseTakeoverInjector(admin, step, 1 + random.nextInt(maxOccurrence));
   }
 
   /** Overwrites the lease holder, retrying on conflicts with a concurrent renewal. */

@@ -33,8 +33,8 @@ import java.util.concurrent.atomic.AtomicReference;
  */
 final class PodRollHarness {
 
-  /** Renewed every two seconds, which tolerates a delay of over four seconds on a busy machine. */
-  private static final Duration LEASE_DURATION = Duration.ofSeconds(10);
+  private static final Duration LEASE_DURATION = Duration.ofHours(1);
+  private static final Duration RENEW_INTERVAL = Duration.ofMillis(500);
 
   private static final String CLUSTER_ID = "c";
 
@@ -86,7 +86,7 @@ final class PodRollHarness {
       throws Exception {
     var loop = new AtomicReference<RollLoop>();
     try (var lease =
-        new LeaseAcquirer(api, CLUSTER_ID, identity, LEASE_DURATION)
+        new LeaseAcquirer(api, CLUSTER_ID, identity, LEASE_DURATION, RENEW_INTERVAL)
             .tryAcquire(
                 reason -> {
                   loop.get().stopAfterBatch(reason);

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Validates what the charts render, with their optional resources, against a real API server. */
 @RequiresKubernetes
-@Tag("integration")
+@Tag("acceptance")
 class RealManifestsTest {
 
   private static final String OPTIONAL_VALUES =

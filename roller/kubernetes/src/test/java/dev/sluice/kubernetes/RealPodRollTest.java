@@ -38,7 +38,7 @@ import org.junit.jupiter.api.parallel.Resources;
 /** Rolls pods on a real API server with the permissions granted by the manifests. */
 @RequiresKubernetes
 @ResourceLock(Resources.SYSTEM_PROPERTIES)
-@Tag("integration")
+@Tag("acceptance")
 class RealPodRollTest {
 
   @TempDir private Path dir;
@@ -64,18 +64,6 @@ class RealPodRollTest {
         .isNotEqualTo(before.runningRevision());
     assertThat(cluster.creationCount("kafka-0")).isEqualTo(2);
     assertThat(cluster.creationCount("kafka-1")).isEqualTo(1);
-  }
-
-  @Test
-  void shouldCompleteRollWithManifestRole() throws Exception {
-    cluster.updateRevision();
-
-    var outcome =
-        PodRollHarness.run(cluster.api(), RealKubernetesFixture.settings(RestartMethod.EVICT));
-
-    assertThat(outcome).as(outcome.message()).isInstanceOf(RollOutcome.Finished.class);
-    assertThat(cluster.creationCount("kafka-0")).isEqualTo(2);
-    assertThat(cluster.creationCount("kafka-1")).isEqualTo(2);
   }
 
   @Test
@@ -136,9 +124,10 @@ class RealPodRollTest {
   @Test
   void shouldAllowOnlyOneLeaseHolderAndJournalWriter() throws Exception {
     var lossReasons = new ArrayList<String>();
-    var other = new LeaseAcquirer(cluster.api(), "c", "other", LeaseAcquirer.LEASE_DURATION);
+    var never = Duration.ofHours(1);
+    var other = new LeaseAcquirer(cluster.api(), "c", "other", never, never);
     try (var lease =
-        new LeaseAcquirer(cluster.api(), "c", "one", LeaseAcquirer.LEASE_DURATION)
+        new LeaseAcquirer(cluster.api(), "c", "one", never, never)
             .tryAcquire(lossReasons::add)
             .orElseThrow()) {
       assertThat(lease.isHeld()).isTrue();

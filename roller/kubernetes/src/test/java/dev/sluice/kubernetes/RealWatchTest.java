@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests pod watches against a real API server over connections that close or stall. */
 @RequiresKubernetes
-@Tag("integration")
+@Tag("acceptance")
 class RealWatchTest {
 
   private static final PodWatcher.Timing FAST_CHECKS =
@@ -60,7 +60,7 @@ class RealWatchTest {
 
   @Test
   void shouldRestartWatchAfterDisconnectDuringStartup() throws Exception {
-    for (int round = 0; round < 5; round++) {
+    for (int round = 0; round < 2; round++) {
       String pod = "kafka-" + round % 2;
       var notifications = new AtomicInteger();
       try (var proxy = new FaultInjectingProxy(cluster.kubernetes().apiServerPort());

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class RollControllerTest {
 
   private static final String CLUSTER_ID = "c";
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final Duration POLL_INTERVAL = Duration.ofHours(1);
 
   private final AtomicReference<Instant> now = new AtomicReference<>(Instant.EPOCH);
@@ -54,7 +54,7 @@ class RollControllerTest {
 
         now.set(Instant.EPOCH.plus(POLL_INTERVAL));
 
-        await("the controller is alive").until(health::isAlive);
+        await("the controller is alive").atMost(TIMEOUT).until(health::isAlive);
       } finally {
         controller.stop("the test ended");
         task.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);

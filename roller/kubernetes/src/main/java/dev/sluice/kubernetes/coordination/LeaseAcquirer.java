@@ -21,6 +21,9 @@ public final class LeaseAcquirer {
   /** The time after which a lease expires unless it is renewed. */
   public static final Duration LEASE_DURATION = Duration.ofSeconds(30);
 
+  /** The interval at which the holder renews the lease. */
+  public static final Duration RENEW_INTERVAL = Duration.ofSeconds(6);
+
   /** The interval between attempts to acquire the lease. */
   public static final Duration RETRY_INTERVAL = Duration.ofSeconds(2);
 
@@ -28,16 +31,23 @@ public final class LeaseAcquirer {
   private final String name;
   private final String identity;
   private final Duration duration;
+  private final Duration renewInterval;
   private String firstVersion = "";
   private String lastVersion = "";
   private long lastChangeNanos;
   private String holder = "";
 
-  public LeaseAcquirer(NamespacedApi api, String clusterId, String identity, Duration duration) {
+  public LeaseAcquirer(
+      NamespacedApi api,
+      String clusterId,
+      String identity,
+      Duration duration,
+      Duration renewInterval) {
     this.api = api;
     this.name = ResourceNames.forCluster(clusterId);
     this.identity = identity;
     this.duration = duration;
+    this.renewInterval = renewInterval;
   }
 
   /** Returns the last observed holder, or an empty string if there was none. */
@@ -92,7 +102,8 @@ public final class LeaseAcquirer {
     try {
       Lease lease = writer.write();
       holder = identity;
-      return Optional.of(RollLease.start(api, lease, identity, duration, requestTimeNanos, onLost));
+      return Optional.of(
+          RollLease.start(api, lease, identity, duration, renewInterval, requestTimeNanos, onLost));
     } catch (KubernetesApiException e) {
       if (e.statusCode() == KubernetesApiException.CONFLICT) {
         return Optional.empty(); // Another roller won the race.

@@ -22,8 +22,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class RollLease implements LeaseGuard, Closeable {
 
-  private static final int RENEWALS_PER_DURATION = 5;
-
   /**
    * An unrenewed lease counts as lost after this fraction of its duration, well before another
    * roller may take it.
@@ -36,6 +34,7 @@ public final class RollLease implements LeaseGuard, Closeable {
   private final NamespacedApi api;
   private final String identity;
   private final Duration duration;
+  private final Duration renewInterval;
   private final Consumer<String> onLost;
   private final Thread renewalThread;
   private Lease lease;
@@ -47,12 +46,14 @@ public final class RollLease implements LeaseGuard, Closeable {
       Lease lease,
       String identity,
       Duration duration,
+      Duration renewInterval,
       long requestTimeNanos,
       Consumer<String> onLost) {
     this.api = api;
     this.lease = lease;
     this.identity = identity;
     this.duration = duration;
+    this.renewInterval = renewInterval;
     this.onLost = onLost;
     this.renewDeadlineNanos = renewDeadline(requestTimeNanos);
     this.renewalThread = Thread.ofVirtual().name("roll-lease").unstarted(this::runRenewalLoop);
@@ -68,9 +69,11 @@ public final class RollLease implements LeaseGuard, Closeable {
       Lease lease,
       String identity,
       Duration duration,
+      Duration renewInterval,
       long requestTimeNanos,
       Consumer<String> onLost) {
-    RollLease rollLease = new RollLease(api, lease, identity, duration, requestTimeNanos, onLost);
+    RollLease rollLease =
+        new RollLease(api, lease, identity, duration, renewInterval, requestTimeNanos, onLost);
     rollLease.renewalThread.start();
     return rollLease;
   }
@@ -87,7 +90,7 @@ public final class RollLease implements LeaseGuard, Closeable {
   private void runRenewalLoop() {
     try {
       while (!stopped) {
-        Thread.sleep(duration.dividedBy(RENEWALS_PER_DURATION));
+        Thread.sleep(renewInterval);
         if (!stopped) {
           renewOnce();
         }

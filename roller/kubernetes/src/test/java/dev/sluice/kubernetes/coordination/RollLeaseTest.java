@@ -24,7 +24,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("integration")
 class RollLeaseTest {
 
-  private static final Duration LONG_DURATION = Duration.ofSeconds(30);
+  private static final Duration LONG_DURATION = Duration.ofHours(1);
+  private static final Duration SHORT_DURATION = Duration.ofSeconds(1);
+  private static final Duration RENEW_INTERVAL = Duration.ofMillis(500);
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   private final SimApiServer apiServer = new SimApiServer();
@@ -51,15 +53,18 @@ class RollLeaseTest {
   void shouldAllowTakeoverOnlyWhenUnownedOwnOrExpired(
       String holder, String version, String first, int seconds, LeaseState expected) {
     assertThat(
-            new LeaseTakeoverRule(holder, version, LONG_DURATION)
+            new LeaseTakeoverRule(holder, version, Duration.ofSeconds(30))
                 .evaluate("me", first, Duration.ofSeconds(seconds)))
         .isEqualTo(expected);
   }
 
   @Test
   void shouldAcquireLeaseAfterRelease() throws Exception {
-    var second = acquirer("second", LONG_DURATION);
-    try (var first = acquirer("first", LONG_DURATION).tryAcquire(lossReasons::add).orElseThrow()) {
+    var second = acquirer("second", LONG_DURATION, LONG_DURATION);
+    try (var first =
+        acquirer("first", LONG_DURATION, LONG_DURATION)
+            .tryAcquire(lossReasons::add)
+            .orElseThrow()) {
       assertThat(first.isHeld()).isTrue();
       assertThat(second.tryAcquire(lossReasons::add)).isEmpty();
       assertThat(second.holder()).isEqualTo("first");
@@ -72,9 +77,11 @@ class RollLeaseTest {
 
   @Test
   void shouldReportHolderAfterObservingRenewal() throws Exception {
-    var second = acquirer("second", LONG_DURATION);
+    var second = acquirer("second", LONG_DURATION, LONG_DURATION);
     try (var _ =
-        acquirer("first", Duration.ofSeconds(5)).tryAcquire(lossReasons::add).orElseThrow()) {
+        acquirer("first", LONG_DURATION, RENEW_INTERVAL)
+            .tryAcquire(lossReasons::add)
+            .orElseThrow()) {
       assertThat(second.tryAcquire(lossReasons::add)).isEmpty();
       await("a renewal is seen")
           .atMost(TIMEOUT)
@@ -89,7 +96,9 @@ class RollLeaseTest {
   @Test
   void shouldLoseLeaseWhenRenewalsFail() throws Exception {
     try (var lease =
-        acquirer("first", Duration.ofSeconds(3)).tryAcquire(lossReasons::add).orElseThrow()) {
+        acquirer("first", SHORT_DURATION, RENEW_INTERVAL)
+            .tryAcquire(lossReasons::add)
+            .orElseThrow()) {
       apiServer.reject("PUT /apis/coordination", KubernetesApiException.FORBIDDEN, "no");
 
       await("the lease loss is reported").atMost(TIMEOUT).until(() -> !lossReasons.isEmpty());
@@ -104,7 +113,9 @@ class RollLeaseTest {
   @Test
   void shouldLoseLeaseWhenHolderChanges() throws Exception {
     try (var lease =
-        acquirer("first", Duration.ofSeconds(5)).tryAcquire(lossReasons::add).orElseThrow()) {
+        acquirer("first", LONG_DURATION, RENEW_INTERVAL)
+            .tryAcquire(lossReasons::add)
+            .orElseThrow()) {
       LeaseTakeoverInjector.takeOver(client);
 
       await("the lease loss is reported").atMost(TIMEOUT).until(() -> !lossReasons.isEmpty());
@@ -115,12 +126,13 @@ class RollLeaseTest {
 
   @Test
   void shouldAcquireExpiredLease() throws Exception {
-    var dead = acquirer("dead", Duration.ofSeconds(1)).tryAcquire(lossReasons::add).orElseThrow();
-    apiServer.reject("PUT /apis/coordination", KubernetesApiException.FORBIDDEN, "forbidden");
+    var dead =
+        acquirer("dead", SHORT_DURATION, LONG_DURATION).tryAcquire(lossReasons::add).orElseThrow();
+
     await("the lease expires").atMost(TIMEOUT).until(() -> !dead.isHeld());
-    var second = acquirer("second", LONG_DURATION);
+    var second = acquirer("second", LONG_DURATION, LONG_DURATION);
     assertThat(second.tryAcquire(lossReasons::add)).isEmpty();
-    apiServer.allow("PUT /apis/coordination");
+
     dead.close();
 
     await("the second roller acquires the lease")
@@ -130,7 +142,7 @@ class RollLeaseTest {
         .close();
   }
 
-  private LeaseAcquirer acquirer(String identity, Duration duration) {
-    return new LeaseAcquirer(api, "c", identity, duration);
+  private LeaseAcquirer acquirer(String identity, Duration duration, Duration renewInterval) {
+    return new LeaseAcquirer(api, "c", identity, duration, renewInterval);
   }
 }
