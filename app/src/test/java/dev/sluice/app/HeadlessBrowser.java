@@ -69,7 +69,7 @@ public final class HeadlessBrowser implements AutoCloseable {
    */
   public static HeadlessBrowser startFor(Class<?> test, Path dir) throws Exception {
     var browser = startIfInstalled(test, dir);
-    assumeTrue(browser.isPresent(), "chromium");
+    assumeTrue(browser.isPresent(), "chromium is not installed");
     return browser.orElseThrow();
   }
 
@@ -78,8 +78,7 @@ public final class HeadlessBrowser implements AutoCloseable {
       throws Exception {
     var executable = findExecutable();
     if (executable.isEmpty()) {
-      System.err.println(
-          "SKIPPED: " + test.getSimpleName() + ", chromium is not installed (Debian package)");
+
       return Optional.empty();
     }
     return Optional.of(start(executable.orElseThrow(), dir));

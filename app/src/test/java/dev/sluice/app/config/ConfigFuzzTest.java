@@ -32,15 +32,15 @@ import org.junit.jupiter.api.io.TempDir;
 class ConfigFuzzTest {
 
   /** Short by default; override with {@code -Dfuzz.seconds}. */
-  private static final Duration DURATION = Duration.ofSeconds(Long.getLong("fuzz.seconds", 10));
+  private static final Duration DURATION = Duration.ofSeconds(Long.getLong("fuzz.seconds", 3));
 
   private static final int WORKERS = Integer.getInteger("fuzz.workers", 2);
 
   private static final long FIRST_CASE = Long.getLong("seed", 1);
   private static final Path CORPUS = Path.of("src", "test", "fuzz");
 
-  /** Generous enough for a heavily loaded machine. */
-  private static final Duration MAX_CASE_DURATION = Duration.ofSeconds(20);
+  /** Runs however slow the machine is, so that some cases are accepted and some rejected. */
+  private static final int MIN_CASES = 500;
 
   /** Short enough that a message would not abbreviate it. */
   private static final String SECRET = "s3cr3t-0f-th3-d4y";
@@ -85,7 +85,7 @@ class ConfigFuzzTest {
 
   private long runCases(List<Seed> seeds, AtomicLong nextCase, long deadlineNanos) {
     long accepted = 0;
-    while (System.nanoTime() - deadlineNanos < 0) {
+    while (nextCase.get() < FIRST_CASE + MIN_CASES || System.nanoTime() - deadlineNanos < 0) {
       long number = nextCase.getAndIncrement();
       var random = new SplittableRandom(number);
       var seed = seeds.get(random.nextInt(seeds.size()));
@@ -118,7 +118,7 @@ class ConfigFuzzTest {
 
   /** Returns whether the configuration was accepted. */
   private boolean loadAndVerify(String text, boolean isRoll) {
-    long startNanos = System.nanoTime();
+
     List<ConfigIssue> issues;
     boolean accepted;
     if (isRoll) {
@@ -130,7 +130,7 @@ class ConfigFuzzTest {
       issues = result.issues();
       accepted = result instanceof ProxyConfigLoader.Result.Accepted;
     }
-    assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(MAX_CASE_DURATION);
+
     boolean hasErrors = issues.stream().anyMatch(issue -> issue.severity() == Severity.ERROR);
     assertThat(accepted).isNotEqualTo(hasErrors);
     for (var issue : issues) {

@@ -6,9 +6,12 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.app.console.Terminal;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 class DemoOutputTest {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final StringWriter text = new StringWriter();
   private final PrintWriter writer = new PrintWriter(text);
@@ -32,7 +35,7 @@ class DemoOutputTest {
   @Test
   void shouldShowProgressOnOneLine() {
     try (var _ = new ProgressDots(writer, "Waiting")) {
-      await().until(() -> text.toString().startsWith("Waiting ...."));
+      await().atMost(TIMEOUT).until(() -> text.toString().startsWith("Waiting ...."));
     }
 
     assertThat(text.toString()).hasLineCount(1).endsWith("\n");

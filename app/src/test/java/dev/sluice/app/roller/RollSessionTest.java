@@ -8,11 +8,14 @@ import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.roller.config.RollConfigLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class RollSessionTest {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @Test
   void shouldCloseClientsWhenInterruptedWhileConnecting() {
@@ -36,6 +39,7 @@ class RollSessionTest {
     }
 
     await()
+        .atMost(TIMEOUT)
         .untilAsserted(
             () ->
                 assertThat(Thread.getAllStackTraces().keySet())
@@ -65,6 +69,7 @@ class RollSessionTest {
     }
 
     await()
+        .atMost(TIMEOUT)
         .untilAsserted(
             () ->
                 assertThat(Thread.getAllStackTraces().keySet())

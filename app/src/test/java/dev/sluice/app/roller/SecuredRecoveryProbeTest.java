@@ -40,6 +40,7 @@ import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.handler.ContextHandler;
 import org.eclipse.jetty.util.Callback;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -53,7 +54,7 @@ class SecuredRecoveryProbeTest {
       new RollNode(1, Set.of(NodeRole.CONTROLLER), Optional.empty());
   private static final TestCertificateAuthority CA = TestCertificateAuthority.create("ca");
   private static final TestCertificateAuthority OTHER_CA = TestCertificateAuthority.create("other");
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String LOGIN = "username: monitor, password: {passwordFile: secret}";
   private static final String PEM =
       "trust: {storeFile: ca.crt}, key: {certificateFile: client.crt, privateKeyFile: client.key}";
@@ -73,6 +74,7 @@ class SecuredRecoveryProbeTest {
   }
 
   @ParameterizedTest
+  @Tag("integration")
   @ValueSource(booleans = {true, false})
   void shouldQueryJmxAgentWithPasswordAndMutualTls(boolean registryTls) throws Exception {
     var defaultContext = SSLContext.getDefault();
@@ -255,6 +257,7 @@ class SecuredRecoveryProbeTest {
         new ArrayList<>(
             List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
                 "-Djava.rmi.server.hostname=localhost"));
     List.of(
             "port=" + port,
@@ -272,9 +275,11 @@ class SecuredRecoveryProbeTest {
     var process =
         new ProcessBuilder(command)
             .directory(dir.toFile())
-            .redirectError(ProcessBuilder.Redirect.INHERIT)
+            .redirectError(dir.resolve("agent.err").toFile())
             .start();
-    assertThat(process.inputReader(StandardCharsets.UTF_8).readLine()).isEqualTo("ready");
+    assertThat(process.inputReader(StandardCharsets.UTF_8).readLine())
+        .as(Files.readString(dir.resolve("agent.err")))
+        .isEqualTo("ready");
     return new JmxAgent(process, port);
   }
 

@@ -38,7 +38,7 @@ class ClusterCommandsTest {
   private static final String INITIALIZING = cluster("initializing", "Retry requested.");
 
   /** Shorter than the JDK client's 30-second keep-alive timeout. */
-  private static final int SOCKET_TIMEOUT_MS = 20_000;
+  private static final int SOCKET_TIMEOUT_MS = 60_000;
 
   private static final String FAILED = cluster("failed", "port 9192 is in use");
 

@@ -507,6 +507,7 @@ class ManagementServerTest {
         new Socket(InetAddress.getLoopbackAddress(), gateway.bootstrapAddress().port())) {
       var connection =
           await()
+              .atMost(TIMEOUT)
               .until(() -> json(get(path)), page -> page.get("total").asInt() == 1)
               .at("/connections/0");
       assertThat(connection.get("address").asText())

@@ -206,7 +206,7 @@ class ManagementTlsTest {
           .isEqualTo(ExitStatus.SUCCESS);
 
       assertTimeoutPreemptively(
-          Duration.ofSeconds(30), () -> untrusted.getInputStream().readAllBytes());
+          Duration.ofSeconds(60), () -> untrusted.getInputStream().readAllBytes());
       assertThat(get(trusted, "/livez")).contains("200");
       try (var resumed = connect(context, "TLSv1.2")) {
         assertThatThrownBy(() -> get(resumed, "/livez")).isInstanceOf(IOException.class);

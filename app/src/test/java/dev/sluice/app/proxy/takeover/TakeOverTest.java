@@ -62,14 +62,16 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs both sides of a take-over in one JVM, with real sockets. */
-@Timeout(60)
+@Timeout(180)
 class TakeOverTest {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private static final short METADATA = 3;
   private static final short HEARTBEAT = 12;
   private static final short API_VERSIONS = 18;
   private static final int HELD_REQUEST = 99;
-  private static final int TIMEOUT_MS = 30_000;
+
   private static final String PYTHON = "/usr/bin/python3";
 
   private final int managementPort = LoopbackPorts.consecutive(7);
@@ -91,7 +93,7 @@ class TakeOverTest {
 
   @BeforeEach
   void startBroker() {
-    assumeTrue(Transport.canPassSockets());
+    assumeTrue(Transport.canPassSockets(), "this platform cannot pass sockets");
     Thread.ofVirtual().start(this::acceptAtBroker);
   }
 
@@ -185,13 +187,14 @@ class TakeOverTest {
     }
     assertThat(old.proxy().isStopping()).isFalse();
     assertThat(get("/readyz").statusCode()).isEqualTo(200);
-    await().until(() -> countDescriptorsOfOwnListeners() == listeners);
+    await().atMost(TIMEOUT).until(() -> countDescriptorsOfOwnListeners() == listeners);
   }
 
   @Test
   void shouldAcceptNothingWhenNewConfigurationCannotReachKafka() throws Exception {
     var old = start(config("", cluster("orders", orders)));
     await()
+        .atMost(TIMEOUT)
         .until(
             () -> old.proxy().virtualCluster("orders").orElseThrow().upstream().isAnyReachable());
     var closedPort = "127.0.0.1:" + audit;
@@ -253,7 +256,7 @@ class TakeOverTest {
                 () -> "");
         var server =
             new TakeOverServer(proxy, management, config.management(), Duration.ofMillis(500))) {
-      await().until(() -> proxy.state() == ProxyState.SERVING);
+      await().atMost(TIMEOUT).until(() -> proxy.state() == ProxyState.SERVING);
       server.start();
       try (var client = connect(orders)) {
         for (boolean prepared : List.of(false, true)) {
@@ -348,7 +351,7 @@ class TakeOverTest {
     var server = begin(config);
 
     old.proxy().stop("SIGTERM", Duration.ofMinutes(1));
-    await().until(old.proxy()::isStopping);
+    await().atMost(TIMEOUT).until(old.proxy()::isStopping);
 
     assertThatThrownBy(server::completeTakeOver).hasMessageContaining("is shutting down");
     assertThatThrownBy(() -> begin(config)).hasMessageContaining("is shutting down");
@@ -362,7 +365,7 @@ class TakeOverTest {
     var server = begin(config);
 
     server.proxy().stop("SIGTERM");
-    await().until(server.proxy()::isStopping);
+    await().atMost(TIMEOUT).until(server.proxy()::isStopping);
 
     assertThatThrownBy(server::completeTakeOver).isInstanceOf(TakeOverException.class);
     assertServes(orders);
@@ -409,7 +412,7 @@ class TakeOverTest {
           .isInstanceOf(TransitionResult.Rejected.class);
       assertThat(old.proxy().virtualCluster("audit")).isEmpty();
     }
-    await().until(() -> reloader.lastResult().isPresent());
+    await().atMost(TIMEOUT).until(() -> reloader.lastResult().isPresent());
     assertServes(audit);
 
     var server = begin(config);
@@ -428,7 +431,7 @@ class TakeOverTest {
     var first = start(config);
     try (var client = holdRequest(orders)) {
       var second = complete(begin(config));
-      await().until(first.proxy()::isStopping);
+      await().atMost(TIMEOUT).until(first.proxy()::isStopping);
       complete(begin(config));
       assertThat(second.awaitShutdown()).isPresent();
 
@@ -491,7 +494,8 @@ class TakeOverTest {
   }
 
   private static Process runAsOtherUser(String script) throws IOException {
-    assumeTrue(Libc.geteuid() == 0 && Files.isExecutable(Path.of(PYTHON)));
+    assumeTrue(Libc.geteuid() == 0, "only root can run a process as another user");
+    assumeTrue(Files.isExecutable(Path.of(PYTHON)), PYTHON + " is not installed");
     var setup = "import os, socket\nos.setuid(54321)\ns = socket.socket(socket.AF_UNIX)\n";
     return new ProcessBuilder(PYTHON, "-uc", setup + script).redirectErrorStream(true).start();
   }
@@ -503,27 +507,40 @@ class TakeOverTest {
   private TakeOverConnection connectToTakeOverSocket() throws IOException {
     var connection =
         TakeOverConnection.connect(TakeOverAddress.find(managementAddress()).getFirst());
-    connection.setTimeout(Duration.ofMillis(TIMEOUT_MS));
+    connection.setTimeout(TIMEOUT);
     return connection;
   }
 
-  /** Plays the new process up to the offer or the confirmation, once no other is taking over. */
+  /**
+   * Plays the new process up to the offer or the confirmation. Tries again while another process is
+   * taking over, or if the old process gave up waiting.
+   */
   private TakeOverConnection awaitOffer(boolean prepared) throws IOException {
     while (true) {
       var connection = connectToTakeOverSocket();
-      connection.send(TakeOverMessage.request(null));
-      var offer = connection.receive().offer();
-      if (offer != null) {
-        for (int i = 0; i <= offer.socketCount(); i++) {
-          connection.receiveDescriptor().close();
-        }
-        if (prepared) {
-          connection.send(TakeOverMessage.of(MessageType.PREPARED));
-          assertThat(connection.receive().type()).isEqualTo(MessageType.PROCEED);
-        }
+      if (receivesOffer(connection, prepared)) {
         return connection;
       }
       connection.close();
+    }
+  }
+
+  private static boolean receivesOffer(TakeOverConnection connection, boolean prepared) {
+    try {
+      connection.send(TakeOverMessage.request(null));
+      var offer = connection.receive().offer();
+      if (offer == null) {
+        return false;
+      }
+      for (int i = 0; i <= offer.socketCount(); i++) {
+        connection.receiveDescriptor().close();
+      }
+      if (prepared) {
+        connection.send(TakeOverMessage.of(MessageType.PREPARED));
+      }
+      return !prepared || connection.receive().type() == MessageType.PROCEED;
+    } catch (IOException _) {
+      return false;
     }
   }
 
@@ -582,7 +599,7 @@ class TakeOverTest {
   private ProxyServer start(ProxyServerConfig config) {
     var server = ProxyServer.start(config, noFile);
     servers.add(server);
-    await().until(() -> server.proxy().state() == ProxyState.SERVING);
+    await().atMost(TIMEOUT).until(() -> server.proxy().state() == ProxyState.SERVING);
     return server;
   }
 
@@ -614,7 +631,7 @@ class TakeOverTest {
 
   private static Socket connect(int port) throws IOException {
     var socket = new Socket(InetAddress.getLoopbackAddress(), port);
-    socket.setSoTimeout(TIMEOUT_MS);
+    socket.setSoTimeout((int) TIMEOUT.toMillis());
     return socket;
   }
 

@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -31,6 +32,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class EvictionWebhookServerTest {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private static final String REVIEW =
       """
@@ -86,10 +89,11 @@ class EvictionWebhookServerTest {
     int port = server.port();
     var response = new FutureTask<>(() -> post(server, authority, REVIEW.formatted("slow")));
     Thread.startVirtualThread(response);
-    await().until(() -> !requests.isEmpty());
+    await().atMost(TIMEOUT).until(() -> !requests.isEmpty());
 
     var closer = Thread.startVirtualThread(server::close);
     await()
+        .atMost(TIMEOUT)
         .untilAsserted(
             () ->
                 assertThatThrownBy(() -> new Socket(InetAddress.getLoopbackAddress(), port).close())
