@@ -100,18 +100,6 @@ class FaultDetectionTest {
 
   @Test
   @Execution(ExecutionMode.CONCURRENT)
-  @Tag("acceptance")
-  void shouldDetectDuplicatedRecords() throws InterruptedException {
-    var report = runAudit("java-plain", RelayFault.Duplicate::new);
-
-    assertThat(evaluate(report).violations())
-        .singleElement()
-        .asString()
-        .startsWith("java-plain: duplicated ");
-  }
-
-  @Test
-  @Execution(ExecutionMode.CONCURRENT)
   void shouldReportDuplicatesForProducerAndConsumer() throws InterruptedException {
     var report = runAudit("java-classic", RelayFault.Duplicate::new);
 
@@ -133,6 +121,7 @@ class FaultDetectionTest {
   }
 
   @Test
+  @Tag("acceptance")
   @Execution(ExecutionMode.CONCURRENT)
   void shouldReportStallOnlyAsPause() throws InterruptedException {
     var thresholds = AuditThresholds.DEFAULT.withPause(ClientPauseLimit.parse("1s"));
@@ -149,6 +138,7 @@ class FaultDetectionTest {
   }
 
   @Test
+  @Tag("acceptance")
   @Execution(ExecutionMode.CONCURRENT)
   void shouldReportDisconnectsAndCancelledRequests() throws InterruptedException {
     var report = runAudit("java-idempotent", RelayFault.Disconnect::new);

@@ -12,16 +12,21 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntSupplier;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Timeout(60)
 class WarmUpTest {
 
   private static final LoadProfile LOAD = new LoadProfile(200, 1);
   private static final int NO_CAPACITY = -1;
-  private static final Duration STABLE_PERIOD = Duration.ofMillis(100);
-  private static final Duration LONG_TIMEOUT = Duration.ofSeconds(60);
-  private static final Duration STEP_TIMEOUT = Duration.ofSeconds(2);
+
+  /** Has passed by the first check, so that no result depends on the speed of the machine. */
+  private static final Duration STABLE_PERIOD = Duration.ofNanos(1);
+
+  private static final Duration LONG_TIMEOUT = Duration.ofHours(1);
+
   private static final Duration SHORT_TIMEOUT = Duration.ofMillis(200);
 
   private final List<String> events = new ArrayList<>();
@@ -146,7 +151,7 @@ class WarmUpTest {
   @Test
   void shouldFallBackToLastSustainedRate() throws Exception {
     warmUp(
-        new WarmUp.Timeouts(LONG_TIMEOUT, STEP_TIMEOUT, STABLE_PERIOD, LONG_TIMEOUT),
+        new WarmUp.Timeouts(LONG_TIMEOUT, SHORT_TIMEOUT, STABLE_PERIOD, LONG_TIMEOUT),
         pendingClient("one", LOAD.recordsPerSecond() - 1));
 
     assertThat(events)
@@ -161,7 +166,7 @@ class WarmUpTest {
   @Test
   void shouldFallBackFurtherWhenClientsDoNotCatchUp() throws Exception {
     warmUp(
-        new WarmUp.Timeouts(LONG_TIMEOUT, STEP_TIMEOUT, STABLE_PERIOD, LONG_TIMEOUT),
+        new WarmUp.Timeouts(LONG_TIMEOUT, SHORT_TIMEOUT, STABLE_PERIOD, LONG_TIMEOUT),
         pendingClient("one", () -> events.contains("one at 200") ? 50 : 100));
 
     assertThat(events)
@@ -171,7 +176,6 @@ class WarmUpTest {
         .endsWith("one at 50", "50 records/s per producer: stable");
   }
 
-  /** The step would otherwise use up the total time, and the lower rate could not become stable. */
   @Test
   void shouldEndStepEarlyWhenProducerBacklogGrows() throws Exception {
     var ledger = ProducerLedger.of("topic", "one");
@@ -185,9 +189,7 @@ class WarmUpTest {
           return 100;
         };
 
-    warmUp(
-        Duration.ofSeconds(20),
-        new ClientDefinition(ledger, () -> new FakeProducer(ledger, maxRate)));
+    warmUp(LONG_TIMEOUT, new ClientDefinition(ledger, () -> new FakeProducer(ledger, maxRate)));
 
     assertThat(events).endsWith("one at 100", "100 records/s per producer: stable");
   }

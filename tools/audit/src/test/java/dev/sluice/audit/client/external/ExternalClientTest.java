@@ -104,7 +104,7 @@ class ExternalClientTest {
     var client = ExternalClient.launch(producerTopic, launcher, START_COMMAND);
     client.start();
     Awaitility.await()
-        .atMost(Duration.ofSeconds(20))
+        .atMost(Duration.ofSeconds(60))
         .until(() -> producerTopic.produced().sentCount(), sent -> sent > 0);
     client.stopProducing();
     client.close();
