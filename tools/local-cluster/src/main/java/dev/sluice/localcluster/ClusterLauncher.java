@@ -93,7 +93,7 @@ final class ClusterLauncher {
     brokers.forEach(id -> client.send(SupervisorCommand.START, id, Duration.ZERO));
   }
 
-  private void writeNodeFiles(ClusterDirectory dir) throws IOException {
+  void writeNodeFiles(ClusterDirectory dir) throws IOException {
     NodePropertiesFactory properties =
         new NodePropertiesFactory(config, ClusterPorts.allocate(config, portAllocator));
     String voters = initialControllers(properties.controllerAddresses());

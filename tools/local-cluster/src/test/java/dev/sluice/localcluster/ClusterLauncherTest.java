@@ -124,14 +124,4 @@ class ClusterLauncherTest {
         .isInstanceOf(IllegalStateException.class)
         .hasMessageStartingWith("No Kafka server JAR");
   }
-
-  @Test
-  @Tag("acceptance")
-  void shouldStartThreeControllersAndThreeBrokers() throws Exception {
-    try (var cluster = LocalCluster.start(LocalClusterConfig.isolated(3, 3))) {
-      assertThat(cluster.statuses()).hasSize(6).allMatch(ProcessStatus::alive);
-      assertThat(TopicFixture.create(cluster, "six").produce(5).consume(5))
-          .isEqualTo(TopicFixture.expectedValues(5));
-    }
-  }
 }

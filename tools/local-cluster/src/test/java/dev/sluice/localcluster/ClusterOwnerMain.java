@@ -1,13 +1,23 @@
 package dev.sluice.localcluster;
 
-/** Starts a cluster, prints its directory and runs until standard input is closed. */
+import java.nio.file.Files;
+import java.time.Duration;
+
+/**
+ * Starts a supervisor and one node, prints their directory and runs until standard input is closed.
+ * Does not wait for Kafka to become ready, because the cleanup concerns only processes and files.
+ */
 final class ClusterOwnerMain {
 
   private ClusterOwnerMain() {}
 
   public static void main(String[] args) throws Exception {
-    var cluster = LocalCluster.start(LocalClusterConfig.combined(1));
-    System.out.println(cluster.dir());
+    var dir = new ClusterDirectory(Files.createTempDirectory("sluice-kafka-"));
+    var supervisor = SupervisorProcess.start(dir, true);
+    new ClusterLauncher(LocalClusterConfig.combined(1), PortAllocator.random(), Duration.ZERO)
+        .writeNodeFiles(dir);
+    supervisor.awaitClient().send(SupervisorCommand.START, 1, Duration.ZERO);
+    System.out.println(dir.root());
     while (System.in.read() >= 0) {
       // Wait for EOF, then exit without closing the cluster.
     }

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.DisplayNameGenerator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that no process or directory is left behind when the owner, supervisor or reaper exits. */
 @DisplayNameGeneration(DisplayNameGenerator.ReplaceUnderscores.class)
@@ -31,17 +32,20 @@ class LocalClusterCleanupTest {
   private final List<ProcessHandle> descendants = new ArrayList<>();
 
   @BeforeEach
-  void startOwner() throws Exception {
+  void startOwner(@TempDir Path tempDir) throws Exception {
+    Path errorFile = tempDir.resolve("owner.err");
     owner =
         new ProcessBuilder(
                 JavaArguments.javaExecutable(),
+                "-XX:TieredStopAtLevel=1",
                 "--class-path",
                 System.getProperty("java.class.path"),
                 ClusterOwnerMain.class.getName())
-            .redirectError(ProcessBuilder.Redirect.INHERIT)
+            .redirectError(errorFile.toFile())
             .start();
-    Path dir = Path.of(owner.inputReader(StandardCharsets.UTF_8).readLine());
-    cluster = LocalCluster.attach(dir);
+    String dir = owner.inputReader(StandardCharsets.UTF_8).readLine();
+    assertThat(dir).as(Files.readString(errorFile)).isNotNull();
+    cluster = LocalCluster.attach(Path.of(dir));
     supervisor = ProcessHandle.of(cluster.supervisorPid()).orElseThrow();
     owner.descendants().forEach(descendants::add);
     assertThat(descendants)

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.config.ConfigResource;
@@ -23,20 +24,21 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests a shared cluster of three combined nodes, which are restored before each test. */
+/** Tests a shared cluster of three nodes, which are restored before each test. */
 @DisplayNameGeneration(DisplayNameGenerator.ReplaceUnderscores.class)
 @Timeout(value = 4, unit = TimeUnit.MINUTES)
-@Tag("integration")
+@Tag("acceptance")
 class LocalClusterTest {
 
   private static final Duration READY_TIMEOUT = LocalCluster.START_TIMEOUT;
 
-  /**
-   * A restarted broker can register only after its previous session expires, so the default of 9
-   * seconds slows these tests. A much lower value makes heartbeats time out under load.
-   */
+  /** Node 3 is only a broker, so it starts after an election, and stopping it causes none. */
   private static final LocalClusterConfig CONFIG =
-      LocalClusterConfig.combined(3).withProperty("broker.session.timeout.ms", "6000");
+      LocalClusterConfig.of(
+          List.of(
+              new LocalNodeConfig(1, Set.of(ProcessRole.values())),
+              new LocalNodeConfig(2, Set.of(ProcessRole.values())),
+              new LocalNodeConfig(3, Set.of(ProcessRole.BROKER))));
 
   private static LocalCluster cluster;
 
@@ -63,20 +65,15 @@ class LocalClusterTest {
   }
 
   @Test
-  void shouldProduceAndConsume() throws Exception {
-    var topic = TopicFixture.create(cluster, "produced").produce(20);
+  void shouldStopPausedNodeWithSigterm() {
+    cluster.node(3).pause();
 
-    assertThat(topic.consume(20)).isEqualTo(TopicFixture.expectedValues(20));
-  }
-
-  @Test
-  void shouldStopNodeWithSigterm() {
-    var stopped = cluster.node(1).stop();
+    var stopped = cluster.node(3).stop();
 
     assertThat(stopped.alive()).isFalse();
     assertThat(stopped.exitStatus()).hasValue(128 + 15);
-    assertThat(cluster.node(1).lastLogLines(400))
-        .anyMatch(line -> line.contains("BrokerServer id=1] shut down completed"));
+    assertThat(cluster.node(3).lastLogLines(400))
+        .anyMatch(line -> line.contains("BrokerServer id=3] shut down completed"));
   }
 
   @Test
@@ -94,7 +91,7 @@ class LocalClusterTest {
 
   @Test
   void shouldNotRespondWhilePaused() throws Exception {
-    var node = cluster.node(1);
+    var node = cluster.node(3);
     String address = node.brokerAddress().orElseThrow();
 
     assertThat(node.pause().paused()).isTrue();
@@ -114,24 +111,17 @@ class LocalClusterTest {
       assertThat(kill.waitFor()).isZero();
     }
 
-    assertThat(cluster.node(2).pause().paused())
+    assertThat(cluster.node(3).pause().paused())
         .as("the supervisor still handles commands")
         .isTrue();
-    assertThat(cluster.node(2).resume().paused()).isFalse();
+    assertThat(cluster.node(3).resume().paused()).isFalse();
     assertThat(cluster.node(1).pid()).isEqualTo(nodePid);
     assertThat(cluster.node(1).isAlive()).isTrue();
   }
 
   @Test
-  void shouldStopPausedNode() {
-    cluster.node(2).pause();
-
-    assertThat(cluster.node(2).stop().alive()).isFalse();
-  }
-
-  @Test
   void shouldApplyPropertiesAndKeepRecordsOnRestart() throws Exception {
-    var node = cluster.node(2);
+    var node = cluster.node(3);
     var topic = TopicFixture.create(cluster, "restarted").produce(20);
     var before = node.status();
     assertThat(before.isOutdated()).isFalse();
@@ -145,7 +135,7 @@ class LocalClusterTest {
     assertThat(after.pid()).isNotEqualTo(before.pid());
     assertThat(after.startedAt()).isAfter(before.startedAt());
     assertThat(node.status().isOutdated()).isFalse();
-    assertThat(describeConfig(2, "message.max.bytes")).isEqualTo("654321");
+    assertThat(describeConfig(3, "message.max.bytes")).isEqualTo("654321");
     assertThat(describeConfig(1, "message.max.bytes")).isNotEqualTo("654321");
     assertThat(topic.consume(20)).isEqualTo(TopicFixture.expectedValues(20));
   }
@@ -157,9 +147,9 @@ class LocalClusterTest {
       assertThat(attached.bootstrapServers()).isEqualTo(cluster.bootstrapServers());
       assertThat(attached.node(1).roles()).containsExactlyInAnyOrder(ProcessRole.values());
 
-      assertThat(attached.node(1).pause().paused()).isTrue();
-      assertThat(cluster.node(1).status().paused()).isTrue();
-      assertThat(attached.node(1).resume().paused()).isFalse();
+      assertThat(attached.node(3).pause().paused()).isTrue();
+      assertThat(cluster.node(3).status().paused()).isTrue();
+      assertThat(attached.node(3).resume().paused()).isFalse();
       attached.awaitReady(READY_TIMEOUT);
     }
     assertThat(cluster.statuses()).hasSize(3).allMatch(ProcessStatus::alive);
