@@ -11,6 +11,7 @@ import dev.sluice.bench.report.MachineInfo;
 import dev.sluice.bench.report.PerformancePage;
 import dev.sluice.bench.report.TargetTable;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -147,11 +148,15 @@ final class BenchCommand implements Callable<Integer> {
 
   @Spec private CommandSpec spec = CommandSpec.create();
 
-  private final PrintStream out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
+  private final PrintStream out;
+
+  BenchCommand(OutputStream out) {
+    this.out = new PrintStream(out, true, StandardCharsets.UTF_8);
+  }
 
   public static void main(String[] args) {
     System.exit(
-        new CommandLine(new BenchCommand())
+        new CommandLine(new BenchCommand(System.out))
             .setCaseInsensitiveEnumValuesAllowed(true)
             .execute(args));
   }

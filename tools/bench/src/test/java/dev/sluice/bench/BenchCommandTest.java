@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.bench.report.PerformancePage;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -51,7 +52,7 @@ class BenchCommandTest {
     args.addAll(List.of(options.split(" ")));
 
     int status =
-        new CommandLine(new BenchCommand())
+        new CommandLine(new BenchCommand(OutputStream.nullOutputStream()))
             .setOverwrittenOptionsAllowed(true)
             .setErr(new PrintWriter(errors))
             .execute(args.toArray(String[]::new));

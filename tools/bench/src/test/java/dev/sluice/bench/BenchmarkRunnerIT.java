@@ -17,7 +17,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.stream.Stream;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -29,21 +29,45 @@ class BenchmarkRunnerIT {
   private static final double GIGABYTES = 0.004;
   private static final int IDLE_CONNECTIONS = 1_100;
 
+  /**
+   * A plaintext broker, a TLS broker and the stub, for which variants are configured differently.
+   */
+  private static final List<Workload> BACKEND_WORKLOADS =
+      List.of(Workload.SMALL, Workload.TLS, Workload.STUB);
+
   @Test
   void shouldRunAllWorkloadsWithoutLeakingProcesses() throws Exception {
+    run(List.of(ProxyVariant.SLUICE, ProxyVariant.FILTERED), List.of(Workload.values()));
+  }
+
+  @Test
+  void shouldRunReferenceVariants() throws Exception {
+    run(
+        List.of(
+            ProxyVariant.DIRECT,
+            ProxyVariant.DIRECT2,
+            ProxyVariant.RELAY,
+            ProxyVariant.SLUICE_JDK,
+            ProxyVariant.HAPROXY,
+            ProxyVariant.HAPROXY_TUNED),
+        BACKEND_WORKLOADS);
+  }
+
+  @Test
+  void shouldRunKroxylicious() throws Exception {
+    run(List.of(ProxyVariant.KROXYLICIOUS), BACKEND_WORKLOADS);
+  }
+
+  private static void run(List<ProxyVariant> variants, List<Workload> workloads) throws Exception {
     var binaries = VariantBinaries.find(launcher(), Path.of("peers"));
-    var variants =
-        Stream.of(ProxyVariant.values())
-            .filter(variant -> variant != ProxyVariant.BASELINE)
-            .filter(variant -> isAvailable(variant, binaries))
-            .toList();
+    variants.forEach(variant -> binaries.unavailableReason(variant).ifPresent(Assumptions::abort));
     var config =
         new BenchConfig(
             Optional.of(GIGABYTES),
             Optional.of(GIGABYTES),
             Optional.of(1),
             variants,
-            List.of(Workload.values()),
+            workloads,
             IDLE_CONNECTIONS,
             LoadRequest.DEFAULT_LINGER_MS,
             1,
@@ -61,13 +85,6 @@ class BenchmarkRunnerIT {
       }
     }
     assertThat(ProcessHandle.current().children().filter(ProcessHandle::isAlive)).isEmpty();
-  }
-
-  private static boolean isAvailable(ProxyVariant variant, VariantBinaries binaries) {
-    var unavailableReason = binaries.unavailableReason(variant);
-    unavailableReason.ifPresent(
-        reason -> System.out.println("SKIPPED: variant " + variant.label() + ": " + reason));
-    return unavailableReason.isEmpty();
   }
 
   private static Path launcher() throws IOException {
