@@ -21,18 +21,19 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Collectors;
 import org.awaitility.core.ConditionTimeoutException;
 import org.awaitility.core.TerminalFailureException;
-import org.jspecify.annotations.Nullable;
 
 /** Runs etcd, kube-apiserver, kube-controller-manager and kube-scheduler as child processes. */
 final class ControlPlane implements AutoCloseable {
 
   static final String ADMIN_TOKEN = "admin";
 
-  private static final Duration STARTUP_TIMEOUT = Duration.ofSeconds(90);
+  private static final Duration STARTUP_TIMEOUT = Duration.ofMinutes(3);
   private static final int MAX_ATTEMPTS = 5;
   private static final int MAX_LOG_CHARS = 2_000;
 
@@ -47,7 +48,7 @@ final class ControlPlane implements AutoCloseable {
       "statefulset,deployment,replicaset,disruption,serviceaccount,root-ca-cert-publisher,"
           + "garbagecollector,namespace";
 
-  private static @Nullable ControlPlane shared;
+  private static final Queue<ControlPlane> IDLE = new ConcurrentLinkedQueue<>();
 
   private final List<Command> processes = new ArrayList<>();
   private final Path dir;
@@ -58,13 +59,19 @@ final class ControlPlane implements AutoCloseable {
     this.port = port;
   }
 
-  /** Returns the control plane of this JVM, which starts on first use and stops on exit. */
-  static synchronized ControlPlane shared() throws Exception {
-    if (shared == null) {
-      shared = start(ControlPlane::freePorts);
-      Runtime.getRuntime().addShutdownHook(new Thread(shared::close));
+  /** Returns a control plane that no test is using, or starts one that runs until the JVM exits. */
+  static ControlPlane acquire() throws Exception {
+    ControlPlane controlPlane = IDLE.poll();
+    if (controlPlane == null) {
+      controlPlane = start(ControlPlane::freePorts);
+      Runtime.getRuntime().addShutdownHook(new Thread(controlPlane::close));
     }
-    return shared;
+    return controlPlane;
+  }
+
+  /** Offers this control plane, which must be empty, to the next test. */
+  void release() {
+    IDLE.add(this);
   }
 
   /**
@@ -206,7 +213,7 @@ final class ControlPlane implements AutoCloseable {
         contexts: [ { name: test, context: { cluster: test, user: test, namespace: %s } } ]
         """
             .formatted(port, caCertificate(), ADMIN_TOKEN, NAMESPACE));
-    try (KubernetesClient admin = client(ADMIN_TOKEN, port, Duration.ofSeconds(5))) {
+    try (KubernetesClient admin = client(ADMIN_TOKEN, port, STARTUP_TIMEOUT)) {
       awaitStartup("the API server is ready", () -> "ok".equals(admin.raw("/readyz")));
       run(
           "kube-controller-manager",

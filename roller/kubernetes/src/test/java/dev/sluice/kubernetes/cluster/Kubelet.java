@@ -24,7 +24,7 @@ final class Kubelet implements AutoCloseable {
   private static final int NETWORK = ThreadLocalRandom.current().nextInt(1, 255);
 
   private static final AtomicInteger ADDRESS_COUNT = new AtomicInteger();
-  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofMinutes(2);
 
   private final KubernetesClient client;
   private final Path dir;

@@ -108,12 +108,16 @@ final class PodSandbox {
         dir);
   }
 
-  /** Writes the volumes whose sources have changed. As in Kubernetes, a subPath never changes. */
+  /**
+   * Writes the volumes whose sources have changed. As in Kubernetes, a subPath never changes. To
+   * save requests, neither does the service account's volume.
+   */
   void syncVolumes() throws IOException {
     for (VolumeMount mount : spec.getVolumeMounts()) {
       boolean isSubPath = mount.getSubPath() != null;
       Map<String, String> previous = filesByMountPath.get(mount.getMountPath());
-      Map<String, String> files = isSubPath && previous != null ? previous : filesOf(mount);
+      boolean isConstant = isSubPath || mount.getMountPath().equals(SERVICE_ACCOUNT_PATH);
+      Map<String, String> files = isConstant && previous != null ? previous : filesOf(mount);
       if (files.equals(previous)) {
         continue;
       }

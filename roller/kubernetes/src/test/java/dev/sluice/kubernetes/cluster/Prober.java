@@ -28,7 +28,7 @@ final class Prober {
   private static final int RETRY_INTERVAL_MS = 500;
 
   /** The default of one second is too short for a machine that runs a whole cluster. */
-  private static final int TIMEOUT_MS = 5_000;
+  private static final int TIMEOUT_MS = 60_000;
 
   private final @Nullable Probe probe;
   private final Function<IntOrString, InetSocketAddress> addresses;

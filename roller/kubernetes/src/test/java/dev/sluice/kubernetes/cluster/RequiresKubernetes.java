@@ -13,16 +13,11 @@ import org.junit.jupiter.api.extension.ConditionEvaluationResult;
 import org.junit.jupiter.api.extension.ExecutionCondition;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.ExtensionContext;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
-/**
- * Marks a test that uses {@link TestKubernetes}. Such tests run one at a time, and are skipped if a
- * program is missing from the PATH.
- */
+/** Skips a test that uses {@link TestKubernetes} if a program is missing from the PATH. */
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
 @ExtendWith(RequiresKubernetes.Condition.class)
-@ResourceLock("the Kubernetes control plane")
 public @interface RequiresKubernetes {
 
   /** Checks for the programs. */
@@ -47,7 +42,6 @@ public @interface RequiresKubernetes {
           missing.isEmpty()
               ? "pods need the loopback addresses of Linux"
               : "not on the PATH: " + String.join(", ", missing);
-      System.out.printf("SKIPPED: %s, %s%n", context.getDisplayName(), reason);
       return ConditionEvaluationResult.disabled(reason);
     }
 

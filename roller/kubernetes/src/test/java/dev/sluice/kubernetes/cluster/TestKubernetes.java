@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import org.awaitility.core.ConditionTimeoutException;
@@ -25,10 +26,11 @@ import org.awaitility.core.ConditionTimeoutException;
  * An empty Kubernetes cluster for one test, which must be annotated with {@link
  * RequiresKubernetes}.
  *
- * <p>The API server, controller manager and scheduler are real, and are shared by all tests of a
- * JVM. Only the kubelet and kube-proxy are replaced. A pod runs as a local process that its {@link
- * Image} starts, with its own loopback address in place of {@code 0.0.0.0}. There is no cluster
- * DNS, and liveness probes, security contexts and resource limits have no effect.
+ * <p>The API server, controller manager and scheduler are real. Concurrent tests have one set each,
+ * which later tests reuse. Only the kubelet and kube-proxy are replaced. A pod runs as a local
+ * process that its {@link Image} starts, with its own loopback address in place of {@code 0.0.0.0}.
+ * There is no cluster DNS, and liveness probes, security contexts and resource limits have no
+ * effect.
  *
  * <p>Names refer to the namespace {@value #NAMESPACE}. Thread-safe.
  */
@@ -36,8 +38,8 @@ public final class TestKubernetes implements AutoCloseable {
 
   public static final String NAMESPACE = "kafka";
 
-  private static final Duration TIMEOUT = Duration.ofMinutes(2);
-  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofMinutes(1);
   private static final int MAX_LOG_CHARS = 3_000;
 
   /** The collections that {@link #close} empties, owners before the objects that they create. */
@@ -69,6 +71,7 @@ public final class TestKubernetes implements AutoCloseable {
   private final ServiceProxy serviceProxy;
   private final Map<String, String> serviceAddresses = new ConcurrentHashMap<>();
   private final AtomicInteger fileCount = new AtomicInteger();
+  private final AtomicBoolean closed = new AtomicBoolean();
 
   private TestKubernetes(ControlPlane controlPlane) throws IOException {
     this.controlPlane = controlPlane;
@@ -81,7 +84,7 @@ public final class TestKubernetes implements AutoCloseable {
 
   /** Starts a cluster with the Nodes {@code node-1} to {@code node-<nodeCount>}. */
   public static TestKubernetes start(int nodeCount) throws Exception {
-    var cluster = new TestKubernetes(ControlPlane.shared());
+    var cluster = new TestKubernetes(ControlPlane.acquire());
     for (int i = 1; i <= nodeCount; i++) {
       cluster.kubelet.registerNode("node-" + i);
     }
@@ -95,9 +98,13 @@ public final class TestKubernetes implements AutoCloseable {
     return client;
   }
 
-  /** Creates a client that connects to the API server's port, or to a proxy in front of it. */
+  /**
+   * Creates a client that connects to the API server's port, or to a proxy in front of it. A proxy
+   * may stall connections, so requests through it time out quickly.
+   */
   public KubernetesClient createClient(String token, int port) {
-    return ControlPlane.client(token, port, Duration.ofSeconds(4));
+    return ControlPlane.client(
+        token, port, port == apiServerPort() ? REQUEST_TIMEOUT : Duration.ofSeconds(4));
   }
 
   public int apiServerPort() {
@@ -293,6 +300,9 @@ public final class TestKubernetes implements AutoCloseable {
   /** Kills all pods and deletes the test's objects. Namespaces and cluster roles remain. */
   @Override
   public void close() {
+    if (closed.getAndSet(true)) {
+      return;
+    }
     try (client;
         serviceProxy) {
       kubelet.close();
@@ -312,6 +322,7 @@ public final class TestKubernetes implements AutoCloseable {
     } finally {
       ControlPlane.deleteRecursively(dir);
     }
+    controlPlane.release();
   }
 
   /** Deletes the objects of a collection and returns their number. */

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 @Tag("acceptance")
 class TestKubernetesTest {
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   private static final String DEPLOYMENT =
       """
@@ -48,13 +48,13 @@ class TestKubernetesTest {
       var pod = kubernetes.awaitReadyPods("app=shell", 1).getFirst();
       String name = pod.getMetadata().getName();
 
+      await().atMost(TIMEOUT).until(() -> kubernetes.logs(name).contains("hello"));
       kubernetes.kubectl("patch", "configmap", "shell", "-p", "data: { greeting: goodbye }");
       await().atMost(TIMEOUT).until(() -> kubernetes.logs(name).contains("goodbye"));
       kubernetes.kubectl("drain", pod.getSpec().getNodeName());
 
       assertThat(kubernetes.logs(name))
           .startsWith(name + " " + pod.getStatus().getPodIP())
-          .contains("hello")
           .endsWith("stopping\n");
       assertThat(kubernetes.awaitReadyPods("app=shell", 1).getFirst().getSpec().getNodeName())
           .isNotEqualTo(pod.getSpec().getNodeName());
