@@ -11,15 +11,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Checks that the API server, the chart and the webhook fit together. {@link NodeDrainIT} covers
- * the decisions that need a Kafka cluster.
- */
+/** Checks the chart's webhook without Kafka. {@link NodeDrainIT} covers the other decisions. */
 @RequiresKubernetes
-@Tag("integration")
+@Tag("acceptance")
 class EvictionWebhookIT {
-
-  private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   private static final String VALUES =
       """
@@ -38,20 +33,18 @@ class EvictionWebhookIT {
       kubernetes.kubectl("run", "broker-1", "--image=pause", "--labels=app=other,drain=true");
       WebhookRelease.install(kubernetes, dir, 1, VALUES);
 
-      try (var drain =
-          kubernetes.startKubectl("drain", "node-1", "--force", "--pod-selector=drain=true")) {
+      try (var drain = Drain.ofNode(kubernetes, "node-1", "drain=true")) {
+        drain.awaitDenial("broker-0", "Sluice has not connected");
         await()
-            .atMost(TIMEOUT)
-            .untilAsserted(
-                () ->
-                    assertThat(drain.output())
-                        .contains(WebhookRelease.DENIAL + "broker-0 yet: Sluice has not connected")
-                        .contains("pod/broker-1 evicted"));
-        assertThat(drain.output()).doesNotContain("pod/broker-0 evicted");
+            .atMost(Duration.ofMinutes(2))
+            .until(drain::output, output -> drain.poll() || output.contains("broker-1 evicted"));
+        assertThat(drain.output())
+            .contains("pod/broker-1 evicted")
+            .doesNotContain("pod/broker-0 evicted");
 
         kubernetes.kubectl("annotate", "pod", "broker-0", "sluice.dev/allow-eviction=true");
 
-        assertThat(drain.awaitExit(TIMEOUT)).as(drain::output).isZero();
+        drain.awaitSuccess();
         assertThat(drain.output()).contains("pod/broker-0 evicted");
       }
     }

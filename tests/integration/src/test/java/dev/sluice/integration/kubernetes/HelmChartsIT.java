@@ -14,12 +14,14 @@ import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Checks what the charts render. {@link HelmInstallIT} installs them. */
+@Tag("integration")
 class HelmChartsIT {
 
   private static final String BOOTSTRAP = "bootstrapServers: kafka:9092";

@@ -1,7 +1,6 @@
 package dev.sluice.integration.kubernetes;
 
 import static dev.sluice.kubernetes.HelmChart.PROXY;
-import static dev.sluice.kubernetes.HelmChart.ROLLER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -9,9 +8,10 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaStatefulSets;
 import dev.sluice.integration.fixture.LoopbackResolverProvider;
+import dev.sluice.integration.fixture.MinIsrMonitor;
 import dev.sluice.integration.fixture.PodImages;
+import dev.sluice.integration.fixture.PodRollTestHarness;
 import dev.sluice.integration.fixture.SharedClusterExtension;
-import dev.sluice.kubernetes.HelmChart;
 import dev.sluice.kubernetes.cluster.RequiresKubernetes;
 import dev.sluice.kubernetes.cluster.TestKubernetes;
 import dev.sluice.localcluster.LocalCluster;
@@ -43,10 +43,11 @@ import org.junit.jupiter.api.io.TempDir;
  * Security Standard, and runs the pods that they define.
  */
 @RequiresKubernetes
+@Tag("integration")
 @ExtendWith(SharedClusterExtension.class)
 class HelmInstallIT {
 
-  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = Duration.ofMinutes(8);
   private static final String POD_SECURITY = "pod-security.kubernetes.io/enforce";
   private static final String PROXY_HOST = "sluice-proxy.kafka.svc";
   private static final String TOKEN = "secret-token";
@@ -71,9 +72,9 @@ class HelmInstallIT {
   void shouldProxyWithDefaultValuesAndReloadOnUpgrade(LocalCluster kafka) throws Exception {
     enforcePodSecurity();
     var values = "bootstrapServers: '%s'\n".formatted(kafka.bootstrapServers());
-    assertThat(helm("install", PROXY, values)).contains("kafka: " + PROXY_HOST + ":9192");
+    assertThat(helm("install", values)).contains("kafka: " + PROXY_HOST + ":9192");
     var topic = new JavaClients(kafka.bootstrapServers()).createTopic();
-    var pods = awaitPods(PROXY);
+    var pods = awaitProxyPods();
     var clients = exposeProxy(PROXY_HOST);
 
     try (var admin = clients.admin();
@@ -88,7 +89,6 @@ class HelmInstallIT {
 
       helm(
           "upgrade",
-          PROXY,
           values
               + """
               config:
@@ -107,7 +107,7 @@ class HelmInstallIT {
       assertThatThrownBy(() -> producer.send(new ProducerRecord<>(topic, "no key")).get())
           .hasCauseInstanceOf(InvalidRecordException.class);
     }
-    var upgraded = awaitPods(PROXY);
+    var upgraded = awaitProxyPods();
     assertThat(names(upgraded)).isEqualTo(names(pods));
     assertThat(upgraded)
         .allMatch(pod -> pod.getStatus().getContainerStatuses().getFirst().getRestartCount() == 0);
@@ -115,8 +115,13 @@ class HelmInstallIT {
 
   @Test
   @Tag("acceptance")
-  void shouldServeTlsFromSecretAndReplacePodsForStartupSetting(LocalCluster kafka)
-      throws Exception {
+  void shouldServeTlsFromSecretAndReplacePodsForStartupSetting() throws Exception {
+    try (var kafka = LocalCluster.start(LocalClusterConfig.combined(1))) {
+      assertServesTlsAndReplacesPods(kafka);
+    }
+  }
+
+  private void assertServesTlsAndReplacesPods(LocalCluster kafka) throws Exception {
     enforcePodSecurity();
     var authority = TestCertificateAuthority.create("ca");
     var certificate = authority.issue("proxy", "dns:orders.example");
@@ -134,9 +139,10 @@ class HelmInstallIT {
         secretMounts: { tls: proxy-tls }
         config:
           shutdown: { delay: 1s }
-          network: { proxy: { shutdownTimeout: 5s, workerThreadCount: %d } }
+          network: { proxy: { shutdownTimeout: 2m, workerThreadCount: %d } }
           virtualClusters:
             - name: orders
+              drainTimeout: 1m
               targetCluster: { bootstrapServers: "%s" }
               gateways:
                 - name: service
@@ -149,10 +155,10 @@ class HelmInstallIT {
                       certificateFile: /etc/sluice/secrets/tls/tls.crt
                       privateKeyFile: /etc/sluice/secrets/tls/tls.key
         """;
-    helm("install", PROXY, values.formatted(2, kafka.bootstrapServers()), "--wait");
-    var pods = awaitPods(PROXY);
+    helm("install", values.formatted(2, kafka.bootstrapServers()), "--wait");
+    var pods = awaitProxyPods();
     assertRequiresToken(pods.getFirst(), 9190);
-    var topic = new JavaClients(kafka.bootstrapServers()).createTopic();
+    var topic = new JavaClients(kafka.bootstrapServers()).createTopic(3, 1);
     var clients = exposeProxy("orders.example");
     Map<String, Object> tls =
         Map.of(
@@ -164,9 +170,9 @@ class HelmInstallIT {
     try (var producer = clients.producer(tls);
         var consumer = clients.consumer(topic, tls)) {
       JavaClients.produce(producer, topic, 30);
-      helm("upgrade", PROXY, values.formatted(1, kafka.bootstrapServers()), "--wait");
+      helm("upgrade", values.formatted(1, kafka.bootstrapServers()), "--wait");
 
-      assertThat(names(awaitPods(PROXY))).doesNotContainAnyElementsOf(names(pods));
+      assertThat(names(awaitProxyPods())).doesNotContainAnyElementsOf(names(pods));
       assertThat(names(pods))
           .allSatisfy(pod -> assertThat(kubernetes.logs(pod)).contains("Drained virtual cluster"));
       JavaClients.produce(producer, topic, 30);
@@ -176,59 +182,86 @@ class HelmInstallIT {
   }
 
   @Test
-  @Tag("acceptance")
-  void shouldRestartAnnotatedPodWithRenderedConfigAndServiceAccount() throws Exception {
+  void shouldRollAndEvictKafkaPodsWithoutDroppingBelowMinIsr() throws Exception {
     try (var kafka = LocalCluster.start(LocalClusterConfig.combined(3))) {
       var kafkaPods = KafkaStatefulSets.create(kubernetes, kafka);
-      createTokenSecret();
-      kubernetes.kubectl(
-          "create", "secret", "generic", "client", "--from-literal=properties=client.id=roller");
-      enforcePodSecurity();
-      helm(
-          "install",
-          ROLLER,
-          """
-          tokenSecret: api
-          secretMounts: { kafka: client }
-          config:
-            platform: { kubernetes: { pods: %s } }
-            kafka: { bootstrapServers: "%s", propertiesFile: /etc/sluice/secrets/kafka/properties }
-          """
-              .formatted(kafkaPods.rollConfigPods(), kafka.bootstrapServers()),
-          "--wait");
-      var rollers = awaitPods(ROLLER);
-      assertRequiresToken(rollers.getFirst(), 9191);
-      // The Kafka pods have no security context.
-      relaxPodSecurity();
+      new JavaClients(kafka.bootstrapServers()).createTopic();
+      String roller = installRoller(kafka, kafkaPods);
 
-      kubernetes.kubectl("annotate", "pod", "combined-1", "sluice.dev/restart=new disk");
+      try (var monitor = new MinIsrMonitor(kafka)) {
+        kafkaPods.updateRevision("two");
+        await("the roller has replaced every pod")
+            .atMost(TIMEOUT)
+            .pollInterval(Duration.ofMillis(500))
+            .untilAsserted(
+                () ->
+                    assertThat(kafkaPods.names())
+                        .as(() -> kubernetes.logs(roller))
+                        .allMatch(pod -> kafkaPods.isReadyAtRevision(pod, "two")));
+        assertThat(kafkaPods.names()).extracting(kubernetes::creationCount).containsOnly(2);
+        assertThat(kubernetes.kubectl("get", "event", "--field-selector=source=sluice"))
+            .contains(kafkaPods.names())
+            .contains("revision changed from");
 
-      await("the roller has restarted the pod")
-          .atMost(TIMEOUT)
-          .untilAsserted(
-              () ->
-                  assertThat(kubernetes.creationCount("combined-1"))
-                      .as(() -> names(rollers).stream().map(kubernetes::logs).toList().toString())
-                      .isEqualTo(2));
-      kafkaPods.awaitReady();
-      assertThat(kubernetes.kubectl("get", "event", "--field-selector=source=sluice"))
-          .contains("combined-1", "new disk");
-      assertThat(kafkaPods.names()).extracting(kubernetes::creationCount).containsExactly(1, 2, 1);
+        // The first evicted pod stays down for as long as all nodes are cordoned.
+        kubernetes.kubectl("cordon", "node-1", "node-2", "node-3");
+        try (var first = Drain.ofPod(kubernetes, "combined-0")) {
+          first.awaitSuccess();
+        }
+        try (var second = Drain.ofPod(kubernetes, "combined-1")) {
+          second.awaitDenial("combined-1", ".*is needed");
+          assertThat(kafkaPods.nodeOf("combined-1").isAlive()).isTrue();
+          kubernetes.kubectl("uncordon", "node-1", "node-2", "node-3");
+          second.awaitSuccess();
+          assertThat(second.output()).contains("pod/combined-1 evicted");
+        }
+
+        int polls = monitor.pollCount();
+        await("a new sample of the ISRs")
+            .atMost(TIMEOUT)
+            .until(() -> monitor.pollCount() > polls + 1);
+        assertThat(monitor.underMinIsrPartitions()).as(() -> kubernetes.logs(roller)).isEmpty();
+      }
       // Reading nodes is optional and needs a ClusterRole.
-      assertThat(names(rollers))
-          .allSatisfy(
-              pod ->
-                  assertThat(kubernetes.logs(pod))
-                      .doesNotContainPattern("Missing permission to (?!get nodes)"));
+      assertThat(kubernetes.logs(roller))
+          .doesNotContainPattern("Missing permission to (?!get nodes)");
     }
   }
 
-  private String helm(String command, HelmChart chart, String values, String... options)
-      throws Exception {
+  /** Installs one replica that rolls and serves the webhook, and returns the name of its pod. */
+  private String installRoller(LocalCluster kafka, KafkaStatefulSets kafkaPods) throws Exception {
+    createTokenSecret();
+    kubernetes.kubectl(
+        "create", "secret", "generic", "client", "--from-literal=properties=client.id=roller");
+    enforcePodSecurity();
+    var values =
+        """
+        tokenSecret: api
+        secretMounts: { kafka: client }
+        config:
+          platform: { kubernetes: { pods: %s } }
+          kafka:
+            bootstrapServers: "%s"
+            bootstrapControllers: "%s"
+            propertiesFile: /etc/sluice/secrets/kafka/properties
+        """
+            .formatted(
+                kafkaPods.rollConfigPods(),
+                kafka.bootstrapServers(),
+                kafka.controllerBootstrapServers());
+    WebhookRelease.install(kubernetes, dir, 1, values + PodRollTestHarness.POLICY.indent(2));
+    var pod = kubernetes.awaitReadyPods(WebhookRelease.SELECTOR, 1).getFirst();
+    assertRequiresToken(pod, 9191);
+    // The Kafka pods have no security context.
+    relaxPodSecurity();
+    return pod.getMetadata().getName();
+  }
+
+  private String helm(String command, String values, String... options) throws Exception {
     var file = Files.writeString(dir.resolve("values.yaml"), values);
     var arguments =
         new ArrayList<>(
-            List.of(command, chart.chartName(), chart.dir().toString(), "--values=" + file));
+            List.of(command, PROXY.chartName(), PROXY.dir().toString(), "--values=" + file));
     arguments.addAll(List.of(options));
     return kubernetes.helm(arguments.toArray(String[]::new));
   }
@@ -253,8 +286,8 @@ class HelmInstallIT {
     kubernetes.kubectl("create", "secret", "generic", "api", "--from-literal=token=" + TOKEN);
   }
 
-  private List<Pod> awaitPods(HelmChart chart) {
-    return kubernetes.awaitReadyPods("app.kubernetes.io/name=" + chart.chartName(), 2);
+  private List<Pod> awaitProxyPods() {
+    return kubernetes.awaitReadyPods("app.kubernetes.io/name=" + PROXY.chartName(), 2);
   }
 
   private JavaClients exposeProxy(String host) throws Exception {

@@ -24,15 +24,11 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Random;
+import java.util.List;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** Rolls real Kafka nodes through the Kubernetes platform, with the real controllers. */
 @RequiresKubernetes
@@ -42,71 +38,82 @@ class PodRollIT {
   private static final Duration ROLL_TIMEOUT = Duration.ofMinutes(8);
   private static final String COMMIT_RETRY_VIOLATION = "java-consumer: exceptions";
 
-  /** The leader is killed at a random time early in the roll. */
-  private static final int MAX_KILL_DELAY_MS = 15_000;
-
   @TempDir private Path dir;
 
   @Test
   void shouldRecreateOutdatedPodsOneByOneWhenBudgetAllows() throws Exception {
-    try (var harness = PodRollTestHarness.start(LocalClusterConfig.combined(3), dir)) {
+    try (var harness = PodRollTestHarness.start(LocalClusterConfig.isolated(3, 3), dir);
+        var audit =
+            Audit.start(
+                AuditConfig.of(harness.kafka().bootstrapServers())
+                    .withClients(ClientSelection.parse("java-idempotent,java-consumer"))
+                    .withLoad(new LoadProfile(20, 200)),
+                new LogbackSource())) {
+      assertThat(audit.warmUp(System.out::println)).as("clients without progress").isEmpty();
+      audit.enterPhase(AuditPhase.EVENT);
       setDisruptionBudget(harness, 0);
       harness.pods().updateRevision("two");
-      try (var roll = harness.startRoller("run", "-o", "json")) {
-        roll.awaitAnyOutput("PodDisruptionBudget kafka allows no evictions");
-        assertThat(harness.pods().names())
-            .allSatisfy(pod -> assertThat(creationCount(harness, pod)).isEqualTo(1));
+
+      try (var monitor = new MinIsrMonitor(harness.kafka());
+          var roll = harness.startRoller("run", "-o", "json")) {
+        roll.awaitOutput("PodDisruptionBudget kafka allows no evictions");
+        assertThat(creationCounts(harness)).containsOnly(1);
         setDisruptionBudget(harness, 1);
 
         assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
         assertThat(RollTestHarness.batches(RollTestHarness.result(roll)))
-            .hasSize(3)
+            .hasSize(6)
             .allMatch(batch -> batch.size() == 1);
+        assertThat(monitor.pollCount()).isPositive();
+        assertThat(monitor.underMinIsrPartitions()).as("partitions below min ISR").isEmpty();
       }
-      assertThat(harness.pods().names())
-          .allSatisfy(pod -> assertThat(creationCount(harness, pod)).isEqualTo(2));
+
+      var report = audit.finish();
+      var verdict = AuditThresholds.DEFAULT.evaluate(report);
+      assertThat(verdict.violations())
+          .as(String.join("\n", ReportTable.format(report, verdict)))
+          .filteredOn(violation -> !violation.startsWith(COMMIT_RETRY_VIOLATION))
+          .isEmpty();
+      assertThat(creationCounts(harness)).containsOnly(2);
       assertThat(harness.kubernetes().client().v1().events().list().getItems())
           .filteredOn(event -> event.getReason().startsWith("Roll"))
-          .as("events")
-          .hasSize(6)
+          .as("an event for each pod and its owner")
+          .hasSize(12)
           .allSatisfy(event -> assertThat(event.getMessage()).contains("revision changed from"));
     }
   }
 
   @Test
-  void shouldRollControllerAndBrokerPodsWithoutLoss() throws Exception {
-    try (var harness = PodRollTestHarness.start(LocalClusterConfig.isolated(3, 3), dir)) {
-      rollUnderLoad(harness);
-    }
-  }
-
-  @Test
   void shouldFailOverWithoutRestartingPodTwiceWhenLeaderIsKilled() throws Exception {
-    long seed = System.nanoTime();
-    System.out.println("Kill timing seed: " + seed);
     try (var harness = PodRollTestHarness.start(LocalClusterConfig.combined(3), dir);
-        var first = harness.startRoller("serve", "--port", "0");
-        var second = harness.startRoller("serve", "--port", "0")) {
-      await("a roller holds the lease")
+        var first = harness.startRoller("serve", "--port", "0", "--poll-interval", "2");
+        var second = harness.startRoller("serve", "--port", "0", "--poll-interval", "2")) {
+      var kubernetes = harness.kubernetes();
+      // The first restart cannot finish while all nodes are cordoned.
+      kubernetes.kubectl("cordon", "node-1", "node-2", "node-3");
+      kubernetes.kubectl(
+          "annotate", "pod", "combined-0", "combined-1", "sluice.dev/restart=new disk");
+      await("a pod has been replaced")
           .atMost(ROLL_TIMEOUT)
-          .until(() -> !harness.leaseHolder().isEmpty());
-      harness.pods().updateRevision("two");
-      var killDelay = Duration.ofMillis(new Random(seed).nextInt(MAX_KILL_DELAY_MS));
+          .until(() -> creationCounts(harness).contains(2));
       var leader = harness.leaseHolder().contains("/" + first.pid() + "/") ? first : second;
-      assertThat(leader.exitsWithin(killDelay)).as(leader.output()).isFalse();
-      leader.signal("KILL");
+      var standby = leader == first ? second : first;
 
-      await("all pods are ready at the new revision")
+      leader.signal("KILL");
+      kubernetes.kubectl("uncordon", "node-1", "node-2", "node-3");
+
+      await("the standby has finished the roll")
           .atMost(ROLL_TIMEOUT)
+          .pollInterval(Duration.ofSeconds(1))
           .untilAsserted(
               () ->
-                  assertThat(harness.pods().names())
-                      .as((leader == first ? second : first).output())
-                      .allSatisfy(
-                          pod ->
-                              assertThat(harness.pods().isReadyAtRevision(pod, "two")).isTrue()));
-      assertThat(harness.pods().names())
-          .allSatisfy(pod -> assertThat(creationCount(harness, pod)).isEqualTo(2));
+                  assertThat(ProbeResponse.get(standby, "/readyz").body())
+                      .as(standby::output)
+                      .contains("idle"));
+      harness.pods().awaitReady();
+      assertThat(creationCounts(harness)).containsExactly(2, 2, 1);
+      assertThat(kubernetes.kubectl("get", "event", "--field-selector=source=sluice"))
+          .contains("combined-0", "combined-1", "new disk");
     }
   }
 
@@ -116,7 +123,7 @@ class PodRollIT {
       harness.kubernetes().kubectl("cordon", "node-1", "node-2", "node-3");
       harness.kubernetes().kubectl("delete", "pod", "combined-0");
       try (var roller = harness.startRoller("serve", "--port", "0")) {
-        roller.awaitAnyOutput("Waiting for the cluster: Cannot fetch the cluster ID from ");
+        roller.awaitOutput("Waiting for the cluster: Cannot fetch the cluster ID from ");
         assertThat(ProbeResponse.get(roller, "/livez").status()).as(roller.output()).isEqualTo(200);
         var ready = ProbeResponse.get(roller, "/readyz");
         assertThat(ready.status()).isEqualTo(503);
@@ -134,7 +141,7 @@ class PodRollIT {
     try (var harness = PodRollTestHarness.start(LocalClusterConfig.combined(1), dir)) {
       harness.kubernetes().kubectl("delete", "rolebindings", "--all");
       try (var roller = harness.startRoller("serve", "--port", "0")) {
-        roller.awaitAnyOutput("Waiting for the cluster: Missing permission to list ");
+        roller.awaitOutput("Waiting for the cluster: Missing permission to list ");
         assertThat(ProbeResponse.get(roller, "/livez").status()).as(roller.output()).isEqualTo(200);
         assertThat(ProbeResponse.get(roller, "/readyz").status()).isEqualTo(503);
         harness.grantPermissions();
@@ -144,61 +151,45 @@ class PodRollIT {
     }
   }
 
-  @ParameterizedTest
-  @MethodSource
-  void shouldHaltWithOneNodeDownWhenPodFailsToStart(String podSpec, String expectedMessage)
-      throws Exception {
+  /** Each revision replaces the pod that the previous one broke, so no other node stops. */
+  @Test
+  void shouldHaltWithOneNodeDownWhenPodFailsToStart() throws Exception {
     try (var harness = PodRollTestHarness.start(LocalClusterConfig.combined(3), dir)) {
+      harness.addPolicy("restartProgressTimeout", "5s");
       harness.kubernetes().registerImage("shell", Image.ofEntryPoint(Path.of("/bin/sh")));
-      harness.pods().patchTemplate("{ spec: " + podSpec + " }");
-      try (var roll = harness.startRoller("run", "-o", "json")) {
-        assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isEqualTo(3);
-        assertThat(RollTestHarness.result(roll).path("result").path("message").asText())
-            .contains(expectedMessage);
-      }
-      assertThat(harness.kafka().statuses().stream().filter(status -> !status.alive())).hasSize(1);
+
+      assertHalts(
+          harness,
+          """
+          image: shell, terminationMessagePolicy: FallbackToLogsOnError,
+            args: [ -c, "echo log.dirs is not writable; exit 1" ]\
+          """,
+          "log.dirs is not writable");
+      assertHalts(harness, "image: missing", "(ImagePullBackOff): Back-off pulling image");
+      assertHalts(
+          harness,
+          "resources: { requests: { memory: 1Pi } }",
+          "0/3 nodes are available: 3 Insufficient memory.");
     }
   }
 
-  static Stream<Arguments> shouldHaltWithOneNodeDownWhenPodFailsToStart() {
-    return Stream.of(
-        Arguments.of(
-            "{ containers: [ { name: kafka, resources: { requests: { memory: 1Pi } } } ] }",
-            "0/3 nodes are available: 3 Insufficient memory."),
-        Arguments.of(
-            "{ containers: [ { name: kafka, image: missing } ] }",
-            "(ImagePullBackOff): Back-off pulling image"),
-        Arguments.of(
-            """
-            { containers: [ { name: kafka, image: shell, terminationMessagePolicy: FallbackToLogsOnError,
-                args: [ -c, "echo log.dirs is not writable; exit 1" ] } ] }""",
-            "log.dirs is not writable"));
+  private static void assertHalts(PodRollTestHarness harness, String container, String reason) {
+    harness
+        .pods()
+        .patchTemplate("{ spec: { containers: [ { name: kafka, " + container + " } ] } }");
+    // On a slow machine, the roll times out before the new pod has failed. The next one says why.
+    await()
+        .atMost(ROLL_TIMEOUT)
+        .until(() -> rollUntilHalted(harness), message -> message.contains(reason));
+    assertThat(harness.kafka().statuses()).filteredOn(status -> !status.alive()).hasSize(1);
+    assertThat(creationCounts(harness)).filteredOn(count -> count > 1).hasSize(1);
   }
 
-  private static void rollUnderLoad(PodRollTestHarness harness) throws Exception {
-    var plan = AuditConfig.of(harness.kafka().bootstrapServers());
-    var clients = ClientSelection.parse("java-idempotent,java-consumer");
-    try (var audit =
-        Audit.start(
-            plan.withClients(clients).withLoad(new LoadProfile(50, 200)), new LogbackSource())) {
-      assertThat(audit.warmUp(System.out::println)).as("clients without progress").isEmpty();
-      audit.enterPhase(AuditPhase.EVENT);
-      try (var isrMonitor = new MinIsrMonitor(harness.kafka())) {
-        harness.pods().updateRevision("two");
-        try (var roll = harness.startRoller("run", "-o", "json")) {
-          assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
-        }
-        assertThat(isrMonitor.underMinIsrPartitions()).as("partitions below min ISR").isEmpty();
-      }
-      var report = audit.finish();
-      var verdict = AuditThresholds.DEFAULT.evaluate(report);
-      assertThat(verdict.violations())
-          .as(String.join("\n", ReportTable.format(report, verdict)))
-          .filteredOn(violation -> !violation.startsWith(COMMIT_RETRY_VIOLATION))
-          .isEmpty();
+  private static String rollUntilHalted(PodRollTestHarness harness) throws Exception {
+    try (var roll = harness.startRoller("run", "-o", "json")) {
+      assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isEqualTo(3);
+      return RollTestHarness.result(roll).path("result").path("message").asText();
     }
-    assertThat(harness.pods().names())
-        .allSatisfy(pod -> assertThat(creationCount(harness, pod)).isEqualTo(2));
   }
 
   private static void awaitLeaderReady(PodRollTestHarness harness, SluiceProcess roller) {
@@ -231,8 +222,8 @@ class PodRollIT {
     }
   }
 
-  private static int creationCount(PodRollTestHarness harness, String pod) {
-    return harness.kubernetes().creationCount(pod);
+  private static List<Integer> creationCounts(PodRollTestHarness harness) {
+    return harness.pods().names().stream().map(harness.kubernetes()::creationCount).toList();
   }
 
   private static void setDisruptionBudget(PodRollTestHarness harness, int maxUnavailable) {

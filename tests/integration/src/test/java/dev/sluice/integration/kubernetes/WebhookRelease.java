@@ -42,9 +42,16 @@ final class WebhookRelease {
         "--values=" + Files.writeString(dir.resolve("values.yaml"), values),
         "--set=replicaCount=" + replicas,
         "--set=webhook.enabled=true,webhook.tls.secretName=webhook",
-        "--set=webhook.podNamePattern=(broker|controller)-[0-9]+",
+        "--set=webhook.podNamePattern=(broker|controller|combined)-[0-9]+",
         "--set-file=webhook.tls.caBundle="
             + authority.root().writeCertificateChain(dir.resolve("webhook-ca.crt")));
     kubernetes.awaitReadyPods(SELECTOR, replicas);
+  }
+
+  /** Merges the given values into those of the release, and waits until its new pods are ready. */
+  static void upgrade(TestKubernetes kubernetes, Path dir, String values) throws IOException {
+    var file = Files.writeString(dir.resolve("values.yaml"), values);
+    kubernetes.helm("upgrade", NAME, CHART.toString(), "--reuse-values", "--values=" + file);
+    kubernetes.kubectl("rollout", "status", "deployment", NAME);
   }
 }

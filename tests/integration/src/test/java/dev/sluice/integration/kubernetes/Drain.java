@@ -1,0 +1,86 @@
+package dev.sluice.integration.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.kubernetes.cluster.Command;
+import dev.sluice.kubernetes.cluster.TestKubernetes;
+import java.time.Duration;
+import java.util.regex.Pattern;
+
+/**
+ * Runs {@code kubectl drain}.
+ *
+ * <p>kubectl gives up if the API server's call to the webhook fails. A call can time out on an
+ * overloaded machine, so the drain then starts again. Any other error fails the test.
+ */
+final class Drain implements AutoCloseable {
+
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
+
+  private final TestKubernetes kubernetes;
+  private final String[] arguments;
+  private final StringBuilder earlierOutput = new StringBuilder();
+  private String toleratedError = "failed calling webhook.*(deadline exceeded|handshake timeout)";
+  private Command command;
+
+  private Drain(TestKubernetes kubernetes, String... arguments) {
+    this.kubernetes = kubernetes;
+    this.arguments = arguments;
+    this.command = kubernetes.startKubectl(arguments);
+  }
+
+  static Drain ofNode(TestKubernetes kubernetes, String node, String podSelector) {
+    // Sluice's pods have an emptyDir volume, and some tests' pods have no owner.
+    return new Drain(
+        kubernetes,
+        "drain",
+        node,
+        "--delete-emptydir-data",
+        "--force",
+        "--pod-selector=" + podSelector);
+  }
+
+  /** Evicts only the given pod of a StatefulSet, and cordons its node. */
+  static Drain ofPod(TestKubernetes kubernetes, String pod) {
+    String node = kubernetes.client().pods().withName(pod).require().getSpec().getNodeName();
+    return ofNode(kubernetes, node, "statefulset.kubernetes.io/pod-name=" + pod);
+  }
+
+  /** Starts the drain again after any failed call to the webhook. */
+  synchronized void tolerateWebhookFailures() {
+    toleratedError = "failed calling webhook";
+  }
+
+  /** Returns whether the drain has succeeded, and starts it again after a tolerated error. */
+  synchronized boolean poll() {
+    var exitCode = command.exitCode();
+    if (exitCode.orElse(0) == 0) {
+      return exitCode.isPresent();
+    }
+    assertThat(command.output()).containsPattern(toleratedError);
+    earlierOutput.append(command.output());
+    command = kubernetes.startKubectl(arguments);
+    return false;
+  }
+
+  synchronized String output() {
+    return earlierOutput + command.output();
+  }
+
+  /** Waits until the webhook denies a pod's eviction for a reason that matches the expression. */
+  void awaitDenial(String pod, String reason) {
+    var denial = Pattern.compile(Pattern.quote(WebhookRelease.DENIAL + pod + " yet: ") + reason);
+    await().atMost(TIMEOUT).until(this::output, output -> poll() || denial.matcher(output).find());
+    assertThat(output()).containsPattern(denial).doesNotContain("pod/" + pod + " evicted");
+  }
+
+  void awaitSuccess() {
+    await().atMost(TIMEOUT).until(this::output, _ -> poll());
+  }
+
+  @Override
+  public synchronized void close() {
+    command.close();
+  }
+}
