@@ -71,7 +71,7 @@ final class JavaArguments {
     return updated;
   }
 
-  private static List<String> classpathArguments(KafkaClasspath classpath) {
+  static List<String> classpathArguments(KafkaClasspath classpath) {
     var archiveDir = System.getProperty(CLASS_DATA_DIR_PROPERTY);
     boolean archived = archiveDir != null && !Files.isDirectory(moduleLocation());
     // The JVM writes no archive if it has loaded a class from a directory, such as a test's.

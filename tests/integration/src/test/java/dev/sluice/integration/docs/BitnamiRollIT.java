@@ -81,7 +81,7 @@ class BitnamiRollIT {
               + STATEFUL_SET.formatted("broker", "broker", 1, 9092));
       kubernetes.awaitReadyPods("app.kubernetes.io/part-of=kafka", PODS.size());
 
-      var guide = new ChartGuide(kubernetes, image, dir, "docs/roller/bitnami.md", "Install");
+      var guide = new ChartGuide(kubernetes, image, dir, "docs/roller/bitnami.md");
       guide.runNext("helm install");
       guide.runNext("kubectl annotate statefulset");
       guide.skipPollInterval(BROKER);
@@ -122,6 +122,7 @@ class BitnamiRollIT {
     listener.name.client.plain.sasl.jaas.config=%7$s
     listener.name.internal.plain.sasl.jaas.config=%7$s
     listener.name.controller.plain.sasl.jaas.config=%7$s
+    broker.heartbeat.interval.ms=500
     broker.session.timeout.ms=5000
     log.cleaner.dedupe.buffer.size=8388608
     """

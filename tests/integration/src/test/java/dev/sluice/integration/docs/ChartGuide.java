@@ -16,7 +16,7 @@ import java.util.Queue;
 import java.util.UUID;
 import org.awaitility.core.ThrowingRunnable;
 
-/** Runs the commands of one section of a guide that installs the roller's chart, in order. */
+/** Runs the commands of a guide that installs the roller's chart, in order. */
 final class ChartGuide {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
@@ -26,13 +26,11 @@ final class ChartGuide {
   private final GuideShell shell;
   private final Queue<String> commands = new ArrayDeque<>();
 
-  ChartGuide(
-      TestKubernetes kubernetes, KafkaServerImage kafka, Path dir, String page, String heading)
+  ChartGuide(TestKubernetes kubernetes, KafkaServerImage kafka, Path dir, String page)
       throws Exception {
     this.kubernetes = kubernetes;
     this.shell =
         GuideShell.create(dir)
-            .withTimeout(TIMEOUT)
             .withEnv("KUBECONFIG", kubernetes.kubeconfig().toString())
             .withEnv("HOME", dir.toString());
     kubernetes.registerImage("sluice", PodImages.sluice());
@@ -62,10 +60,7 @@ final class ChartGuide {
       """
             .formatted(kafka.dnsOption(), ca.root().toPem().indent(6)));
 
-    String text = Files.readString(Path.of("../..", page));
-    String section = text.substring(text.indexOf("\n## " + heading) + 1).split("\n## ", -1)[0];
-    Path file = Files.writeString(dir.resolve("section.md"), section);
-    GuidePage.read(file.toString()).examples().forEach(example -> commands.add(example.command()));
+    GuidePage.read(page).examples().forEach(example -> commands.add(example.command()));
   }
 
   /** Returns the next command, which must have the prefix. */
@@ -81,9 +76,11 @@ final class ChartGuide {
   }
 
   String run(String command) throws Exception {
-    String output = shell.run(command + "\necho \"exit status $?\"");
-    assertThat(output).as(() -> command + "\n" + rollerLog()).endsWith("exit status 0\n");
-    return output;
+    try {
+      return shell.runSuccessfully(command);
+    } catch (AssertionError e) {
+      throw new AssertionError(e.getMessage() + "\n" + rollerLog(), e);
+    }
   }
 
   /** Makes the roller check the cluster now, which it does whenever a pod changes. */

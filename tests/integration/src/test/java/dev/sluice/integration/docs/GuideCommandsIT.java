@@ -2,7 +2,6 @@ package dev.sluice.integration.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.integration.docs.GuidePage.CommandExample;
 import dev.sluice.integration.fixture.JavaClients;
@@ -16,6 +15,7 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -66,12 +66,7 @@ class GuideCommandsIT {
 
   @Test
   void shouldMatchDocumentedOutputInIntroductoryGuides() throws Exception {
-    boolean available =
-        Subprocess.findOnPath("kcat").isPresent() && Subprocess.findOnPath("curl").isPresent();
-    if (!available) {
-      System.err.println("SKIPPED: GuideCommandsIT, kcat or curl is not installed");
-    }
-    assumeTrue(available, "kcat or curl is not installed");
+    Subprocess.assumeInstalled("kcat", "curl");
     port = FreePorts.allocateRange(UP_PORTS + TUTORIAL_PROXY_PORTS);
     var shell = GuideShell.create(dir);
     // The sample clients would make the outcomes in the drain reports vary.
@@ -89,6 +84,8 @@ class GuideCommandsIT {
               .withReplacement("9290", port + UP_PORTS)
               .withReplacement("-port 9290", "-port " + (port + UP_PORTS))
               .withReplacement("9392", port + UP_PORTS + 1);
+      awaitHealthy(localShell, "localhost:9190");
+      extendDrainTimeouts(up, localShell);
       verifyPage(localShell, "README.md");
       assertThat(localShell.run("kcat -b localhost:9192 -L"))
           .contains("greetings")
@@ -99,6 +96,25 @@ class GuideCommandsIT {
         verifyPage(localShell, "docs/troubleshooting.md");
       }
     }
+  }
+
+  private static void awaitHealthy(GuideShell shell, String managementAddress) {
+    await()
+        .atMost(JavaClients.TIMEOUT)
+        .pollInterval(Duration.ofMillis(500))
+        .untilAsserted(
+            () ->
+                assertThat(shell.run("sluice status --management-url http://" + managementAddress))
+                    .contains("serving  healthy")
+                    .doesNotContain("unknown", "initializing"));
+  }
+
+  /** The documented drains complete, so they must not time out on a slow machine. */
+  private static void extendDrainTimeouts(SluiceProcess up, GuideShell shell) throws Exception {
+    var file = Path.of(up.output().replaceFirst("(?s).*\\nconfig +(\\S+) .*", "$1"));
+    Files.writeString(
+        file, Files.readString(file).replaceAll("drainTimeout: \\w+", "drainTimeout: 1h"));
+    shell.runSuccessfully("sluice reload");
   }
 
   /** The guide previews a file with a higher connection limit and then applies it. */
@@ -190,8 +206,8 @@ class GuideCommandsIT {
                   .skip(1)
                   .map(word -> word.endsWith(".yaml") ? dir.resolve(word).toString() : word);
           proxies.add(SluiceProcess.start(arguments.toArray(String[]::new)));
-          proxies.getLast().awaitAnyOutput("to=\"serving\"");
-          proxies.getLast().awaitAnyOutput("Management API is listening");
+          proxies.getLast().awaitOutput("Management API is listening");
+          awaitHealthy(shell, "localhost:9290");
         } else {
           verifyExample(shell, name, example);
         }

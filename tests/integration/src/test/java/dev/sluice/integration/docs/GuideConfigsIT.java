@@ -1,16 +1,12 @@
 package dev.sluice.integration.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.app.guide.MarkdownCodeBlock;
-import dev.sluice.integration.fixture.PrivateHostsFile;
-import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.integration.fixture.Subprocess;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.LocalClusterConfig;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -45,18 +41,14 @@ class GuideConfigsIT {
 
   @Test
   void shouldServeClientsWithEveryDocumentedConfig() throws Exception {
-    var hosts = PrivateHostsFile.create(dir, "kafka-0", "kafka-0.example", "kafka-1.example");
-    boolean available = Subprocess.findOnPath("kcat").isPresent() && hosts.isSupported();
-    if (!available) {
-      System.err.println("SKIPPED: GuideConfigsIT, requires kcat and a private hosts file");
-    }
-    assumeTrue(available, "requires kcat and a private hosts file");
+    Subprocess.assumeInstalled("kcat");
+    var hostsShell =
+        GuideShell.create(dir).withHosts("kafka-0", "kafka-0.example", "kafka-1.example");
     try (var kafka = LocalCluster.start(LocalClusterConfig.combined(1))) {
       var bootstrapServers = kafka.bootstrapServers();
       var brokerPortSuffix = bootstrapServers.substring(bootstrapServers.lastIndexOf(':'));
       var shell =
-          GuideShell.create(dir)
-              .withHosts(hosts)
+          hostsShell
               .withReplacement(":9092", brokerPortSuffix)
               .withReplacement(":19092", brokerPortSuffix)
               .withReplacement("localhost:9192", "localhost:" + port);
@@ -82,14 +74,7 @@ class GuideConfigsIT {
         withCluster.contains("management:")
             ? withCluster
             : "management: { port: 0 }\n" + withCluster;
-    var file =
-        Files.writeString(dir.resolve("sluice.yaml"), shell.applyReplacements(withManagement));
-    var sluice = SluiceProcess.home().resolve("bin").resolve("sluice").toString();
-    var command = shell.wrapCommand(List.of(sluice, "proxy", "-c", file.toString()));
-    try (var proxy =
-        SluiceProcess.start(
-            Path.of(command.getFirst()),
-            command.subList(1, command.size()).toArray(String[]::new))) {
+    try (var proxy = shell.startProxy(withManagement)) {
       proxy.awaitAnyOutput("to=\"serving\"");
       var kcatOptions = "-b localhost:" + port + " -t " + topic;
       var produced = shell.run("echo hello | kcat -P " + kcatOptions);

@@ -1,25 +1,30 @@
 package dev.sluice.integration.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.integration.docs.GuidePage.CommandExample;
-import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.PrivateHostsFile;
 import dev.sluice.integration.fixture.SluiceProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * Runs documented commands in a shell that has the distribution on its path.
+ *
+ * <p>A test must replace each documented port with a free one, or the command is rejected.
  *
  * @param dir the working directory
  * @param environment additional environment variables
@@ -28,13 +33,17 @@ import java.util.regex.Pattern;
  */
 record GuideShell(
     Path dir,
-    Duration timeout,
     Map<String, String> environment,
     Map<String, String> replacements,
     Optional<PrivateHostsFile> hosts) {
 
-  /** Drain progress is printed once per second, so a fast drain may print none. */
-  private static final Pattern PROGRESS = Pattern.compile(".* connections? remaining, .*");
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
+
+  /** A fast drain may print no progress, and may end before a client has reconnected. */
+  private static final Pattern OPTIONAL_LINE =
+      Pattern.compile(".* (connections? remaining,|opened during the drain) .*");
+
+  private static final Pattern DOCUMENTED_PORT = Pattern.compile("(:|port:? )9\\d{3}\\b");
 
   private static final String EXIT_STATUS_PREFIX = "exit status ";
 
@@ -50,17 +59,14 @@ record GuideShell(
             System.getProperty("java.home"),
             "PATH",
             dir + ":" + System.getenv("PATH"));
-    return new GuideShell(dir, JavaClients.TIMEOUT, environment, Map.of(), Optional.empty());
-  }
-
-  GuideShell withTimeout(Duration newTimeout) {
-    return new GuideShell(dir, newTimeout, environment, replacements, hosts);
+    // By default, kcat waits only five seconds for metadata.
+    return new GuideShell(dir, environment, Map.of("kcat ", "kcat -m 60 "), Optional.empty());
   }
 
   GuideShell withManagementUrl(String uri) {
     var updated = new HashMap<>(environment);
     updated.put("SLUICE_MANAGEMENT_URL", uri);
-    return new GuideShell(dir, timeout, updated, replacements, hosts)
+    return new GuideShell(dir, updated, replacements, hosts)
         .withReplacement("localhost:9190", uri.replaceFirst("https?://", ""));
   }
 
@@ -71,17 +77,20 @@ record GuideShell(
   GuideShell withEnv(String variable, String value) {
     var updated = new HashMap<>(environment);
     updated.put(variable, value);
-    return new GuideShell(dir, timeout, updated, replacements, hosts);
+    return new GuideShell(dir, updated, replacements, hosts);
   }
 
-  GuideShell withHosts(PrivateHostsFile privateHosts) {
-    return new GuideShell(dir, timeout, environment, replacements, Optional.of(privateHosts));
+  /** Resolves the names to loopback, or skips the test if that is not possible. */
+  GuideShell withHosts(String... names) throws InterruptedException {
+    var privateHosts = PrivateHostsFile.create(dir, names);
+    assumeTrue(privateHosts.isSupported(), "unshare cannot create a mount namespace");
+    return new GuideShell(dir, environment, replacements, Optional.of(privateHosts));
   }
 
   GuideShell withReplacement(String original, String replacement) {
     var updated = new HashMap<>(replacements);
     updated.put(original, replacement);
-    return new GuideShell(dir, timeout, environment, updated, hosts);
+    return new GuideShell(dir, environment, updated, hosts);
   }
 
   /**
@@ -89,13 +98,13 @@ record GuideShell(
    * no output is documented.
    */
   void runAndVerify(String page, CommandExample example) throws IOException, InterruptedException {
-    var output = run(example.command() + "\necho \"" + EXIT_STATUS_PREFIX + "$?\"");
+    var output = runWithStatus(example.command());
     if (example.expectedOutput().isEmpty() && !ALLOWED_TO_FAIL.contains(example.command())) {
       assertThat(output).as("%s: %s", page, example.command()).endsWith(EXIT_STATUS_PREFIX + "0\n");
     }
     var normalizedLines = output.lines().map(GuidePage::normalize).toList();
     for (var line : example.expectedOutput()) {
-      if (!PROGRESS.matcher(line).matches()) {
+      if (!OPTIONAL_LINE.matcher(line).matches()) {
         assertThat(normalizedLines)
             .as("%s: %s%nanswered:%n%s", page, example.command(), output)
             .contains(GuidePage.normalize(line));
@@ -104,6 +113,26 @@ record GuideShell(
     assertThat(output)
         .as("%s: %s", page, example.command())
         .doesNotContain("Unknown option", "not found", "\tat ");
+  }
+
+  /** Asserts that a command succeeds, and returns its output. */
+  String runSuccessfully(String command) throws IOException, InterruptedException {
+    var output = runWithStatus(command);
+    assertThat(output).as(command).endsWith(EXIT_STATUS_PREFIX + "0\n");
+    return output;
+  }
+
+  private String runWithStatus(String command) throws IOException, InterruptedException {
+    return run(command + "\necho \"" + EXIT_STATUS_PREFIX + "$?\"");
+  }
+
+  /** Writes a documented configuration to {@code sluice.yaml} and starts a proxy with it. */
+  SluiceProcess startProxy(String yaml) throws IOException {
+    var file = Files.writeString(dir.resolve("sluice.yaml"), applyReplacements(yaml));
+    var command =
+        wrapCommand(List.of(dir.resolve("sluice").toString(), "proxy", "-c", file.toString()));
+    return SluiceProcess.start(
+        Path.of(command.getFirst()), command.stream().skip(1).toArray(String[]::new));
   }
 
   /** Wraps a command so that it uses the private hosts file, if there is one. */
@@ -118,7 +147,7 @@ record GuideShell(
     var process = start(command, output);
     try {
       process.getOutputStream().close();
-      boolean exited = process.waitFor(timeout.toSeconds(), TimeUnit.SECONDS);
+      boolean exited = process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
       assertThat(exited).as(localCommand + ": " + Files.readString(output)).isTrue();
       return Files.readString(output);
     } finally {
@@ -138,11 +167,18 @@ record GuideShell(
     return builder.start();
   }
 
-  String applyReplacements(String command) {
-    var localCommand = command;
-    for (var entry : replacements.entrySet()) {
-      localCommand = localCommand.replace(entry.getKey(), entry.getValue());
-    }
-    return localCommand;
+  /** Replaces in one pass, and prefers the longest match. */
+  String applyReplacements(String text) {
+    var originals =
+        replacements.keySet().stream()
+            .sorted(Comparator.comparingInt(String::length).reversed())
+            .map(Pattern::quote)
+            .collect(Collectors.joining("|"));
+    var replaced =
+        Pattern.compile(originals)
+            .matcher(text)
+            .replaceAll(match -> Matcher.quoteReplacement(replacements.get(match.group())));
+    assertThat(replaced).as("uses a documented port").doesNotContainPattern(DOCUMENTED_PORT);
+    return replaced;
   }
 }

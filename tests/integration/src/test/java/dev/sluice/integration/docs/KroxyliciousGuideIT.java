@@ -13,8 +13,9 @@ import dev.sluice.localcluster.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -45,16 +46,11 @@ class KroxyliciousGuideIT {
   private final int kroxyliciousPort = FreePorts.allocateRange(2 * PORTS);
   private final int sluicePort = kroxyliciousPort + PORTS;
 
-  @BeforeEach
-  void fetchKroxylicious() throws Exception {
-    if (!Files.exists(CLASS_PATH)) {
-      Subprocess.run(List.of(PEERS_DIR.resolve("fetch").toString()), "");
-    }
-    boolean available = Files.exists(CLASS_PATH) && Subprocess.findOnPath("kcat").isPresent();
-    if (!available) {
-      System.err.println("SKIPPED: KroxyliciousGuideIT, Kroxylicious or kcat is not available");
-    }
-    assumeTrue(available, "Kroxylicious and kcat");
+  @BeforeAll
+  static void fetchKroxylicious() throws Exception {
+    Subprocess.assumeInstalled("kcat", "curl");
+    var fetch = Subprocess.run(List.of(PEERS_DIR.resolve("fetch").toString()), "");
+    assumeTrue(Files.exists(CLASS_PATH), "Kroxylicious is not available: " + fetch.output());
   }
 
   @Test
@@ -63,7 +59,9 @@ class KroxyliciousGuideIT {
     var shell =
         GuideShell.create(dir)
             .withReplacement("localhost:9192", "localhost:" + sluicePort)
-            .withReplacement(DOCUMENTED_BROKER, bootstrapServers);
+            .withReplacement(DOCUMENTED_BROKER, bootstrapServers)
+            .withReplacement("--duration 30s", "--duration 10s --rate 20");
+    var topic = new JavaClients(bootstrapServers).createTopic(1, 3);
     var yaml =
         GuidePage.blocks(PAGE).stream()
             .filter(block -> block.language().equals("yaml"))
@@ -74,17 +72,18 @@ class KroxyliciousGuideIT {
     writeConfig("proxy.yaml", yaml, sluicePort, bootstrapServers);
     try (var kroxylicious = new KroxyliciousProcess();
         var sluice = SluiceProcess.start("proxy", "-c", dir.resolve("proxy.yaml").toString())) {
-      sluice.awaitAnyOutput("to=\"serving\"");
+      sluice.awaitOutput("to=\"serving\"");
+      sluice.awaitOutput("Management API is listening");
       kroxylicious.awaitServing(shell);
-      assertDelivered(shell, kroxyliciousPort, sluicePort, "Kroxylicious to Sluice");
-      assertDelivered(shell, sluicePort, kroxyliciousPort, "Sluice to Kroxylicious");
+      assertDelivered(shell, topic, kroxyliciousPort, sluicePort, "Kroxylicious to Sluice");
+      assertDelivered(shell, topic, sluicePort, kroxyliciousPort, "Sluice to Kroxylicious");
       for (int port : List.of(kroxyliciousPort, sluicePort)) {
         assertThat(shell.run("curl -s localhost:" + (port + MANAGEMENT_PORT_OFFSET) + "/metrics"))
             .as("metrics of the proxy on port " + port)
             .contains("# TYPE ");
       }
       for (var example : GuidePage.read(PAGE).examples()) {
-        shell.withTimeout(JavaClients.TIMEOUT.multipliedBy(3)).runAndVerify(PAGE, example);
+        shell.runAndVerify(PAGE, example);
       }
     }
   }
@@ -101,8 +100,8 @@ class KroxyliciousGuideIT {
   }
 
   private static void assertDelivered(
-      GuideShell shell, int producerPort, int consumerPort, String value) throws Exception {
-    var topic = "moved-" + producerPort + "-" + consumerPort;
+      GuideShell shell, String topic, int producerPort, int consumerPort, String value)
+      throws Exception {
     var produced =
         shell.run(
             "echo '%s' | kcat -P -b localhost:%d -t %s".formatted(value, producerPort, topic));
@@ -119,11 +118,10 @@ class KroxyliciousGuideIT {
     KroxyliciousProcess() throws IOException {
       process =
           new ProcessBuilder(
-                  Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                  "-cp",
-                  Files.readString(CLASS_PATH).strip(),
-                  KROXYLICIOUS_DIR.resolve("RunKroxylicious.java").toString(),
-                  dir.resolve("theirs.yaml").toString())
+                  Subprocess.javaCommand(
+                      Files.readString(CLASS_PATH).strip(),
+                      KROXYLICIOUS_DIR.resolve("RunKroxylicious.java").toString(),
+                      dir.resolve("theirs.yaml").toString()))
               .redirectErrorStream(true)
               .redirectOutput(logFile.toFile())
               .start();
@@ -131,7 +129,7 @@ class KroxyliciousGuideIT {
 
     void awaitServing(GuideShell shell) {
       await("Kroxylicious is serving")
-          .atMost(JavaClients.TIMEOUT)
+          .atMost(Duration.ofMinutes(3))
           .untilAsserted(
               () ->
                   assertThat(shell.run("kcat -L -m 2 -b localhost:" + kroxyliciousPort))

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("acceptance")
 class KubernetesGuideIT {
 
-  private static final Duration TIMEOUT = Duration.ofMinutes(8);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
   private static final String PLAN = "sluice roll plan";
   private static final String SERVE = "sluice roll serve";
   private static final String PATCH = "kubectl patch statefulset";
@@ -71,7 +71,7 @@ class KubernetesGuideIT {
         if (prefix.equals(SERVE)) {
           verifyServe(harness, shell, example.command());
         } else {
-          assertThat(runSuccessfully(shell, example.command()))
+          assertThat(shell.runSuccessfully(example.command()))
               .contains(EXPECTED_OUTPUT.get(prefix))
               .doesNotContain("unknown");
         }
@@ -88,8 +88,7 @@ class KubernetesGuideIT {
   private static void assertRollerSuggestsCommand(
       String command, PodRollTestHarness harness, GuideShell shell) throws Exception {
     // The partition keeps the controller's update unfinished after it has replaced the last pod.
-    runSuccessfully(
-        shell,
+    shell.runSuccessfully(
         PATCH
             + " combined -p 'spec: { updateStrategy: { type: RollingUpdate, rollingUpdate: { partition: 2 } } }'");
     await("the last pod is updated")
@@ -105,17 +104,11 @@ class KubernetesGuideIT {
       throws Exception {
     assertThat(harness.pods().names())
         .allSatisfy(pod -> assertThat(harness.kubernetes().creationCount(pod)).isEqualTo(2));
-    assertThat(runSuccessfully(shell, "kubectl get statefulset combined -o yaml"))
+    assertThat(shell.runSuccessfully("kubectl get statefulset combined -o yaml"))
         .contains("type: OnDelete");
     assertThat(shell.run(PLAN + " -c roll.yaml"))
         .contains("annotation strimzi.io/manual-rolling-update on pod combined-0")
         .contains("annotation sluice.dev/restart on StatefulSet combined: new disks");
-  }
-
-  private static String runSuccessfully(GuideShell shell, String command) throws Exception {
-    var output = shell.run(command + "\necho \"exit status $?\"");
-    assertThat(output).as(command).endsWith("exit status 0\n");
-    return output;
   }
 
   /** Asserts that the process acquires the lease and releases it on SIGTERM. */
@@ -149,13 +142,12 @@ class KubernetesGuideIT {
   private GuideShell createShell(PodRollTestHarness harness) throws Exception {
     var shell =
         GuideShell.create(dir)
-            .withTimeout(TIMEOUT)
             .withEnv("KUBECONFIG", harness.kubernetes().kubeconfig().toRealPath().toString())
             .withEnv("HOME", dir.toString())
             .withReplacement(DOCUMENTED_STATEFUL_SET, ACTUAL_STATEFUL_SET)
             .withReplacement("--bind-address 0.0.0.0", "--bind-address 127.0.0.1 --port 0");
     var manifests = Path.of("../..", "deploy", "helm").toRealPath();
-    runSuccessfully(shell, "mkdir deploy && cp -r " + manifests + " deploy/");
+    shell.runSuccessfully("mkdir deploy && cp -r " + manifests + " deploy/");
     var guide = Files.readString(Path.of("../../docs/roller/kubernetes.md"));
     Files.writeString(
         dir.resolve("values.yaml"), guide.split("```yaml illustration", -1)[1].split("```", -1)[0]);

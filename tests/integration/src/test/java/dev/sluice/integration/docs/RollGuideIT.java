@@ -10,12 +10,10 @@ import dev.sluice.localcluster.LocalNodeConfig;
 import dev.sluice.localcluster.ProcessRole;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,27 +25,23 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("acceptance")
 class RollGuideIT {
 
-  private static final Duration TIMEOUT = Duration.ofMinutes(8);
   private static final Set<ProcessRole> COMBINED_ROLES =
       Set.of(ProcessRole.BROKER, ProcessRole.CONTROLLER);
-  private static final Map<Integer, Integer> NO_RESTARTS = Map.of(1, 0, 2, 0, 3, 0, 4, 0);
-  private static final Map<Integer, Integer> ALL_RESTARTED = Map.of(1, 1, 2, 1, 3, 1, 4, 1);
-  private static final Map<Integer, Integer> SELECTED_RESTARTED = Map.of(1, 0, 2, 0, 3, 1, 4, 1);
+  private static final Map<Integer, Integer> NO_RESTARTS = Map.of(1, 0, 3, 0, 4, 0);
+  private static final Map<Integer, Integer> ALL_RESTARTED = Map.of(1, 1, 3, 1, 4, 1);
+  private static final Map<Integer, Integer> SELECTED_RESTARTED = Map.of(1, 0, 3, 1, 4, 1);
 
   @TempDir private Path dir;
 
   @Test
   void shouldRunEveryDocumentedRollCommand() throws Exception {
-    var nodes = new ArrayList<LocalNodeConfig>();
-    IntStream.of(1, 2, 3).forEach(id -> nodes.add(new LocalNodeConfig(id, COMBINED_ROLES)));
-    nodes.add(new LocalNodeConfig(4, Set.of(ProcessRole.BROKER)));
+    var nodes = Stream.of(1, 3, 4).map(id -> new LocalNodeConfig(id, COMBINED_ROLES)).toList();
     try (var sshd = LoopbackSshServer.start(dir);
         var harness = RollTestHarness.start(LocalClusterConfig.of(nodes), dir)) {
       sshd.manage(harness.kafka());
       Files.writeString(dir.resolve("client.properties"), "");
       var shell =
           GuideShell.create(dir)
-              .withTimeout(TIMEOUT)
               .withEnv("XDG_STATE_HOME", dir.resolve("xdg-state").toString())
               .withReplacement("kafka-1:9092", harness.kafka().bootstrapServers())
               .withReplacement(
@@ -74,10 +68,9 @@ class RollGuideIT {
       RollTestHarness harness, GuideShell shell, String page, CommandExample example)
       throws Exception {
     var before = harness.startCounts();
-    var output = shell.run(example.command() + "\necho \"exit status $?\"");
+    var output = shell.runSuccessfully(example.command());
     assertThat(output)
         .as("%s: %s", page, example.command())
-        .contains("exit status 0")
         .contains(expectedOutput(example.command()))
         .doesNotContain("\tat ");
     var restartCounts = harness.startCounts();

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.config.ConfigResource;
@@ -31,101 +32,118 @@ import org.junit.jupiter.api.io.TempDir;
 @RequiresKubernetes
 class StrimziRollIT {
 
-  private static final String PAGE = "docs/roller/strimzi.md";
-
   @TempDir private Path dir;
 
   @Test
-  void shouldRollWithOperatorIdentityWhileClusterCaIsReplaced() throws Exception {
+  void shouldProtectDrainsAndThenRollCluster() throws Exception {
     try (var kubernetes = TestKubernetes.start(3);
         var cluster = StrimziShapedCluster.start(kubernetes, dir.resolve("kafka"))) {
-      var guide = new ChartGuide(kubernetes, cluster.image(), dir, PAGE, "Roll the cluster");
-      guide.runNext("helm upgrade --install");
-      assertNetworkPolicyAdmitsRoller(kubernetes);
-      guide.runNext("kubectl annotate kafka");
-      guide.runNext("kubectl wait kafka");
-
-      // A dynamic config is applied from the per-pod ConfigMaps without a restart.
-      PODS.forEach(pod -> cluster.writeConfigMap(pod, "log.cleaner.backoff.ms=20000\n"));
-      guide.skipPollInterval(PODS.getFirst());
-      guide.eventually(
-          () ->
-              assertThat(dynamicConfigs(cluster))
-                  .isEqualTo(Map.of("log.cleaner.backoff.ms", "20000")));
-      guide.eventually(() -> assertThat(guide.rollerLog()).contains("Roll ended"));
-      assertThat(ChartGuide.restartedPods(cluster.image().events())).isEmpty();
-      assertThat(cluster.agentRequests()).containsAll(requestsBy("cluster-operator"));
-
-      // The first restart begins with the old certificates, and cannot complete with them.
-      guide.runNext("kubectl annotate strimzipodset");
-      guide.skipPollInterval(PODS.getFirst());
-      guide.eventually(
-          () -> assertThat(cluster.image().events()).anyMatch(event -> event.startsWith("stop ")));
-      cluster.replaceClusterCa();
-
-      String progress = guide.next("kubectl get strimzipodset");
-      guide.eventually(
-          () ->
-              assertThat(guide.run(progress))
-                  .contains("my-cluster-broker")
-                  .doesNotContain("OS patch"));
-      var restarted = ChartGuide.restartedPods(cluster.image().events());
-      assertThat(restarted).as(guide::rollerLog).containsExactlyInAnyOrderElementsOf(PODS);
-      assertThat(restarted.subList(0, CONTROLLERS.size())).hasSameElementsAs(CONTROLLERS);
-      assertThat(cluster.agentRequests()).containsAll(requestsBy("renewed-cluster-operator"));
-      assertThat(dynamicConfigs(cluster)).doesNotContainKeys("num.io.threads", "broker.rack");
-      assertThat(guide.rollerLog()).doesNotContain("PRIVATE KEY");
-      assertThat(kubernetes.client().pods().list().getItems())
-          .allSatisfy(
-              pod ->
-                  assertThat(pod.getStatus().getContainerStatuses().getFirst().getRestartCount())
-                      .isZero());
-      assertThat(guide.runNext("kubectl get event")).contains("RollRestart");
-      guide.runNext("kubectl annotate kafka");
+      var guide = new ChartGuide(kubernetes, cluster.image(), dir, "docs/roller/strimzi.md");
+      verifyEvictionsWithKafkaUserNextToUnpausedOperator(kubernetes, cluster, guide);
+      cluster.awaitReady();
+      verifyRollWithOperatorIdentityWhileClusterCaIsReplaced(kubernetes, cluster, guide);
       assertThat(guide.remainingCommands()).isEmpty();
     }
   }
 
-  @Test
-  void shouldCheckEvictionsWithKafkaUserNextToUnpausedOperator() throws Exception {
-    try (var kubernetes = TestKubernetes.start(3);
-        var cluster = StrimziShapedCluster.start(kubernetes, dir.resolve("kafka"))) {
-      var guide = new ChartGuide(kubernetes, cluster.image(), dir, PAGE, "Protect node drains");
-      guide.runNext("kubectl apply");
-      guide.runNext("kubectl wait kafkauser");
-      guide.runNext("helm install");
-      assertThat(guide.remainingCommands()).isEmpty();
-      String first = CONTROLLERS.get(0);
-      String second = CONTROLLERS.get(1);
-      guide.eventually(() -> assertThat(evict(kubernetes, first, true)).isEmpty());
+  private static void verifyEvictionsWithKafkaUserNextToUnpausedOperator(
+      TestKubernetes kubernetes, StrimziShapedCluster cluster, ChartGuide guide) throws Exception {
+    guide.runNext("kubectl apply");
+    guide.runNext("kubectl wait kafkauser");
+    guide.runNext("helm install");
+    String first = CONTROLLERS.get(0);
+    String second = CONTROLLERS.get(1);
+    guide.eventually(() -> assertThat(evict(kubernetes, first, true)).isEmpty());
 
-      setBrokerRevision(kubernetes, "two");
-      guide.eventually(
-          () ->
-              assertThat(evict(kubernetes, first, true).orElse("")).contains("for a new revision"));
-      assertThat(evict(kubernetes, first, false).orElse(""))
-          .contains("evictions.sluice.dev", BROKERS.getFirst());
-      setBrokerRevision(kubernetes, "one");
+    setBrokerRevision(kubernetes, "two");
+    guide.eventually(
+        () -> assertThat(evict(kubernetes, first, true).orElse("")).contains("for a new revision"));
+    assertThat(evict(kubernetes, first, false).orElse(""))
+        .contains("evictions.sluice.dev", BROKERS.getFirst());
+    setBrokerRevision(kubernetes, "one");
 
-      // Without an image, the evicted controller stays down.
-      kubernetes.registerImage(
-          "kafka",
-          _ -> {
-            throw new IllegalStateException("held back by the test");
-          });
-      guide.eventually(() -> assertThat(evict(kubernetes, first, false)).isEmpty());
-      assertThat(evict(kubernetes, second, false).orElse("")).contains("evictions.sluice.dev");
-      guide.eventually(() -> assertThat(kubernetes.creationCount(first)).isEqualTo(2));
-      assertThat(evict(kubernetes, second, false).orElse("")).contains("evictions.sluice.dev");
+    // Without an image, the evicted controller stays down.
+    kubernetes.registerImage(
+        "kafka",
+        _ -> {
+          throw new IllegalStateException("held back by the test");
+        });
+    guide.eventually(() -> assertThat(evict(kubernetes, first, false)).isEmpty());
+    assertThat(evict(kubernetes, second, false).orElse("")).contains("evictions.sluice.dev");
+    guide.eventually(() -> assertThat(kubernetes.creationCount(first)).isEqualTo(2));
+    assertThat(evict(kubernetes, second, false).orElse("")).contains("evictions.sluice.dev");
 
-      kubernetes.registerImage("kafka", cluster.image());
-      guide.eventually(() -> assertThat(evict(kubernetes, second, false)).isEmpty());
-      guide.eventually(
-          () ->
-              assertThat(ChartGuide.restartedPods(cluster.image().events()))
-                  .containsExactly(first, second));
-      assertThat(cluster.agentRequests()).isEmpty();
-    }
+    kubernetes.registerImage("kafka", cluster.image());
+    guide.eventually(() -> assertThat(evict(kubernetes, second, false)).isEmpty());
+    guide.eventually(
+        () ->
+            assertThat(ChartGuide.restartedPods(cluster.image().events()))
+                .containsExactly(first, second));
+    assertThat(cluster.agentRequests()).isEmpty();
+  }
+
+  private static void verifyRollWithOperatorIdentityWhileClusterCaIsReplaced(
+      TestKubernetes kubernetes, StrimziShapedCluster cluster, ChartGuide guide) throws Exception {
+    int earlierEvents = cluster.image().events().size();
+    Supplier<List<String>> events =
+        () -> cluster.image().events().stream().skip(earlierEvents).toList();
+    guide.runNext("helm upgrade --install");
+    kubernetes.awaitReadyPods("app.kubernetes.io/name=sluice-roller", 1);
+    assertThat(
+            kubernetes
+                .client()
+                .apps()
+                .deployments()
+                .withName("sluice-roller")
+                .get()
+                .getSpec()
+                .getTemplate()
+                .getSpec()
+                .getVolumes())
+        .as("the KafkaUser's Secret is no longer needed")
+        .noneMatch(
+            volume ->
+                volume.getSecret() != null && volume.getSecret().getSecretName().equals("sluice"));
+    assertNetworkPolicyAdmitsRoller(kubernetes);
+    guide.runNext("kubectl annotate kafka");
+    guide.runNext("kubectl wait kafka");
+
+    // A dynamic config is applied from the per-pod ConfigMaps without a restart.
+    PODS.forEach(pod -> cluster.writeConfigMap(pod, "log.cleaner.backoff.ms=20000\n"));
+    guide.skipPollInterval(PODS.getFirst());
+    guide.eventually(
+        () ->
+            assertThat(dynamicConfigs(cluster))
+                .isEqualTo(Map.of("log.cleaner.backoff.ms", "20000")));
+    guide.eventually(() -> assertThat(guide.rollerLog()).contains("Roll ended"));
+    assertThat(ChartGuide.restartedPods(events.get())).isEmpty();
+    assertThat(cluster.agentRequests()).containsAll(requestsBy("cluster-operator"));
+
+    // The first restart begins with the old certificates, and cannot complete with them.
+    guide.runNext("kubectl annotate strimzipodset");
+    guide.skipPollInterval(PODS.getFirst());
+    guide.eventually(() -> assertThat(events.get()).anyMatch(event -> event.startsWith("stop ")));
+    cluster.replaceClusterCa();
+
+    String progress = guide.next("kubectl get strimzipodset");
+    guide.eventually(
+        () ->
+            assertThat(guide.run(progress))
+                .contains("my-cluster-broker")
+                .doesNotContain("OS patch"));
+    var restarted = ChartGuide.restartedPods(events.get());
+    assertThat(restarted).as(guide::rollerLog).containsExactlyInAnyOrderElementsOf(PODS);
+    assertThat(restarted.subList(0, CONTROLLERS.size())).hasSameElementsAs(CONTROLLERS);
+    assertThat(cluster.agentRequests()).containsAll(requestsBy("renewed-cluster-operator"));
+    assertThat(dynamicConfigs(cluster)).doesNotContainKeys("num.io.threads", "broker.rack");
+    assertThat(guide.rollerLog()).doesNotContain("PRIVATE KEY");
+    assertThat(kubernetes.client().pods().list().getItems())
+        .allSatisfy(
+            pod ->
+                assertThat(pod.getStatus().getContainerStatuses().getFirst().getRestartCount())
+                    .isZero());
+    assertThat(guide.runNext("kubectl get event")).contains("RollRestart");
+    guide.runNext("kubectl annotate kafka");
   }
 
   /** Returns the reason if the eviction is denied, which must happen with status 429. */

@@ -1,10 +1,8 @@
 package dev.sluice.integration.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.app.guide.MarkdownCodeBlock;
-import dev.sluice.integration.fixture.PrivateHostsFile;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.integration.fixture.Subprocess;
 import dev.sluice.localcluster.FreePorts;
@@ -28,15 +26,17 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>The example host names resolve to loopback; only the ports are replaced.
  */
 @Tag("acceptance")
-@Tag("tls")
 class TlsGuideIT {
 
   private static final String PAGE = "docs/proxy/tls.md";
   private static final String PASSWORD = "not-secret";
   private static final String KCAT_TLS = " -X security.protocol=ssl -X ssl.ca.location=ca.pem";
-  private static final int PORTS = 12;
-  private static final int SNI_PORT_OFFSET = 5;
-  private static final int MANAGEMENT_PORT_OFFSET = 6;
+
+  /** A gateway has a bootstrap port and, by default, 64 node ports. */
+  private static final int SNI_PORT_OFFSET = 65;
+
+  private static final int MANAGEMENT_PORT_OFFSET = 66;
+  private static final int PORTS = 67;
 
   private static final String MTLS_LISTENER = "ASKING";
 
@@ -61,17 +61,10 @@ class TlsGuideIT {
 
   @BeforeEach
   void setUp() throws Exception {
-    for (var program : List.of("kcat", "openssl", "keytool")) {
-      if (Subprocess.findOnPath(program).isEmpty()) {
-        System.err.println("SKIPPED: TlsGuideIT, " + program + " is not installed");
-      }
-      assumeTrue(Subprocess.findOnPath(program).isPresent(), program);
-    }
-    var hosts = PrivateHostsFile.create(dir, HOST_NAMES);
-    assumeTrue(hosts.isSupported(), "a private hosts file is not supported");
+    Subprocess.assumeInstalled("kcat", "openssl", "keytool");
     shell =
         GuideShell.create(dir)
-            .withHosts(hosts)
+            .withHosts(HOST_NAMES)
             .withManagementUrl("http://127.0.0.1:" + (port + MANAGEMENT_PORT_OFFSET))
             .withReplacement("proxy.example:9192", "proxy.example:" + port)
             .withReplacement("192.0.2.10", "127.0.0.1")
@@ -151,17 +144,9 @@ class TlsGuideIT {
 
   private void verifyConfig(MarkdownCodeBlock block, List<MarkdownCodeBlock> followingBlocks)
       throws Exception {
-    var yaml = shell.applyReplacements(block.text());
+    var yaml = block.text();
     var management = "management: { port: " + (port + MANAGEMENT_PORT_OFFSET) + " }\n";
-    var withManagement = yaml.contains("management:") ? yaml : management + yaml;
-    Files.writeString(dir.resolve("sluice.yaml"), withManagement);
-    var file = dir.resolve("sluice.yaml").toString();
-    var sluice = SluiceProcess.home().resolve("bin").resolve("sluice").toString();
-    var command = shell.wrapCommand(List.of(sluice, "proxy", "-c", file));
-    try (var proxy =
-        SluiceProcess.start(
-            Path.of(command.getFirst()),
-            command.subList(1, command.size()).toArray(String[]::new))) {
+    try (var proxy = shell.startProxy(yaml.contains("management:") ? yaml : management + yaml)) {
       proxy.awaitAnyOutput("to=\"serving\"");
       proxy.awaitAnyOutput("Management API is listening");
       for (var following : followingBlocks) {
@@ -181,24 +166,20 @@ class TlsGuideIT {
       for (var name : List.of("orders", "payments")) {
         assertProduceAndConsume(name + ".kafka.example:" + (port + SNI_PORT_OFFSET), KCAT_TLS);
       }
-      shell.run("kcat -L -m 5 -b order.kafka.example:" + (port + SNI_PORT_OFFSET) + KCAT_TLS);
+      assertRejected("order.kafka.example:" + (port + SNI_PORT_OFFSET), KCAT_TLS);
       proxy.awaitAnyOutput(
           "Rejected connection with unknown SNI host name 'order.kafka.example'. Known host names:");
     } else if (yaml.contains("clientAuth: REQUIRED }    #")) {
       assertProduceAndConsume(
           "proxy.example:" + port,
           KCAT_TLS + " -X ssl.certificate.location=client.crt -X ssl.key.location=client.key");
-      assertThat(shell.run("kcat -L -m 5 -b proxy.example:" + port + KCAT_TLS))
-          .as("without a client certificate")
-          .doesNotContain("broker 1 at");
+      assertRejected("proxy.example:" + port, KCAT_TLS);
     } else if (yaml.contains("certificateFile: tls.crt")) {
       assertThat(shell.run("openssl s_client -connect proxy.example:9192"))
           .as("certificate after the rotation")
           .contains(Files.readString(dir.resolve("new.crt")));
       assertProduceAndConsume("proxy.example:" + port, KCAT_TLS);
-      assertThat(shell.run("kcat -L -m 5 -b proxy.example:" + port))
-          .as("without TLS")
-          .doesNotContain("broker 1 at");
+      assertRejected("proxy.example:" + port, "");
     } else if (yaml.contains("proxyProtocol")) {
       assertThat(
               countResponseBytes(
@@ -221,10 +202,15 @@ class TlsGuideIT {
         .contains("hello\n");
   }
 
+  private void assertRejected(String bootstrapServers, String security) throws Exception {
+    assertThat(shell.run("echo hello | kcat -P -t rejected -b " + bootstrapServers + security))
+        .contains("All broker connections are down");
+  }
+
   /** Sends raw bytes and returns the number of bytes received, up to five. */
   private int countResponseBytes(String request) throws Exception {
     var command =
-        "exec 3<>/dev/tcp/proxy.example/%d && printf '%s' >&3; timeout 20 head -c 5 <&3 | wc -c"
+        "exec 3<>/dev/tcp/proxy.example/%d && printf '%s' >&3; head -c 5 <&3 | wc -c"
             .formatted(port, request);
     return Integer.parseInt(shell.run(command).strip());
   }
@@ -236,9 +222,7 @@ class TlsGuideIT {
             dir.resolve("client.properties"),
             block.text().replace("=ca.pem", "=" + dir.resolve("ca.pem")));
     var program =
-        List.of(
-            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-            "-cp",
+        Subprocess.javaCommand(
             System.getProperty("java.class.path"),
             "org.apache.kafka.tools.ClusterTool",
             "cluster-id",
