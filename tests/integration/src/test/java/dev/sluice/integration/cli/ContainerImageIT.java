@@ -36,8 +36,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Builds the container image with buildah, and runs it as its own user on a read-only root file
  * system. Requires root.
  *
- * <p>No registry is needed: the base images are assembled from debootstrap and this JVM's JDK. Set
- * {@code image.rootfs} to reuse the output of debootstrap.
+ * <p>No registry is needed: the base images are assembled from debootstrap and this JVM's JDK. The
+ * output of debootstrap is kept in {@code ~/.cache/sluice}.
  */
 @Tag("acceptance")
 class ContainerImageIT {
@@ -48,14 +48,24 @@ class ContainerImageIT {
   /** By default, buildah tries to raise these limits, which a container may not do. */
   private static final String ULIMITS = "--ulimit nofile=4096:4096 --ulimit nproc=4096:4096";
 
+  /** Creates a slim Debian system unless it exists, and prints its directory. */
+  private static final String BOOTSTRAP =
+      """
+      rootfs=${XDG_CACHE_HOME:-$HOME/.cache}/sluice/rootfs-bookworm
+      if [ ! -d "$rootfs" ]; then
+        debootstrap --variant=minbase bookworm "$rootfs.$$" >&2
+        (cd "$rootfs.$$" && rm -rf var/cache/apt var/lib/apt/lists usr/share/doc usr/share/locale usr/share/man)
+        mv -T "$rootfs.$$" "$rootfs"
+      fi
+      printf %s "$rootfs"
+      """;
+
   private static final String BUILD =
       """
       mkdir -p "$HOME/.config/containers"
       echo '{"default": [{"type": "insecureAcceptAnything"}]}' > "$HOME/.config/containers/policy.json"
-      rootfs=${ROOTFS:-$HOME/rootfs}
-      [ -d "$rootfs" ] || debootstrap --variant=minbase bookworm "$rootfs"
       buildah from --name base scratch
-      buildah add base "$rootfs" /
+      buildah add base "$1" /
       buildah commit base base
       buildah add base "$JAVA_HOME" /opt/java
       # Debian's JDK packages link this file to one outside the JDK.
@@ -81,14 +91,10 @@ class ContainerImageIT {
 
   @BeforeAll
   static void buildImage() throws Exception {
-    boolean supported =
-        Subprocess.findOnPath("buildah").isPresent()
-            && Subprocess.findOnPath("debootstrap").isPresent()
-            && Subprocess.run(List.of("unshare", "--mount", "true"), "").exitStatus() == 0;
-    if (!supported) {
-      System.out.println("SKIPPED: ContainerImageIT, needs buildah, debootstrap and root");
-    }
-    assumeTrue(supported);
+    Subprocess.assumeInstalled("buildah", "debootstrap", "unshare");
+    assumeTrue(
+        Subprocess.run(List.of("unshare", "--mount", "true"), "").exitStatus() == 0,
+        "creating a mount namespace requires root");
     Files.setPosixFilePermissions(dir, PosixFilePermissions.fromString("rwxr-xr-x"));
     Files.createDirectory(dir.resolve("config"));
     Files.writeString(
@@ -100,8 +106,11 @@ class ContainerImageIT {
         runroot = "%1$s/run"
         """
             .formatted(dir));
-    outputOf(shell(BUILD, "INFO"));
-    System.out.println(outputOf(shell("buildah images", "INFO")));
+    try (var bootstrap =
+        SluiceProcess.start(Path.of("unshare"), "--mount", "sh", "-ec", BOOTSTRAP)) {
+      assertThat(bootstrap.awaitExit(BUILD_TIMEOUT)).as(bootstrap.output()).isZero();
+      outputOf(shell(BUILD, "INFO", bootstrap.stdout()));
+    }
   }
 
   @Test
@@ -238,13 +247,18 @@ class ContainerImageIT {
     command.addAll(List.of(arguments));
     return SluiceProcess.start(
         Map.of(
-            "CONTAINERS_STORAGE_CONF", dir.resolve("storage.conf").toString(),
-            "BUILDAH_ISOLATION", "chroot",
-            "SLUICE_DISTRIBUTION", SluiceProcess.home().toString(),
-            "ROOTFS", System.getProperty("image.rootfs", ""),
-            "HOME", dir.toString(),
-            "ULIMITS", ULIMITS,
-            "LOG_LEVEL", logLevel),
+            "CONTAINERS_STORAGE_CONF",
+            dir.resolve("storage.conf").toString(),
+            "BUILDAH_ISOLATION",
+            "chroot",
+            "SLUICE_DISTRIBUTION",
+            SluiceProcess.home().toString(),
+            "HOME",
+            dir.toString(),
+            "ULIMITS",
+            ULIMITS,
+            "LOG_LEVEL",
+            logLevel),
         Path.of("unshare"),
         command.toArray(String[]::new));
   }

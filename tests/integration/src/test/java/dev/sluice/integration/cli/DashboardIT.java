@@ -1,24 +1,28 @@
 package dev.sluice.integration.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.sluice.app.HeadlessBrowser;
 import dev.sluice.integration.fixture.JavaClients;
-import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.LocalClusterConfig;
+import dev.sluice.localcluster.LocalNodeConfig;
+import dev.sluice.localcluster.ProcessRole;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
-import java.util.stream.IntStream;
+import java.util.Set;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.errors.InterruptException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -34,7 +38,9 @@ import org.junit.jupiter.api.io.TempDir;
 class DashboardIT {
 
   private static final Path SCREENSHOTS_DIR = Path.of("target", "screenshots");
-  private static final Duration SEND_INTERVAL = Duration.ofMillis(20);
+  private static final String TOPIC = "orders";
+  private static final int ONE_HOUR_MS = 3_600_000;
+  private static final int PAUSED_NODE = 2;
   private static final int PORTS = 11;
   private static final int PAYMENTS_PORT_OFFSET = 5;
   private static final int MANAGEMENT_PORT_OFFSET = 10;
@@ -58,27 +64,51 @@ class DashboardIT {
   @Test
   void shouldShowDrainFailureAndReload() throws Exception {
     port = FreePorts.allocateRange(PORTS);
-    try (var harness = RollTestHarness.start(LocalClusterConfig.combined(3), dir)) {
-      var file = writeConfig(harness, "20s", port + PAYMENTS_PORT_OFFSET);
-      try (var _ = SluiceProcess.start("proxy", "-c", file.toString());
-          var _ = new BackgroundProducer()) {
+    var nodes =
+        List.of(
+            new LocalNodeConfig(1, Set.of(ProcessRole.BROKER, ProcessRole.CONTROLLER)),
+            new LocalNodeConfig(PAUSED_NODE, Set.of(ProcessRole.BROKER)));
+    // The paused broker must stay in the metadata.
+    var config =
+        LocalClusterConfig.of(nodes).withProperty("broker.session.timeout.ms", "" + ONE_HOUR_MS);
+    try (var kafka = LocalCluster.start(config);
+        var admin = new JavaClients(kafka.bootstrapServers()).admin()) {
+      var topic = new NewTopic(TOPIC, Map.of(0, List.of(PAUSED_NODE)));
+      JavaClients.getResult(admin.createTopics(List.of(topic)).all());
+      var file = writeConfig(kafka, "1h", port + PAYMENTS_PORT_OFFSET);
+      var producer =
+          new JavaClients("127.0.0.1:" + port)
+              .producer(
+                  Map.of(
+                      "request.timeout.ms", ONE_HOUR_MS, "delivery.timeout.ms", 2 * ONE_HOUR_MS));
+      try (var _ = SluiceProcess.start("proxy", "-c", file.toString())) {
         browser.awaitPage("http://127.0.0.1:" + (port + MANAGEMENT_PORT_OFFSET) + "/");
         browser.awaitText("#counts", "2 serving");
-        verifyDrain(harness);
+        verifyDrain(kafka, producer);
         verifyFailureAndRetry();
-        verifyReloads(harness);
+        JavaClients.produce(producer, TOPIC, 1);
+        verifyReloads(kafka);
+      } finally {
+        producer.close(Duration.ZERO);
       }
     }
   }
 
-  /** Pauses a broker so that the drain stays in progress long enough to be observed. */
-  private void verifyDrain(RollTestHarness harness) throws Exception {
-    int activeController = harness.activeController();
-    int pausedNodeId =
-        IntStream.of(1, 2, 3).filter(id -> id != activeController).findFirst().orElseThrow();
-    var node = harness.kafka().node(pausedNodeId);
+  /** A request to a paused broker keeps the drain in progress until the broker resumes. */
+  private void verifyDrain(LocalCluster kafka, KafkaProducer<String, String> producer)
+      throws Exception {
+    JavaClients.produce(producer, TOPIC, 1);
+    var node = kafka.node(PAUSED_NODE);
     node.pause();
     try {
+      var _ = producer.send(new ProducerRecord<>(TOPIC, "hello"));
+      await("the request is in flight")
+          .atMost(JavaClients.TIMEOUT)
+          .untilAsserted(
+              () ->
+                  assertThat(
+                          browser.evaluate("fetch('/metrics').then(each => each.text())").asText())
+                      .containsPattern("requests_in_flight\\{virtual_cluster=\"orders\"} [1-9]"));
       clickAndConfirm("orders", "drain");
       browser.awaitText("[data-cluster=orders] .badge", "draining");
       browser.awaitText("[data-cluster=orders] .drain", " left, timeout in ");
@@ -89,7 +119,7 @@ class DashboardIT {
       browser.awaitText("#markers", "drain");
       browser.screenshot(SCREENSHOTS_DIR.resolve("draining-details.png"));
       browser.click("#breadcrumb a");
-      browser.awaitText("[data-cluster=payments] .notice", "Broker " + pausedNodeId + " at ");
+      browser.awaitText("[data-cluster=payments] .notice", "Broker " + PAUSED_NODE + " at ");
     } finally {
       node.resume();
     }
@@ -115,51 +145,18 @@ class DashboardIT {
     browser.awaitText("#proxy[data-state=serving]", "serving");
   }
 
-  private void verifyReloads(RollTestHarness harness) throws Exception {
-    writeConfig(harness, "15s", port + PAYMENTS_PORT_OFFSET);
+  private void verifyReloads(LocalCluster kafka) throws Exception {
+    writeConfig(kafka, "2h", port + PAYMENTS_PORT_OFFSET);
     planAndApplyReload("drainTimeout", "applied");
     assertThat(browser.text("#reload-body tbody")).contains("Keeps connections open", "switched");
     try (var _ = new ServerSocket(port + 4, 1, InetAddress.getLoopbackAddress())) {
-      writeConfig(harness, "15s", port + 4);
+      writeConfig(kafka, "2h", port + 4);
       planAndApplyReload("gateways", "failed");
       assertThat(browser.text("#reload-body tbody")).contains("kept old config", "" + (port + 4));
       browser.awaitText("#reload-body summary", "applied");
       browser.screenshot(SCREENSHOTS_DIR.resolve("reload-failed.png"));
     }
     browser.awaitText("#counts", "2 serving");
-  }
-
-  /** Produces until closed and ignores delivery failures. */
-  private final class BackgroundProducer implements AutoCloseable {
-
-    private final KafkaProducer<String, String> producer;
-    private final Thread thread;
-
-    BackgroundProducer() throws Exception {
-      var clients = new JavaClients("127.0.0.1:" + port);
-      var topic = clients.createTopic();
-      producer = clients.producer(Map.of());
-      thread = Thread.ofVirtual().start(() -> produce(topic));
-    }
-
-    private void produce(String topic) {
-      try {
-        while (true) {
-          for (int partition = 0; partition < 3; partition++) {
-            var _ = producer.send(new ProducerRecord<>(topic, partition, "", "hello"));
-          }
-          Thread.sleep(SEND_INTERVAL);
-        }
-      } catch (InterruptedException | InterruptException | IllegalStateException _) {
-        // Closed by the test.
-      }
-    }
-
-    @Override
-    public void close() {
-      thread.interrupt();
-      producer.close(Duration.ZERO);
-    }
   }
 
   private void clickAndConfirm(String cluster, String action) throws Exception {
@@ -178,7 +175,7 @@ class DashboardIT {
     browser.awaitText("#reload-body strong", outcome);
   }
 
-  private Path writeConfig(RollTestHarness harness, String drainTimeout, int paymentsPort)
+  private Path writeConfig(LocalCluster kafka, String drainTimeout, int paymentsPort)
       throws IOException {
     return Files.writeString(
         dir.resolve("proxy.yaml"),
@@ -186,17 +183,17 @@ class DashboardIT {
         management: { port: %d }
         reload: { watch: false }
         proxy: { onVirtualClusterFailure: { serve: remaining } }
-        network: { proxy: { shutdownTimeout: 20s } }
+        network: { proxy: { shutdownTimeout: 2h } }
         virtualClusters:
         %s%s"""
             .formatted(
                 port + MANAGEMENT_PORT_OFFSET,
-                virtualClusterYaml("orders", drainTimeout, harness, port),
-                virtualClusterYaml("payments", "20s", harness, paymentsPort)));
+                virtualClusterYaml("orders", drainTimeout, kafka, port),
+                virtualClusterYaml("payments", "1h", kafka, paymentsPort)));
   }
 
   private static String virtualClusterYaml(
-      String name, String drainTimeout, RollTestHarness harness, int port) {
+      String name, String drainTimeout, LocalCluster kafka, int port) {
     return """
           - name: %s
             drainTimeout: %s
@@ -208,6 +205,6 @@ class DashboardIT {
                   bindAddress: 127.0.0.1
                   nodeIdRanges: [ { name: all, start: 1, end: 3 } ]
         """
-        .formatted(name, drainTimeout, harness.kafka().bootstrapServers(), port);
+        .formatted(name, drainTimeout, kafka.bootstrapServers(), port);
   }
 }

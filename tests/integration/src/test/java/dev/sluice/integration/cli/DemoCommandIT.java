@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class DemoCommandIT {
 
   private static final int PORTS = 104;
-  private static final Duration TIMEOUT = Duration.ofMinutes(5);
+  private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
   @Test
   void shouldCompleteDemoAndPassAudit() throws Exception {

@@ -1,7 +1,6 @@
 package dev.sluice.integration.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SluiceProcess;
@@ -28,14 +27,14 @@ class PackagingIT {
 
   @Test
   void shouldValidateAndFireEveryPrometheusAlert() throws Exception {
-    var promtool = assumeInstalled("promtool", "prometheus");
+    Subprocess.assumeInstalled("promtool");
 
-    var checkResult = Subprocess.run(List.of(promtool, "check", "rules", alertsFile()), "");
+    var checkResult = Subprocess.run(List.of("promtool", "check", "rules", alertsFile()), "");
     assertThat(checkResult.exitStatus()).as(checkResult.output()).isZero();
     var tests = "test/prometheus-alerts-test.yaml";
     var testResult =
         Subprocess.run(
-            List.of(promtool, "test", "rules", MONITORING_DIR.resolve(tests).toString()), "");
+            List.of("promtool", "test", "rules", MONITORING_DIR.resolve(tests).toString()), "");
     assertThat(testResult.exitStatus()).as(testResult.output()).isZero();
     var alertNames =
         Pattern.compile("alert: (\\w+)").matcher(Files.readString(Path.of(alertsFile()))).results();
@@ -49,54 +48,45 @@ class PackagingIT {
   @ParameterizedTest
   @ValueSource(strings = {"sluice-proxy.service", "sluice-roll.service"})
   void shouldPassSystemdVerification(String name) throws Exception {
-    var systemd = assumeInstalled("systemd-analyze", "systemd");
+    Subprocess.assumeInstalled("systemd-analyze");
     var unit =
         Files.readString(SYSTEMD_DIR.resolve(name))
             .replace("/opt/sluice", SluiceProcess.home() + "");
     var unitFile = Files.writeString(dir.resolve(name), unit);
 
-    var result = Subprocess.run(List.of(systemd, "verify", "--man=no", unitFile.toString()), "");
+    var result =
+        Subprocess.run(List.of("systemd-analyze", "verify", "--man=no", unitFile.toString()), "");
     assertThat(result.exitStatus()).as(result.output()).isZero();
     assertThat(result.output()).as("warnings").isEmpty();
     var invalidUnitFile =
         Files.writeString(unitFile, unit.replace("KillMode=mixed", "KillMode=sometimes"));
     assertThat(
-            Subprocess.run(List.of(systemd, "verify", "--man=no", invalidUnitFile.toString()), "")
+            Subprocess.run(
+                    List.of("systemd-analyze", "verify", "--man=no", invalidUnitFile.toString()),
+                    "")
                 .output())
         .contains("sometimes");
   }
 
   @Test
   void shouldCompleteCommandsAndOptionsInFish() throws Exception {
-    var fish = assumeInstalled("fish", "fish");
+    Subprocess.assumeInstalled("fish");
     var script = dir.resolve("sluice.fish");
     Files.writeString(script, RollTestHarness.runSluice(List.of("completion", "fish")));
 
-    assertThat(complete(fish, script, "sluice ro")).contains("roll\t");
-    assertThat(complete(fish, script, "sluice roll pl"))
-        .contains("plan\tShow the state of each node");
-    assertThat(complete(fish, script, "sluice roll plan --rea")).contains("--reason\t");
-    assertThat(complete(fish, script, "sluice status -o ya")).contains("yaml");
-    assertThat(complete(fish, script, "sluice status --rea")).doesNotContain("--reason");
+    assertThat(complete(script, "sluice ro")).contains("roll\t");
+    assertThat(complete(script, "sluice roll pl")).contains("plan\tShow the state of each node");
+    assertThat(complete(script, "sluice roll plan --rea")).contains("--reason\t");
+    assertThat(complete(script, "sluice status -o ya")).contains("yaml");
+    assertThat(complete(script, "sluice status --rea")).doesNotContain("--reason");
   }
 
-  private static String complete(String fish, Path script, String line) throws Exception {
+  private static String complete(Path script, String line) throws Exception {
     var command = "source '%s'; complete -C '%s'".formatted(script, line);
-    return Subprocess.run(List.of(fish, "--no-config", "-c", command), "").output();
+    return Subprocess.run(List.of("fish", "--no-config", "-c", command), "").output();
   }
 
   private static String alertsFile() {
     return MONITORING_DIR.resolve("prometheus-alerts.yaml").toString();
-  }
-
-  /** Returns the path of a tool, or skips the test if the tool is not installed. */
-  private static String assumeInstalled(String name, String debianPackage) {
-    var program = Subprocess.findOnPath(name);
-    if (program.isEmpty()) {
-      System.err.printf(
-          "SKIPPED: PackagingIT, %s is not installed (Debian package %s)%n", name, debianPackage);
-    }
-    assumeTrue(program.isPresent(), name);
-    return program.orElseThrow().toString();
   }
 }

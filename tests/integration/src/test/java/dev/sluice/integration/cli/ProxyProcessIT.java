@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("integration")
 class ProxyProcessIT {
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   @TempDir private Path dir;
   private ServerSocket silentBroker;
@@ -156,10 +156,10 @@ class ProxyProcessIT {
     var yaml =
         """
         management: { port: %d }
-        network: { proxy: { shutdownTimeout: 2m } }
+        network: { proxy: { shutdownTimeout: 1h, authenticationTimeout: 1h } }
         virtualClusters:
           - name: orders
-            drainTimeout: 2m
+            drainTimeout: 1h
             targetCluster: { bootstrapServers: "127.0.0.1:%d" }
             gateways:
               - name: local

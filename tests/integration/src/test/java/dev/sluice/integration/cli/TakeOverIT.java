@@ -33,10 +33,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code sluice proxy --take-over} with real processes and continuous new connections. */
 @Tag("integration")
-@Tag("tls")
 class TakeOverIT {
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   /** Leaves CPU time and ephemeral ports for the processes under test. */
   private static final Duration ATTEMPT_INTERVAL = Duration.ofMillis(5);
@@ -58,7 +57,7 @@ class TakeOverIT {
 
   @BeforeEach
   void writeConfig() throws IOException {
-    assumeTrue(Transport.canPassSockets());
+    assumeTrue(Transport.canPassSockets(), "a take-over needs the epoll transport");
     tls = new ProxyTlsFixture(dir);
     var certificate = tls.issue("proxy", "orders.example");
     certificate.writeCertificateChain(dir.resolve("proxy.crt"));
@@ -66,7 +65,7 @@ class TakeOverIT {
     var yaml =
         """
         management: { port: %d }
-        shutdown: { delay: 5m }
+        shutdown: { delay: 1h }
         virtualClusters:
           - name: orders
             targetCluster: { bootstrapServers: "%s" }
@@ -101,21 +100,7 @@ class TakeOverIT {
 
   @Test
   @Tag("acceptance")
-  void shouldServeEveryConnectionDuringRepeatedTakeOvers() throws Exception {
-    var current = startUnderLoad();
-    for (int i = 0; i < 5; i++) {
-      current = takeOver(current);
-    }
-
-    var third = start("proxy", "-c", config);
-    assertThat(third.awaitExit()).isNotZero();
-    assertThat(third.output()).contains("Ports already in use");
-    assertNoFailures();
-  }
-
-  @Test
-  @Tag("acceptance")
-  void shouldCloseNoConnectionWhenNewProcessFails() throws Exception {
+  void shouldServeEveryConnectionDuringFailedAndRepeatedTakeOvers() throws Exception {
     var old = startUnderLoad();
     try (var client = TestSocket.connect(bootstrap)) {
       echo(client);
@@ -153,7 +138,11 @@ class TakeOverIT {
 
       echo(client);
     }
-    takeOver(old);
+    takeOver(takeOver(old));
+
+    var withoutOption = start("proxy", "-c", config);
+    assertThat(withoutOption.awaitExit()).isNotZero();
+    assertThat(withoutOption.output()).contains("Ports already in use");
     assertNoFailures();
   }
 

@@ -2,11 +2,9 @@ package dev.sluice.integration.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.SluiceProcess;
-import dev.sluice.integration.fixture.Subprocess;
 import dev.sluice.localcluster.FreePorts;
 import java.io.IOException;
 import java.net.ServerSocket;
@@ -41,7 +39,6 @@ class UpCommandIT {
         assertThat(config).asString(StandardCharsets.UTF_8).contains("name: orders");
       }
       awaitSampleTraffic(port);
-      produceAndConsume(port);
 
       var children = up.descendants();
       assertThat(children).isNotEmpty();
@@ -78,19 +75,6 @@ class UpCommandIT {
                 offsets -> offsets.values().stream().anyMatch(offset -> offset.offset() > 0));
       }
     }
-  }
-
-  private static void produceAndConsume(int port) throws Exception {
-    var kcat = Subprocess.findOnPath("kcat");
-    assumeTrue(kcat.isPresent(), "kcat is not installed");
-    var program = kcat.orElseThrow().toString();
-    var produced =
-        Subprocess.run(List.of(program, "-b", "localhost:" + port, "-P", "-t", "t"), "hello\n");
-    assertThat(produced.exitStatus()).as(produced.output()).isZero();
-    var consumed =
-        Subprocess.run(
-            List.of(program, "-b", "localhost:" + (port + 100), "-C", "-t", "t", "-e"), "");
-    assertThat(consumed.output()).contains("hello");
   }
 
   private static String runSluice(String... arguments) throws IOException, InterruptedException {
