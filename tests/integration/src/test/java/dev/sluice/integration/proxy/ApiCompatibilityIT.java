@@ -54,6 +54,7 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
@@ -62,6 +63,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Sends every API version that a broker advertises through the proxy. */
 @ExtendWith(SharedClusterExtension.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("integration")
 class ApiCompatibilityIT {
 
   private static final short API_VERSIONS_VERSION = 3;
@@ -124,11 +126,16 @@ class ApiCompatibilityIT {
           var request = minimalRequest(api, version);
           try (var proxyClient = new RawKafkaClient(nodeEndpoint(1));
               var directClient = new RawKafkaClient(broker)) {
-            var response = proxyClient.sendAndReceive(request, version);
-            var directResponse = directClient.sendAndReceive(minimalRequest(api, version), version);
-            assertThat(response.getClass()).isEqualTo(directResponse.getClass());
-            assertThat(errorCounts(api, response, version))
-                .isEqualTo(errorCounts(api, directResponse, version));
+            ApiMessage response;
+            Map<Errors, Integer> before;
+            var after = errorCounts(api, directClient.sendAndReceive(request, version), version);
+            // Repeat if the cluster changed meanwhile, for example by another test's new topic.
+            do {
+              before = after;
+              response = proxyClient.sendAndReceive(request, version);
+              after = errorCounts(api, directClient.sendAndReceive(request, version), version);
+            } while (!before.equals(after));
+            assertThat(errorCounts(api, response, version)).isEqualTo(after);
             assertNoBrokerAddressIn(response);
           }
         });

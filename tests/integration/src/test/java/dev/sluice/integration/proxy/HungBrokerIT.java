@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.acl.AclOperation;
@@ -40,16 +41,15 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Stops the first of three bootstrap brokers with SIGSTOP, in plaintext and with SASL over TLS. */
 @Tag("acceptance")
-@Tag("tls")
 class HungBrokerIT {
 
   private static final String PLAINTEXT = "plaintext";
   private static final String SASL = "sasl";
   private static final String TOPIC = "orders";
-  private static final int PRODUCERS = 8;
+  private static final int PRODUCERS = 4;
 
-  /** Less than the time after which a client gives up on a connection and tries another. */
-  private static final int MAX_BLOCK_MS = 5_000;
+  /** Keeps a client from giving up on a hung connection and trying another. */
+  private static final int CLIENT_TIMEOUT_MS = 600_000;
 
   @Test
   void shouldServeNewClientsAndReportBrokerWhileItIsPaused(@TempDir Path directory)
@@ -155,10 +155,17 @@ class HungBrokerIT {
   private static long send(String bootstrapServers, Map<String, String> security, int partition)
       throws Exception {
     var config = new HashMap<String, Object>(security);
-    config.put("max.block.ms", MAX_BLOCK_MS);
+    config.put("socket.connection.setup.timeout.ms", CLIENT_TIMEOUT_MS);
+    config.put("socket.connection.setup.timeout.max.ms", CLIENT_TIMEOUT_MS);
+    config.put("request.timeout.ms", CLIENT_TIMEOUT_MS);
+    // The client itself could ask the paused broker for a producer ID.
+    config.put("enable.idempotence", false);
     var producer = new JavaClients(bootstrapServers).producer(config);
     try {
-      return producer.send(new ProducerRecord<>(TOPIC, partition, "k", "v")).get().offset();
+      return producer
+          .send(new ProducerRecord<>(TOPIC, partition, "k", "v"))
+          .get(JavaClients.TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+          .offset();
     } finally {
       producer.close(Duration.ZERO);
     }

@@ -127,6 +127,7 @@ class JavaClientIT {
   }
 
   @Test
+  @Tag("integration")
   void shouldDeliverRecordsWithAcksZero() throws Exception {
     var topic = clients.createTopic();
     try (var producer =
@@ -145,6 +146,7 @@ class JavaClientIT {
   }
 
   @Test
+  @Tag("integration")
   void shouldDeliverLargeRecords() throws Exception {
     var topic = clients.createTopic();
     var largeValue = "x".repeat(1_000_000);
@@ -331,6 +333,7 @@ class JavaClientIT {
   }
 
   @Test
+  @Tag("integration")
   void shouldShareRecordsBetweenVirtualClustersWithSameUpstream() throws Exception {
     var topic = clients.createTopic();
     try (var producer = clients.producer(Map.of())) {

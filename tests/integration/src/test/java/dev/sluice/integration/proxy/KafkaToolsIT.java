@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Runs Kafka's console and performance tools through the proxy. */
 @ExtendWith(SharedClusterExtension.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Tag("integration")
+@Tag("acceptance")
 class KafkaToolsIT {
 
   private static final String TOOLS_PACKAGE = "org.apache.kafka.tools.";
@@ -95,6 +95,8 @@ class KafkaToolsIT {
             bootstrapServers,
             "--topic",
             topic,
+            "--timeout",
+            "60000",
             "--num-records",
             "20000");
     assertThat(consumed.exitStatus()).as(consumed.output()).isZero();

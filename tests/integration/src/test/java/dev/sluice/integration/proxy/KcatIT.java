@@ -31,11 +31,7 @@ class KcatIT {
 
   @BeforeAll
   void startProxy(LocalCluster kafka) {
-    boolean available = Subprocess.findOnPath("kcat").isPresent();
-    if (!available) {
-      System.err.println("SKIPPED: KcatIT, kcat is not installed (Debian package kcat)");
-    }
-    assumeTrue(available, "kcat is not installed");
+    assumeTrue(Subprocess.findOnPath("kcat").isPresent(), "kcat is not installed");
     proxy = EmbeddedProxy.startFor(kafka, "orders");
   }
 

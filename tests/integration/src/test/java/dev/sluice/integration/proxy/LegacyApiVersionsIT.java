@@ -54,6 +54,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Checks the API versions that Kafka 4.0 removed against Kafka 3.9's broker and message classes.
  */
+@Tag("integration")
 class LegacyApiVersionsIT {
 
   /** A Produce body with acks=1, partitions 0 and 5 of topic "a", and three bytes of records. */

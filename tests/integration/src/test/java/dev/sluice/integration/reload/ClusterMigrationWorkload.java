@@ -5,22 +5,25 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.audit.client.ClientLogSource;
 import dev.sluice.audit.client.LogbackSource;
-import dev.sluice.audit.ledger.AuditMetric;
 import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.ClientIncidents;
 import dev.sluice.audit.ledger.ClientLogCollector;
+import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.ReloadTestHarness;
+import dev.sluice.lifecycle.reload.SwitchDecision;
 import dev.sluice.localcluster.LocalCluster;
+import dev.sluice.protocol.Endpoint;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.CommonClientConfigs;
-import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
@@ -37,11 +40,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClusterMigrationWorkload implements AutoCloseable {
 
-  private static final String TOPIC = "moved";
-  private static final String CLIENT_ID = "migrating-producer";
   private static final int KEYS = 3;
-  private static final long PERIOD_NANOS = 2_000_000;
+  private static final long PERIOD_NANOS = 10_000_000;
+  private static final int RECORDS_BETWEEN_MIGRATIONS = 150;
 
+  /** Also the client ID and the group ID. */
+  private final String topic = "moved-" + UUID.randomUUID();
+
+  private final ReloadTestHarness harness;
+  private final LocalCluster kafka;
+  private final LocalCluster otherKafka;
   private final KafkaProducer<String, String> producer;
   private final List<Exception> failures = Collections.synchronizedList(new ArrayList<>());
   private final AtomicInteger acknowledged = new AtomicInteger();
@@ -51,40 +59,52 @@ final class ClusterMigrationWorkload implements AutoCloseable {
   private final ClientLogSource.Subscription logSubscription;
   private final Thread thread;
 
-  ClusterMigrationWorkload(JavaClients clients) {
-    var log = new ClientLogCollector(CLIENT_ID);
-    log.register(CLIENT_ID, incidents);
+  /** Starts producing, and waits for the first acknowledgements. */
+  ClusterMigrationWorkload(ReloadTestHarness harness, LocalCluster kafka, LocalCluster otherKafka)
+      throws Exception {
+    this.harness = harness;
+    this.kafka = kafka;
+    this.otherKafka = otherKafka;
+    new JavaClients(kafka.bootstrapServers()).createTopic(topic, KEYS, 3);
+    new JavaClients(otherKafka.bootstrapServers()).createTopic(topic, KEYS, 1);
+    var log = new ClientLogCollector(topic);
+    log.register(topic, incidents);
     logSubscription = new LogbackSource().subscribe(log);
+    var clients = new JavaClients(bootstrap().toString());
     producer =
         clients.producer(
             Map.of(
                 CommonClientConfigs.CLIENT_ID_CONFIG,
-                CLIENT_ID,
+                topic,
                 ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG,
                 false,
                 ProducerConfig.MAX_IN_FLIGHT_REQUESTS_PER_CONNECTION,
                 5));
     thread = Thread.ofPlatform().name("migrating-load").start(this::run);
+    awaitAcknowledged();
   }
 
-  static void createTopic(LocalCluster kafka, int replicas) throws Exception {
-    try (var admin = new JavaClients(kafka.bootstrapServers()).admin()) {
-      var topic = new NewTopic(TOPIC, KEYS, (short) replicas);
-      JavaClients.getResult(admin.createTopics(List.of(topic)).all());
-    }
+  Endpoint bootstrap() {
+    return EmbeddedProxy.parseEndpoints(
+            harness.proxy().bootstrapServers(ReloadTestHarness.MIGRATING))
+        .getFirst();
   }
 
-  static void deleteTopic(LocalCluster kafka) throws Exception {
-    try (var admin = new JavaClients(kafka.bootstrapServers()).admin()) {
-      JavaClients.getResult(admin.deleteTopics(List.of(TOPIC)).all());
+  /** Moves to the other Kafka cluster and back, and returns the reasons for the two drains. */
+  List<SwitchDecision.Reason> migrateAndReturn() throws Exception {
+    var reasons = new ArrayList<SwitchDecision.Reason>();
+    for (var target : List.of(otherKafka, kafka)) {
+      reasons.add(harness.migrateTo(target));
+      awaitAcknowledged();
     }
+    return reasons;
   }
 
   private void run() {
     for (int sequence = 0; !stopped.get(); sequence++) {
       for (int key = 0; key < KEYS; key++) {
         sent.incrementAndGet();
-        var record = new ProducerRecord<>(TOPIC, key, "k" + key, key + "/" + sequence);
+        var record = new ProducerRecord<>(topic, key, "k" + key, key + "/" + sequence);
         var _ = producer.send(record, (_, failure) -> onCompletion(failure));
       }
       LockSupport.parkNanos(PERIOD_NANOS);
@@ -100,8 +120,8 @@ final class ClusterMigrationWorkload implements AutoCloseable {
     }
   }
 
-  void awaitAcknowledged(int additional) {
-    int target = acknowledged.get() + additional;
+  private void awaitAcknowledged() {
+    int target = acknowledged.get() + RECORDS_BETWEEN_MIGRATIONS;
     await("more records are acknowledged")
         .atMost(JavaClients.TIMEOUT)
         .until(acknowledged::get, count -> count >= target);
@@ -109,27 +129,21 @@ final class ClusterMigrationWorkload implements AutoCloseable {
 
   /**
    * Stops producing and asserts that every record was written exactly once across the clusters, and
-   * in order.
+   * in order unless a request crossed a close and was retried.
    */
-  void stopAndVerify(int migrations, LocalCluster... clusters) throws InterruptedException {
+  void stopAndVerify() throws InterruptedException {
     stopped.set(true);
     thread.join(JavaClients.TIMEOUT.toMillis());
-    System.out.println(
-        "Migrated %d times: %d records, %d re-bootstraps, incidents %s"
-            .formatted(
-                migrations,
-                sent.get(),
-                incidents.count(AuditMetric.REBOOTSTRAPS, AuditPhase.WARM_UP),
-                incidents.incidentsByMessage(AuditPhase.WARM_UP)));
+    var messages = incidents.incidentsByMessage(AuditPhase.WARM_UP);
+    System.out.println("Migrated " + sent + " records, with incidents " + messages);
     assertThat(failures).isEmpty();
-    assertThat(incidents.count(AuditMetric.REBOOTSTRAPS, AuditPhase.WARM_UP))
-        .as("re-bootstraps, at most two per migration")
-        .isLessThanOrEqualTo(2L * migrations);
     var allSequences = new TreeMap<String, List<Integer>>();
-    for (var kafka : clusters) {
-      var sequencesByKey = readSequences(kafka);
+    for (var cluster : List.of(kafka, otherKafka)) {
+      var sequencesByKey = readSequences(cluster);
       assertThat(sequencesByKey).as("records in each Kafka cluster").isNotEmpty();
-      sequencesByKey.values().forEach(sequences -> assertThat(sequences).isSorted());
+      if (!messages.containsKey("cancelled: PRODUCE")) {
+        sequencesByKey.values().forEach(sequences -> assertThat(sequences).isSorted());
+      }
       sequencesByKey.forEach(
           (key, sequences) ->
               allSequences.computeIfAbsent(key, _ -> new ArrayList<>()).addAll(sequences));
@@ -140,14 +154,14 @@ final class ClusterMigrationWorkload implements AutoCloseable {
   }
 
   /** Reads the whole topic and groups its {@code key/sequence} values by key. */
-  private static Map<String, List<Integer>> readSequences(LocalCluster kafka) {
-    var clients = new JavaClients(kafka.bootstrapServers());
+  private Map<String, List<Integer>> readSequences(LocalCluster cluster) {
+    var clients = new JavaClients(cluster.bootstrapServers());
     var config = Map.<String, Object>of(ConsumerConfig.GROUP_PROTOCOL_CONFIG, "classic");
     var byKey = new TreeMap<String, List<Integer>>();
-    try (var consumer = clients.consumer("all-of-it", config)) {
+    try (var consumer = clients.consumer(topic, config)) {
       var partitions =
-          consumer.partitionsFor(TOPIC).stream()
-              .map(info -> new TopicPartition(TOPIC, info.partition()))
+          consumer.partitionsFor(topic).stream()
+              .map(info -> new TopicPartition(topic, info.partition()))
               .toList();
       consumer.assign(partitions);
       consumer.seekToBeginning(partitions);

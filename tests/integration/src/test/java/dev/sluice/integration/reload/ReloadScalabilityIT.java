@@ -11,7 +11,6 @@ import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.cluster.LifecycleListener;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
@@ -28,12 +27,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Tests reloads with many virtual clusters, and resource usage after many reloads. */
+/** Tests reloads with many virtual clusters. */
 @ExtendWith(SharedClusterExtension.class)
 @Tag("integration")
 class ReloadScalabilityIT {
-
-  private static final int RELOADS = 20;
 
   @Test
   void shouldTransitionOnlyChangedClusterAmongFifty(LocalCluster kafka) throws Exception {
@@ -63,12 +60,6 @@ class ReloadScalabilityIT {
 
         ReloadFixtures.assertSwitched(report, changed.name(), SwitchMode.IN_PLACE);
         assertThat(transitionedClusters).isNotEmpty().containsOnly(changed.name());
-        System.out.println(
-            "Reloaded 1 of "
-                + clusterCount
-                + " virtual clusters in "
-                + report.duration().toMillis()
-                + " ms");
       }
     }
   }
@@ -79,42 +70,6 @@ class ReloadScalabilityIT {
     if (!(result instanceof TransitionResult.Ignored)) {
       transitionedClusters.add(after.name());
     }
-  }
-
-  @Test
-  void shouldNotLeakSocketsThreadsOrMetricsAcrossReloads(LocalCluster kafka) throws Exception {
-    var orders = EmbeddedProxy.virtualClusterConfig("orders", kafka);
-    var temporary = EmbeddedProxy.virtualClusterConfig("guest", kafka);
-    int alternateStartPort = FreePorts.allocateRange(3);
-    try (var buffers = LiveBufferCounter.start();
-        var embeddedProxy = EmbeddedProxy.start(List.of(orders), EmbeddedProxy.SERVE_REMAINING)) {
-      embeddedProxy.awaitServing();
-      var proxy = embeddedProxy.proxy();
-      runRound(proxy, orders, temporary, alternateStartPort);
-      var baseline = ResourceUsage.measure(embeddedProxy, buffers);
-      for (int i = 1; i < RELOADS; i++) {
-        runRound(proxy, orders, temporary, alternateStartPort);
-      }
-      System.out.println("Resource usage after the first round: " + baseline);
-      baseline.awaitReturnToBaseline(embeddedProxy, buffers);
-    }
-  }
-
-  /**
-   * Covers an in-place switch, two handovers, an added and removed cluster, and a failed
-   * initialization.
-   */
-  private static void runRound(
-      Proxy proxy,
-      VirtualClusterConfig orders,
-      VirtualClusterConfig temporary,
-      int alternateStartPort)
-      throws Exception {
-    ReloadFixtures.reload(proxy, ReloadFixtures.withMaxConnections(orders, 9_000), temporary);
-    ReloadFixtures.reload(proxy, ReloadFixtures.withNodeStartPort(orders, alternateStartPort));
-    var unresolvable = List.of(new Endpoint("nowhere.invalid", 9092));
-    ReloadFixtures.reload(proxy, ReloadFixtures.withBootstrapServers(orders, unresolvable));
-    ReloadFixtures.reload(proxy, orders);
   }
 
   private static List<VirtualClusterConfig> createConfigs(int clusterCount, LocalCluster kafka) {

@@ -46,9 +46,11 @@ class ReloadTriggersIT {
   }
 
   @Test
-  void shouldReloadOnCommandSighupAndApiRequest() throws Exception {
+  void shouldReloadValidConfigOnCommandSighupAndApiRequest() throws Exception {
     var file = writeConfig(dir.resolve("proxy.yaml"), 1, false);
     try (var proxy = startProxy(file)) {
+      assertInvalidConfigIsReported(file);
+
       writeConfig(file, 2, false);
       try (var dryRun =
           SluiceProcess.start(
@@ -80,25 +82,12 @@ class ReloadTriggersIT {
     }
   }
 
-  @Test
-  void shouldReloadWhenFileIsOverwrittenOrReplaced() throws Exception {
-    var file = writeConfig(dir.resolve("proxy.yaml"), 1, true);
-    try (var _ = startProxy(file)) {
-      writeConfig(file, 2, true);
-      awaitGeneration(2);
-
-      var next = writeConfig(dir.resolve("next.yaml"), 3, true);
-      Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-      awaitGeneration(3);
-    }
-  }
-
   /**
    * The kubelet updates a ConfigMap volume by pointing the {@code ..data} symlink at a new
    * directory.
    */
   @Test
-  void shouldReloadWhenConfigMapSymlinkIsSwapped() throws Exception {
+  void shouldReloadWhenFileIsSwappedBySymlinkReplacedOrOverwritten() throws Exception {
     var data = dir.resolve("..data");
     Files.createSymbolicLink(data, createVersionDir(1));
     var file = dir.resolve("proxy.yaml");
@@ -108,25 +97,27 @@ class ReloadTriggersIT {
       Files.createSymbolicLink(swap, createVersionDir(2));
       Files.move(swap, data, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
       awaitGeneration(2);
+
+      var next = writeConfig(dir.resolve("next.yaml"), 3, true);
+      Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+      awaitGeneration(3);
+
+      writeConfig(file, 4, true);
+      awaitGeneration(4);
     }
   }
 
-  @Test
-  void shouldReportErrorsAndKeepGenerationWhenConfigIsInvalid() throws Exception {
-    var file = writeConfig(dir.resolve("proxy.yaml"), 1, false);
-    try (var _ = startProxy(file)) {
-      Files.writeString(
-          file, Files.readString(file).replace("drainTimeout: 1s", "drainTimout: 1s"));
-      try (var command =
-          SluiceProcess.start(
-              "reload", "--management-url", managementUrl(), "--token-file", tokenFile())) {
-        assertThat(command.awaitExit()).isEqualTo(1);
-        assertThat(command.output())
-            .contains(file + ":5:5: virtualClusters[0].drainTimout: unknown key", "drainTimeout")
-            .contains("No changes were made");
-      }
-      assertThat(generation()).isEqualTo(1);
+  private void assertInvalidConfigIsReported(Path file) throws Exception {
+    Files.writeString(file, Files.readString(file).replace("drainTimeout: 1s", "drainTimout: 1s"));
+    try (var command =
+        SluiceProcess.start(
+            "reload", "--management-url", managementUrl(), "--token-file", tokenFile())) {
+      assertThat(command.awaitExit()).isEqualTo(1);
+      assertThat(command.output())
+          .contains(file + ":5:5: virtualClusters[0].drainTimout: unknown key", "drainTimeout")
+          .contains("No changes were made");
     }
+    assertThat(generation()).isEqualTo(1);
   }
 
   private Path createVersionDir(int number) throws IOException {

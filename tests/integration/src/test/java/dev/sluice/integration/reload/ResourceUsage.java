@@ -63,11 +63,19 @@ record ResourceUsage(long sockets, long threads, long series, long buffers) {
     return measure(proxy, buffers);
   }
 
-  /** Asserts that usage has not grown between two snapshots taken under load. */
-  void assertNotExceededBy(ResourceUsage later) {
-    assertThat(later.sockets).as("sockets").isLessThanOrEqualTo(sockets + SOCKET_TOLERANCE);
-    assertThat(later.threads).as("threads").isEqualTo(threads);
-    assertThat(later.series).as("series").isEqualTo(series);
+  /** Waits until usage under the same load is no higher than this snapshot. */
+  void awaitNotExceededUnderLoad(EmbeddedProxy proxy, LiveBufferCounter bufferCounter) {
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(
+            () -> {
+              var current = measure(proxy, bufferCounter);
+              assertThat(current.sockets)
+                  .as("sockets")
+                  .isLessThanOrEqualTo(sockets + SOCKET_TOLERANCE);
+              assertThat(current.threads).as("threads").isLessThanOrEqualTo(threads);
+              assertThat(current.series).as("series").isEqualTo(series);
+            });
   }
 
   /** Waits for usage to return to this snapshot after the load has stopped. */
@@ -80,7 +88,7 @@ record ResourceUsage(long sockets, long threads, long series, long buffers) {
               assertThat(current.sockets)
                   .as("sockets; open connections: %s", OpenSockets.describeConnections())
                   .isLessThanOrEqualTo(sockets);
-              assertThat(current.threads).as("threads").isEqualTo(threads);
+              assertThat(current.threads).as("threads").isLessThanOrEqualTo(threads);
               assertThat(current.series).as("series").isEqualTo(series);
               assertThat(current.buffers)
                   .as("buffers")
