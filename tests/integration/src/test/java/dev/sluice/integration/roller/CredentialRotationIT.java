@@ -1,5 +1,6 @@
 package dev.sluice.integration.roller;
 
+import static dev.sluice.integration.fixture.RollTestHarness.ROLL_TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.integration.fixture.JavaClients;
@@ -7,6 +8,7 @@ import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.SecuredCluster;
 import dev.sluice.integration.fixture.SecuredRoller;
 import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.TestCertificateAuthority;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -118,11 +120,11 @@ class CredentialRotationIT {
       check.awaitOutput(KEEPING + truncatedCaError);
 
       cluster.kafka().node(3).start();
-      assertThat(check.awaitExit()).as(check.output()).isZero();
+      assertThat(check.awaitExit(ROLL_TIMEOUT)).as(check.output()).isZero();
       assertThat(check.output()).doesNotContain(newPassword);
     } finally {
       cluster.kafka().node(3).start();
-      cluster.kafka().awaitReady(JavaClients.TIMEOUT);
+      cluster.kafka().awaitReady(LocalCluster.START_TIMEOUT);
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.sluice.integration.roller;
 
+import static dev.sluice.integration.fixture.RollTestHarness.ROLL_TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.integration.fixture.CommandPlatformConfig;
@@ -12,7 +13,6 @@ import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.LocalClusterConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,8 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Rolls older Kafka versions. The roller guide lists each case in its table of versions. */
 @Tag("acceptance")
 class KafkaVersionsRollIT {
-  private static final Duration ROLL_TIMEOUT = Duration.ofMinutes(6);
-
   @TempDir private Path directory;
 
   @Test

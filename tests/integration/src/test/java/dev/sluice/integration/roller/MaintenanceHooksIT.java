@@ -1,9 +1,12 @@
 package dev.sluice.integration.roller;
 
+import static dev.sluice.integration.fixture.RollTestHarness.ROLL_TIMEOUT;
+import static dev.sluice.integration.fixture.RollTestHarness.runOnTerminal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.integration.fixture.CommandPlatformConfig;
+import dev.sluice.integration.fixture.LoopbackSshServer;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.LocalClusterConfig;
@@ -14,14 +17,18 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kills the roller during each hook of a real roll. */
+/** Runs hooks in real rolls. Each test restarts its own node of one cluster. */
 @Tag("acceptance")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class MaintenanceHooksIT {
-  private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final List<String> HOOKS = List.of("beforeStop", "whileStopped", "afterReady");
 
   /** Blocks until the test writes an exit status to the pipe that is named after the hook. */
@@ -30,56 +37,104 @@ class MaintenanceHooksIT {
     cd "$(dirname "$0")"
     echo "$1 $2" >>runs
     mkfifo "$1"
-    status=$(timeout 300 cat "$1")
+    status=$(timeout 600 cat "$1")
     rm "$1"
     echo "output of $1"
     exit "$status"
     """;
 
   @TempDir private Path dir;
+  private RollTestHarness harness;
+  private Map<Integer, Integer> initialStarts = Map.of();
+
+  @BeforeAll
+  void startCluster(@TempDir Path clusterDir) throws Exception {
+    var config = LocalClusterConfig.combined(3).withProperty("broker.rack", "east");
+    harness = RollTestHarness.start(config, clusterDir);
+  }
+
+  @BeforeEach
+  void useEmptyJournal() throws IOException {
+    harness = harness.withDirectory(dir);
+    initialStarts = harness.startCounts();
+  }
+
+  @AfterAll
+  void stopCluster() {
+    harness.close();
+  }
 
   @Test
-  void shouldResumeAfterRollerIsKilledInEachHook() throws Exception {
-    try (var harness = RollTestHarness.start(LocalClusterConfig.combined(3), dir)) {
-      configure(harness);
-      killRollerDuring(harness, "beforeStop");
-      assertThat(harness.downNodeIds()).isEmpty();
-      endHook("beforeStop", 0);
+  void shouldRunHooksOverSshWithoutConfigFileOnlyWhenConfirmed() throws Exception {
+    try (var sshd = LoopbackSshServer.start(dir)) {
+      sshd.manage(harness.kafka());
+      var cluster =
+          " --bootstrap-server %s --state-dir %s"
+              .formatted(harness.kafka().bootstrapServers(), dir);
+      var run =
+          "run" + cluster + " --reason patch --ssh " + sshd.sluiceOptions() + " --systemd-unit ";
 
-      killRollerDuring(harness, "whileStopped");
-      try (var roll = startRoll(harness)) {
-        roll.awaitAnyOutput("waiting: whileStopped hook of node 2");
-        endHook("whileStopped", 7);
-        assertThat(roll.awaitExit(TIMEOUT)).as(roll.output()).isEqualTo(3);
-        assertThat(roll.stdout())
-            .contains(
-                "whileStopped hook of node 2 exited with status 7: output of whileStopped",
-                "node 2 was left stopped");
-      }
-      try (var roll = harness.startRoll("--reason", "patch", "--node", "2", "--no-resume")) {
-        assertThat(roll.awaitExit(TIMEOUT)).as(roll.output()).isEqualTo(1);
-        assertThat(roll.output()).contains("node 2 is unfinished at the whileStopped hook");
-      }
-      assertThat(harness.plan(0, "--reason", "patch", "--node", "2").toString())
-          .contains("whileStopped hook of node 2");
-      assertThat(harness.downNodeIds()).containsExactly(2);
-      killRollerDuring(harness, "whileStopped");
-      endHook("whileStopped", 0);
+      assertThat(runOnTerminal("plan" + cluster, "", 0))
+          .containsPattern("1 +\\S*broker\\S* +(localhost|127.0.0.1) +east +ready")
+          .contains("3 batches");
+      assertThat(runOnTerminal(run + "typo{id}", "y", 1)).contains("typo1.service (not-found)");
+      assertThat(runOnTerminal(run + "kafka@1", "y", 1)).containsIgnoringCase("nodes 1 and 2");
+      assertThat(runOnTerminal(run + "kafka@{id} >/dev/null", "", 1))
+          .contains("3 batches", "[y/N]", "not confirmed");
+      assertThat(harness.startsSince(initialStarts)).isEmpty();
 
-      killRollerDuring(harness, "afterReady");
-      try (var roll = startRoll(harness)) {
-        roll.awaitAnyOutput("waiting: afterReady hook of node 2");
-        endHook("afterReady", 0);
-        assertThat(roll.awaitExit(TIMEOUT)).as(roll.output()).isZero();
-      }
+      var hook = " \"systemctl show 'kafka@{id}' | grep ActiveState >> ~/../states\"";
+      var hooks = " --before-stop" + hook + " --while-stopped" + hook + " --after-ready" + hook;
+      assertThat(runOnTerminal(run + "kafka@{id} --node 1 --yes" + hooks, "n", 0))
+          .doesNotContain("[y/N]");
 
-      assertThat(Files.readAllLines(dir.resolve("runs")))
-          .containsExactly("beforeStop 2", "whileStopped 2", "whileStopped 2", "afterReady 2");
-      assertThat(harness.startCounts()).isEqualTo(Map.of(1, 1, 2, 2, 3, 1));
+      assertThat(Files.readAllLines(dir.resolve("states")))
+          .containsExactly("ActiveState=active", "ActiveState=inactive", "ActiveState=active");
+      assertThat(harness.startsSince(initialStarts)).isEqualTo(Map.of(1, 1));
+      assertThat(runOnTerminal("status" + cluster, "", 0)).contains(" finished: ");
     }
   }
 
-  private void configure(RollTestHarness harness) throws IOException {
+  @Test
+  void shouldResumeAfterRollerIsKilledInEachHook() throws Exception {
+    configure();
+    killRollerDuring("beforeStop");
+    assertThat(harness.downNodeIds()).isEmpty();
+    endHook("beforeStop", 0);
+
+    killRollerDuring("whileStopped");
+    try (var roll = startRoll()) {
+      roll.awaitAnyOutput("waiting: whileStopped hook of node 2");
+      endHook("whileStopped", 7);
+      assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isEqualTo(3);
+      assertThat(roll.stdout())
+          .contains(
+              "whileStopped hook of node 2 exited with status 7: output of whileStopped",
+              "node 2 was left stopped");
+    }
+    try (var roll = harness.startRoll("--reason", "patch", "--node", "2", "--no-resume")) {
+      assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isEqualTo(1);
+      assertThat(roll.output()).contains("node 2 is unfinished at the whileStopped hook");
+    }
+    assertThat(harness.plan(0, "--reason", "patch", "--node", "2").toString())
+        .contains("whileStopped hook of node 2");
+    assertThat(harness.downNodeIds()).containsExactly(2);
+    killRollerDuring("whileStopped");
+    endHook("whileStopped", 0);
+
+    killRollerDuring("afterReady");
+    try (var roll = startRoll()) {
+      roll.awaitAnyOutput("waiting: afterReady hook of node 2");
+      endHook("afterReady", 0);
+      assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
+    }
+
+    assertThat(Files.readAllLines(dir.resolve("runs")))
+        .containsExactly("beforeStop 2", "whileStopped 2", "whileStopped 2", "afterReady 2");
+    assertThat(harness.startsSince(initialStarts)).isEqualTo(Map.of(2, 1));
+  }
+
+  private void configure() throws IOException {
     Path script = Files.writeString(dir.resolve("hook.sh"), HOOK_SCRIPT);
     String hooks =
         HOOKS.stream()
@@ -92,14 +147,14 @@ class MaintenanceHooksIT {
         RollTestHarness.POLICY);
   }
 
-  private static SluiceProcess startRoll(RollTestHarness harness) throws IOException {
+  private SluiceProcess startRoll() throws IOException {
     return harness.startRoll("--reason", "patch", "--node", "2");
   }
 
-  private void killRollerDuring(RollTestHarness harness, String hook) throws Exception {
-    try (var roll = startRoll(harness)) {
+  private void killRollerDuring(String hook) throws Exception {
+    try (var roll = startRoll()) {
       await()
-          .atMost(TIMEOUT)
+          .atMost(ROLL_TIMEOUT)
           .until(() -> Files.exists(dir.resolve(hook)) || roll.exitsWithin(Duration.ZERO));
       assertThat(dir.resolve(hook)).as(roll.output()).exists();
       roll.signal("KILL");

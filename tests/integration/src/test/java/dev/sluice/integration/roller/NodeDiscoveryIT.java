@@ -1,5 +1,6 @@
 package dev.sluice.integration.roller;
 
+import static dev.sluice.integration.fixture.RollTestHarness.ROLL_TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -14,7 +15,6 @@ import dev.sluice.localcluster.LocalNodeConfig;
 import dev.sluice.localcluster.ProcessRole;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -28,8 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Discovers and starts nodes that are down on Kafka 3.9, which does not list fenced brokers. */
 @Tag("acceptance")
 class NodeDiscoveryIT {
-  private static final String POLICY =
-      "policy: { minReadyTime: 1s, pollInterval: 500ms, continueWithNodesDown: true }\n";
+  private static final String POLICY = RollTestHarness.policyWith("continueWithNodesDown: true");
 
   @TempDir private Path dir;
 
@@ -94,7 +93,7 @@ class NodeDiscoveryIT {
       kafka.node(4).stop();
       assertThat(roll(kafka, "", "state", 3, "plan")).containsPattern("(?m)^4 ");
       await()
-          .atMost(Duration.ofMinutes(1))
+          .atMost(ROLL_TIMEOUT)
           .untilAsserted(() -> roll(kafka, "", "state", 0, "forget", "--node", "4"));
       assertThat(roll(kafka, "", "state", 0, "plan")).doesNotContainPattern("(?m)^4 ");
     }
@@ -154,9 +153,7 @@ class NodeDiscoveryIT {
       arguments.add("--bootstrap-server=" + kafka.bootstrapServers());
     }
     try (var process = SluiceProcess.start(arguments.toArray(String[]::new))) {
-      assertThat(process.awaitExit(Duration.ofMinutes(5)))
-          .as(process.output())
-          .isEqualTo(expectedStatus);
+      assertThat(process.awaitExit(ROLL_TIMEOUT)).as(process.output()).isEqualTo(expectedStatus);
       return process.output();
     }
   }

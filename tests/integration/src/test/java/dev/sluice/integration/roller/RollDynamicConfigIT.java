@@ -1,5 +1,6 @@
 package dev.sluice.integration.roller;
 
+import static dev.sluice.integration.fixture.RollTestHarness.ROLL_TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -11,6 +12,7 @@ import dev.sluice.integration.fixture.MinIsrMonitor;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SecuredCluster;
 import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.localcluster.ProcessStatus;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rolls a secured cluster that has dynamic configs, through the {@code command} platform. */
-@Tag("integration")
+@Tag("acceptance")
 class RollDynamicConfigIT {
   private static final String RETENTION = "log.retention.ms";
   private static final String THREADS = "num.io.threads";
@@ -40,118 +42,119 @@ class RollDynamicConfigIT {
   private static final int HALTED = 3;
 
   @TempDir private Path directory;
+  private String policy = RollTestHarness.POLICY;
 
+  /** Each step builds on the configs and fingerprints that the earlier ones left. */
   @Test
-  void shouldSetValueOnOneNodeAndKeepOperatorConfigs() throws Exception {
+  void shouldKeepOperatorConfigsAndRecordsUnlessApproved() throws Exception {
     try (var cluster = startCluster()) {
-      var expected = cluster.dynamicConfigs();
       produceOldRecords(cluster);
-
-      assertThat(roll(0, "run", "--node", "3"))
-          .containsPattern(
-              "3 +log.retention.ms .* dynamic_cluster +2592000000 +604800000 +2592000000 +drift");
-      assertThat(cluster.dynamicConfigs()).isEqualTo(expected);
-
-      // The second roll replaces a value that the first one set, which needs no approval.
-      for (var threads : List.of("16", "12")) {
-        cluster.kafka().node(3).updateProperties(Map.of(THREADS, threads));
-        assertThat(roll(0, "run")).contains("1 batch in ");
-        expected.put("3", Map.of(THREADS, threads));
-        assertThat(cluster.dynamicConfigs()).isEqualTo(expected);
-      }
-      assertThat(logStartOffset(cluster)).isZero();
+      assertRestartKeepsOperatorConfigs(cluster);
+      assertValueIsSetOnOneNode(cluster);
+      assertThreadCountChangesInSteps(cluster);
+      assertRecordsAreDeletedOnlyWithBothApprovals(cluster);
+      assertClusterMinIsrChangesOnlyInApprovedRollOfAllNodes(cluster);
+      assertNodeIsNotStartedWithDestructiveConfig(cluster);
+      assertThat(cluster.kafka().statuses())
+          .extracting(ProcessStatus::startCount)
+          .containsExactly(1, 1, 2, 1);
     }
   }
 
-  @Test
-  @Tag("acceptance")
-  void shouldDeleteRecordsOnlyWithBothApprovals() throws Exception {
-    try (var cluster = startCluster()) {
-      var before = cluster.dynamicConfigs();
-      produceOldRecords(cluster);
-      try (var isrMonitor = new MinIsrMonitor(cluster.kafka())) {
-        roll(0, "run", "--node", "3", "--reason", "OS patch");
-        assertThat(isrMonitor.underMinIsrPartitions()).isEmpty();
-      }
-      assertThat(cluster.kafka().node(3).status().startCount()).isEqualTo(2);
+  private void assertRestartKeepsOperatorConfigs(SecuredCluster cluster) throws Exception {
+    var before = cluster.dynamicConfigs();
+    try (var isrMonitor = new MinIsrMonitor(cluster.kafka())) {
+      assertThat(roll(0, "run", "--node", "3", "--reason", "OS patch"))
+          .containsPattern(
+              "3 +log.retention.ms .* dynamic_cluster +2592000000 +604800000 +2592000000 +drift");
+      assertThat(isrMonitor.underMinIsrPartitions()).isEmpty();
+    }
+    assertThat(cluster.dynamicConfigs()).isEqualTo(before);
+  }
 
-      var mapper = new ObjectMapper();
-      assertThat(
-              mapper
-                  .readTree(roll(HALTED, "plan", OVERWRITE, RETENTION, "-o", "json"))
-                  .at("/nodes/2/configs"))
-          .contains(
-              mapper.readTree(
-                  """
+  private void assertValueIsSetOnOneNode(SecuredCluster cluster) throws Exception {
+    var expected = cluster.dynamicConfigs();
+    // The second roll replaces a value that the first one set, which needs no approval.
+    for (var threads : List.of("12", "16")) {
+      cluster.kafka().node(3).updateProperties(Map.of(THREADS, threads));
+      assertThat(roll(0, "run")).contains("1 batch in ");
+      expected.put("3", Map.of(THREADS, threads));
+      assertThat(cluster.dynamicConfigs()).isEqualTo(expected);
+    }
+  }
+
+  private void assertThreadCountChangesInSteps(SecuredCluster cluster) throws Exception {
+    // A roll without a desired file must not forget that Sluice set the override.
+    var file = directory.resolve("cluster.yaml");
+    var yaml = Files.readString(file);
+    Files.writeString(file, yaml.replaceAll("(?m)^configuration:.*", ""));
+    roll(0, "run");
+    Files.writeString(file, yaml);
+
+    cluster.kafka().node(3).updateProperties(Map.of(THREADS, "64"));
+    assertThat(roll(HALTED, "plan", "--node", "3", "--reason", "OS patch"))
+        .contains("Cannot restart node 3");
+    // The second step waits for the timeout of the first.
+    policy = RollTestHarness.policyWith("reconfigurationTimeout: 1s", "maxReconfigurations: 100");
+    roll(0, "run");
+    policy = RollTestHarness.POLICY;
+    assertThat(cluster.dynamicConfigs().get("3")).containsEntry(THREADS, "64");
+  }
+
+  private void assertRecordsAreDeletedOnlyWithBothApprovals(SecuredCluster cluster)
+      throws Exception {
+    var before = cluster.dynamicConfigs();
+    var mapper = new ObjectMapper();
+    assertThat(
+            mapper
+                .readTree(roll(HALTED, "plan", OVERWRITE, RETENTION, "-o", "json"))
+                .at("/nodes/2/configs"))
+        .contains(
+            mapper.readTree(
+                """
      {"key": "log.retention.ms", "desiredKey": "log.retention.hours", "action": "set",
       "scope": "dynamic_broker", "source": "dynamic_cluster", "current": "2592000000",
       "desired": "604800000", "resulting": "604800000", "destructive": true}
      """));
-      assertThat(roll(HALTED, "run", OVERWRITE, RETENTION)).contains(DESTRUCTIVE + " " + RETENTION);
-      assertThat(cluster.dynamicConfigs()).isEqualTo(before);
-      assertThat(logStartOffset(cluster)).isZero();
+    assertThat(roll(HALTED, "run", OVERWRITE, RETENTION)).contains(DESTRUCTIVE + " " + RETENTION);
+    assertThat(cluster.dynamicConfigs()).isEqualTo(before);
+    assertThat(logStartOffset(cluster)).isZero();
 
-      roll(0, "run", OVERWRITE, RETENTION, DESTRUCTIVE, RETENTION);
-      await().atMost(JavaClients.TIMEOUT).until(() -> logStartOffset(cluster) == RECORDS);
-      assertThat(cluster.dynamicConfigs().get("")).isEqualTo(before.get(""));
-    }
+    roll(0, "run", OVERWRITE, RETENTION, DESTRUCTIVE, RETENTION);
+    await().atMost(JavaClients.TIMEOUT).until(() -> logStartOffset(cluster) == RECORDS);
+    assertThat(cluster.dynamicConfigs().get("")).isEqualTo(before.get(""));
   }
 
-  @Test
-  @Tag("acceptance")
-  void shouldChangeClusterMinIsrOnlyInApprovedRollOfAllNodes() throws Exception {
-    try (var cluster = startCluster()) {
-      var expected = cluster.dynamicConfigs();
-      roll(0, "run"); // Saves the fingerprints.
-      cluster.kafka().nodes().forEach(node -> node.updateProperties(Map.of(MIN_ISR, "3")));
-      cluster
-          .kafka()
-          .node(SecuredCluster.CONTROLLER_ID)
-          .updateProperties(Map.of("max.connections", "5000"));
+  private void assertClusterMinIsrChangesOnlyInApprovedRollOfAllNodes(SecuredCluster cluster)
+      throws Exception {
+    var expected = cluster.dynamicConfigs();
+    cluster.kafka().nodes().forEach(node -> node.updateProperties(Map.of(MIN_ISR, "3")));
+    cluster
+        .kafka()
+        .node(SecuredCluster.CONTROLLER_ID)
+        .updateProperties(Map.of("max.connections", "5000"));
 
-      assertThat(roll(HALTED, "run"))
-          .contains(OVERWRITE + " " + MIN_ISR, "set max.connections", "1 batch in ");
-      assertThat(roll(HALTED, "run", "--node", "3", OVERWRITE, MIN_ISR)).contains("excludes nodes");
-      assertThat(cluster.dynamicConfigs()).isEqualTo(expected);
+    assertThat(roll(HALTED, "run"))
+        .contains(OVERWRITE + " " + MIN_ISR, "set max.connections", "1 batch in ");
+    assertThat(roll(HALTED, "run", "--node", "3", OVERWRITE, MIN_ISR)).contains("excludes nodes");
+    assertThat(cluster.dynamicConfigs()).isEqualTo(expected);
 
-      roll(0, "run", OVERWRITE, MIN_ISR);
-      expected.put("", Map.of(RETENTION, "2592000000", MIN_ISR, "3"));
-      assertThat(cluster.dynamicConfigs()).isEqualTo(expected);
-    }
+    roll(0, "run", OVERWRITE, MIN_ISR);
+    expected.put("", Map.of(RETENTION, "2592000000", MIN_ISR, "3"));
+    assertThat(cluster.dynamicConfigs()).isEqualTo(expected);
   }
 
-  @Test
-  @Tag("acceptance")
-  void shouldNotStartNodeWithConfigThatWouldDeleteRecords() throws Exception {
-    try (var cluster = startCluster()) {
-      roll(0, "run"); // Saves the fingerprints.
-      var broker = cluster.kafka().node(3);
-      broker.updateProperties(Map.of(THREADS, "16"));
-      roll(0, "run");
-
-      // A roll without a desired file must not forget that Sluice set the override.
-      var file = directory.resolve("roll.yaml");
-      var yaml = Files.readString(file);
-      Files.writeString(file, yaml.replaceAll("(?m)^configuration:.*", ""));
-      roll(0, "run");
-      Files.writeString(file, yaml);
-
-      broker.updateProperties(Map.of(THREADS, "64"));
-      assertThat(roll(HALTED, "plan", "--node", "3", "--reason", "OS patch"))
-          .contains("Cannot restart node 3");
-      roll(0, "run");
-      assertThat(cluster.dynamicConfigs().get("3")).containsEntry(THREADS, "64");
-
-      broker.stop();
-      broker.updateProperties(Map.of("log.retention.bytes", "1"));
-      assertThat(roll(HALTED, "run", "--node", "3", "--reason", "disk replaced"))
-          .contains(DESTRUCTIVE + " log.retention.bytes");
-      assertThat(broker.status().startCount()).isOne();
-    }
+  private void assertNodeIsNotStartedWithDestructiveConfig(SecuredCluster cluster)
+      throws Exception {
+    var broker = cluster.kafka().node(3);
+    broker.stop();
+    broker.updateProperties(Map.of("log.retention.bytes", "1"));
+    assertThat(roll(HALTED, "run", "--node", "3", "--reason", "disk replaced"))
+        .contains(DESTRUCTIVE + " log.retention.bytes");
+    assertThat(broker.isAlive()).isFalse();
   }
 
   private SecuredCluster startCluster() throws Exception {
-
     var cluster =
         SecuredCluster.start(
             directory,
@@ -178,9 +181,8 @@ class RollDynamicConfigIT {
       var platform =
           CommandPlatformConfig.yaml(cluster.kafka(), directory).replaceAll(" +revision:.*\n", "");
       Files.writeString(
-          directory.resolve("roll.yaml"),
+          directory.resolve("cluster.yaml"),
           platform
-              + RollTestHarness.POLICY
               + """
      kafka:
        bootstrapServers: '%s'
@@ -204,14 +206,15 @@ class RollDynamicConfigIT {
   }
 
   private String roll(int expectedStatus, String command, String... options) throws Exception {
-    var arguments =
-        new ArrayList<>(List.of("roll", command, "-c", directory.resolve("roll.yaml").toString()));
+    var file =
+        Files.writeString(
+            directory.resolve("roll.yaml"),
+            Files.readString(directory.resolve("cluster.yaml"))
+                + (command.equals("plan") ? RollTestHarness.PLAN_POLICY : policy));
+    var arguments = new ArrayList<>(List.of("roll", command, "-c", file.toString()));
     arguments.addAll(List.of(options));
     try (var process = SluiceProcess.start(arguments.toArray(String[]::new))) {
-      assertThat(process.awaitExit(Duration.ofMinutes(2)))
-          .as(process.output())
-          .isEqualTo(expectedStatus);
-
+      assertThat(process.awaitExit(ROLL_TIMEOUT)).as(process.output()).isEqualTo(expectedStatus);
       return process.stdout();
     }
   }

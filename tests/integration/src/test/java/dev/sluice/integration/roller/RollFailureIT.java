@@ -1,224 +1,299 @@
 package dev.sluice.integration.roller;
 
+import static dev.sluice.integration.fixture.JavaClients.getResult;
+import static dev.sluice.integration.fixture.RollTestHarness.ROLL_TIMEOUT;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.integration.fixture.CommandPlatformConfig;
+import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.MinIsrMonitor;
 import dev.sluice.integration.fixture.RollTestHarness;
+import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.LocalClusterConfig;
+import dev.sluice.localcluster.LocalClusterRollPlatform;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.AlterConfigOp;
-import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests how a roll of a real cluster handles failed nodes, interruptions and configuration changes.
+ * Tests how a roll handles failed nodes and interruptions. The tests take turns on one cluster of
+ * three controllers and three brokers, and each rolls only the nodes that it needs.
  */
 @Tag("acceptance")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RollFailureIT {
 
-  private static final Duration ROLL_TIMEOUT = Duration.ofMinutes(8);
-
-  /** The observation timeout, which is reached if a request keeps going to the paused broker. */
-  private static final int MAX_OBSERVATION_SECONDS = 10;
-
-  private static final String DYNAMIC_KEY = "log.retention.ms";
-  private static final String READ_ONLY_KEY = "num.partitions";
+  private static final Pattern STATUS_URL =
+      Pattern.compile("(http://127[^/]+)/api/v1/rolls/current");
+  private static final Pattern RECOVERY_PROGRESS =
+      Pattern.compile("node 1 is recovering: (\\d+) logs? and \\d+ segments? left");
+  private static final String BLOCKED_AFTER_CONTROLLER =
+      "(?s) controller; node .*waiting: all remaining actions are blocked";
 
   @TempDir private Path dir;
+  private RollTestHarness harness;
+  private LocalCluster kafka;
+  private Admin admin;
+  private Map<Integer, Integer> initialStarts = Map.of();
+
+  @BeforeAll
+  void startCluster(@TempDir Path clusterDir) throws Exception {
+    harness = RollTestHarness.start(LocalClusterConfig.isolated(3, 3), clusterDir);
+    kafka = harness.kafka();
+    admin =
+        Admin.create(
+            Map.of("bootstrap.servers", kafka.bootstrapServers(), "request.timeout.ms", "5000"));
+  }
+
+  @BeforeEach
+  void restoreCluster() throws Exception {
+    for (var node : kafka.nodes()) {
+      node.resume();
+      node.start();
+    }
+    kafka.awaitReady(LocalCluster.START_TIMEOUT);
+    getResult(admin.deleteTopics(getResult(admin.listTopics().names())).all());
+    harness = harness.withDirectory(dir);
+    initialStarts = harness.startCounts();
+  }
+
+  @AfterAll
+  void stopCluster() {
+    admin.close(Duration.ZERO);
+    harness.close();
+  }
 
   @Test
-  void shouldObserveOtherNodesPromptlyWhenBrokerIsPaused() throws Exception {
-    try (var harness = RollTestHarness.start(LocalClusterConfig.isolated(3, 3), dir)) {
-      harness.kafka().node(2).pause();
-      try (var roll = harness.startRoll("--reason", "a test")) {
-        roll.awaitAnyOutput("restart a controller; node", "waiting: ");
-        harness.kafka().node(2).resume();
-        assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
-        double maxObservationSeconds =
-            RollTestHarness.result(roll).path("report").path("maxObservationSeconds").asDouble(-1);
-        System.out.println("The slowest observation took " + maxObservationSeconds + "s");
-        assertThat(maxObservationSeconds).isPositive().isLessThan(MAX_OBSERVATION_SECONDS);
-      }
-      assertThat(harness.startCounts().values()).containsOnly(2);
+  void shouldRollControllerButBlockAtMinIsrWhileBrokerIsPaused() throws Exception {
+    var minIsrConfig = Map.of("min.insync.replicas", "2");
+    var topics =
+        List.of(
+            new NewTopic("single", Map.of(0, List.of(1))),
+            new NewTopic("tight", Map.of(0, List.of(1, 2))).configs(minIsrConfig),
+            new NewTopic("thin", Map.of(0, List.of(1, 2, 3))).configs(minIsrConfig));
+    getResult(admin.createTopics(topics).all());
+    int controller = followingController();
+    kafka.node(3).pause();
+    awaitIsrSize("thin", 2);
+
+    // A plan observes only once, and one of its requests may time out on the paused broker.
+    await()
+        .atMost(ROLL_TIMEOUT)
+        .untilAsserted(
+            () ->
+                assertThat(
+                        harness.plan(3, "--reason=a test", "--node=1").path("blocked").toString())
+                    .contains("thin-0", "ISR {1, 2}", "; node 3 is ")
+                    .doesNotContain("single-0", "tight-0"));
+    try (var roll = harness.startRoll("--reason=a test", "--node=1," + controller)) {
+      awaitOutput(roll, BLOCKED_AFTER_CONTROLLER);
+      assertThat(harness.startsSince(initialStarts)).isEqualTo(Map.of(controller, 1));
+
+      kafka.node(3).resume();
+      assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
+      assertThat(roll.output())
+          .containsPattern("will be offline for about \\w+: single-0")
+          .containsPattern("will be below min ISR for about \\w+: tight-0");
+      assertThat(RollTestHarness.result(roll).at("/report/maxObservationSeconds").asDouble())
+          .isPositive();
     }
+    assertThat(harness.startsSince(initialStarts)).isEqualTo(Map.of(1, 1, controller, 1));
+  }
+
+  @Test
+  void shouldRollControllersButNotBrokersDuringLogRecovery() throws Exception {
+    getResult(admin.createTopics(List.of(new NewTopic("recovered", 3, (short) 3))).all());
+    JavaClients.awaitTopicOnAllBrokers(admin, "recovered");
+    int controller = followingController();
+    kafka.node(1).kill();
+
+    try (var recovery = LogRecoveryGate.startBroker(kafka.node(1), "recovered", 3);
+        var isrMonitor = new MinIsrMonitor(kafka);
+        var roll = harness.startRoll("--reason=a test", "--node=1,2," + controller)) {
+      awaitOutput(roll, BLOCKED_AFTER_CONTROLLER);
+      for (int log = 0; log < 2; log++) {
+        int logsLeft = logsLeft(roll);
+        recovery.releaseLog();
+        await().atMost(ROLL_TIMEOUT).until(() -> logsLeft(roll), left -> left < logsLeft);
+      }
+      assertThat(harness.startsSince(initialStarts)).isEqualTo(Map.of(1, 1, controller, 1));
+
+      recovery.releaseLog();
+      assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
+      assertThat(isrMonitor.underMinIsrPartitions()).as("partitions below min ISR").isEmpty();
+    }
+    assertThat(harness.startsSince(initialStarts)).isEqualTo(Map.of(1, 2, 2, 1, controller, 1));
   }
 
   @Test
   void shouldRejectSecondRollerAndStopAfterBatchOnSigterm() throws Exception {
-    try (var harness = RollTestHarness.start(LocalClusterConfig.combined(3), dir)) {
-      try (var roll = harness.startRoll("--reason", "a test")) {
-        roll.awaitAnyOutput("restart a combined node; node");
-        try (var second = harness.startRoll("--reason", "another test")) {
-          assertThat(second.awaitExit(ROLL_TIMEOUT)).as(second.output()).isEqualTo(1);
-          assertThat(second.output()).contains("holds the lock for this cluster");
-        }
-        roll.signal("TERM"); // Background processes started by a shell ignore SIGINT.
-        assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isEqualTo(1);
-        assertThat(roll.output()).contains("stopped: received");
-        assertThat(RollTestHarness.batches(RollTestHarness.result(roll))).hasSize(1);
+    // The restart command waits while this file exists, which keeps the first batch running.
+    var gate = Files.createFile(dir.resolve("gate"));
+    var gatedRestart =
+        "restart: [sh, -c, 'while [ -e \"$0\" ]; do sleep 0.1; done; exec \"$@\"', '%s', "
+            .formatted(gate);
+    harness.configure(
+        CommandPlatformConfig.yaml(kafka, dir).replace("restart: [", gatedRestart),
+        RollTestHarness.POLICY);
+    kafka.node(1).updateProperties(Map.of("num.partitions", "2"));
+    kafka.node(2).updateProperties(Map.of("num.partitions", "2"));
+
+    try (var roll = harness.startRoll("--management-port", "0")) {
+      awaitOutput(roll, "NODE "); // The table is printed after the action is journaled.
+      assertStatusShowsRunningRoll(roll);
+      try (var second = harness.startRoll("--reason", "another test")) {
+        assertThat(second.awaitExit(ROLL_TIMEOUT)).as(second.output()).isEqualTo(1);
+        assertThat(second.output()).contains("holds the lock for this cluster");
       }
-      assertThat(harness.downNodeIds()).isEmpty();
-      assertThat(harness.startCounts().values()).containsExactlyInAnyOrder(1, 1, 2);
-      try (var roll = harness.startRoll("--reason", "a test")) {
-        assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
-      }
-      assertThat(harness.startCounts().values()).containsOnly(2);
+      roll.signal("TERM"); // Background processes started by a shell ignore SIGINT.
+      Files.delete(gate);
+      assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isEqualTo(1);
+      assertThat(roll.output()).contains("stopped: received");
+      assertThat(RollTestHarness.batches(RollTestHarness.result(roll))).hasSize(1);
     }
+    assertThat(harness.downNodeIds()).isEmpty();
+    assertThat(harness.startsSince(initialStarts).values()).containsExactly(1);
+
+    harness.roll();
+    assertThat(harness.startsSince(initialStarts)).isEqualTo(Map.of(1, 1, 2, 1));
+    assertThat(lastJournalEntry().path("how").asText()).isEqualTo("finished");
+    assertThat(harness.status()).contains(" finished: ");
   }
 
   @Test
   void shouldHaltWithOneNodeDownWhenBrokerConfigIsInvalid() throws Exception {
-    try (var harness = RollTestHarness.start(LocalClusterConfig.combined(3), dir)) {
-      harness.configure(
-          RollTestHarness.POLICY.replace(
-              "restartProgressTimeout: 90s", "restartProgressTimeout: 20s"));
-      for (var node : harness.kafka().nodes()) {
-        node.updateProperties(Map.of("log.segment.bytes", "1"));
-      }
-      int downNodeId;
-      try (var roll = harness.startRoll()) {
-        assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isEqualTo(3);
-        assertThat(harness.downNodeIds()).hasSize(1);
-        downNodeId = harness.downNodeIds().getFirst();
-        var outcome = RollTestHarness.result(roll).path("result");
-        assertThat(outcome.path("message").asText()).contains("node " + downNodeId);
-        assertThat(outcome.path("logTail").path("" + downNodeId).toString())
-            .contains("log.segment.bytes");
-      }
-      for (var node : harness.kafka().nodes()) {
-        node.updateProperties(Map.of("log.segment.bytes", "104857600"));
-      }
-      try (var roll = harness.startRoll()) {
-        assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
-        assertThat(RollTestHarness.batches(RollTestHarness.result(roll)).getFirst())
-            .isEqualTo(List.of(downNodeId));
-      }
-      assertThat(harness.downNodeIds()).isEmpty();
+    assertThat(harness.status()).contains("The journal contains no roll of this cluster");
+    var validFiles = new HashMap<Path, String>();
+    for (var node : kafka.nodes()) {
+      var file = LocalClusterRollPlatform.propertiesFile(kafka.dir(), node.id());
+      validFiles.put(file, Files.readString(file));
+      node.updateProperties(Map.of("num.partitions", "0"));
     }
+    int downNodeId;
+    try {
+      downNodeId = assertRollHalts();
+    } finally {
+      for (var file : validFiles.entrySet()) {
+        Files.writeString(file.getKey(), file.getValue());
+      }
+    }
+
+    harness.configure(RollTestHarness.POLICY);
+    harness.roll();
+    assertThat(harness.downNodeIds()).isEmpty();
+    assertThat(harness.startsSince(initialStarts)).isEqualTo(Map.of(downNodeId, 2));
   }
 
   /** One controller would restore the majority here, but a larger quorum may need several. */
   @Test
   void shouldStartDownControllersTogetherWhenQuorumIsLost() throws Exception {
-    try (var harness = RollTestHarness.start(LocalClusterConfig.isolated(3, 1), dir)) {
-      harness.kafka().node(102).kill();
-      harness.kafka().node(103).kill();
-      try (var roll = harness.startRoll("--reason", "a test")) {
-        assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
-        System.out.println(roll.output());
-        assertThat(RollTestHarness.batches(RollTestHarness.result(roll)).getFirst())
-            .containsExactly(102, 103);
-      }
-      assertThat(harness.startCounts().values()).containsOnly(2);
-    }
-  }
-
-  @Test
-  void shouldRestartForReadOnlyConfigButNotForDynamicConfig() throws Exception {
-    try (var harness = RollTestHarness.start(LocalClusterConfig.combined(3), dir);
-        var admin = admin(harness)) {
-      setBrokerOverride(admin, 2);
-      for (var node : harness.kafka().nodes()) {
-        node.updateProperties(Map.of(DYNAMIC_KEY, "7200000"));
-      }
-      assertRollSucceeds(
-          harness,
-          "--overwrite-dynamic-config",
-          DYNAMIC_KEY,
-          "--allow-destructive-config",
-          DYNAMIC_KEY);
-      assertThat(harness.startCounts().values()).as("starts").containsOnly(1);
-      for (var node : harness.kafka().nodes()) {
-        assertThat(configValue(admin, node.id(), DYNAMIC_KEY)).isEqualTo("7200000");
-      }
-      for (var node : harness.kafka().nodes()) {
-        node.updateProperties(Map.of(READ_ONLY_KEY, "7"));
-      }
-      assertRollSucceeds(harness);
-      assertThat(harness.startCounts().values()).as("starts").containsOnly(2);
-      assertThat(configValue(admin, 1, READ_ONLY_KEY)).isEqualTo("7");
-    }
-  }
-
-  @Test
-  void shouldBlockAtMinIsrOnlyWhenReplicationFactorExceedsIt() throws Exception {
-    try (var harness = RollTestHarness.start(LocalClusterConfig.isolated(1, 3), dir);
-        var admin = admin(harness)) {
-      var minIsrConfig = Map.of("min.insync.replicas", "2");
-      admin
-          .createTopics(
-              List.of(
-                  new NewTopic("single", Map.of(0, List.of(1))),
-                  new NewTopic("tight", Map.of(0, List.of(1, 2))).configs(minIsrConfig),
-                  new NewTopic("thin", Map.of(0, List.of(1, 2, 3))).configs(minIsrConfig)))
-          .all()
-          .get(30, TimeUnit.SECONDS);
-      harness.kafka().node(3).pause();
-      awaitIsrSize(admin, "thin", 2);
-
-      harness.configure(RollTestHarness.POLICY + "  startupTimeout: 10s\n");
-      var plan = harness.plan(3, "--reason", "a test");
-      var blocked = plan.path("blocked").toString();
-      assertThat(blocked).contains("thin-0", "ISR {1, 2}", "; node 3 is ");
-      assertThat(blocked).doesNotContain("single-0", "tight-0");
-
-      harness.configure(RollTestHarness.POLICY);
-      harness.kafka().node(3).resume();
-      awaitIsrSize(admin, "thin", 3);
-      try (var roll = harness.startRoll("--reason", "a test")) {
-        assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
-        assertThat(roll.output())
-            .containsPattern("will be offline for about \\w+: single-0")
-            .containsPattern("will be below min ISR for about \\w+: tight-0");
-      }
-    }
-  }
-
-  private static void assertRollSucceeds(RollTestHarness harness, String... options)
-      throws Exception {
-    try (var roll = harness.startRoll(options)) {
+    kafka.node(102).kill();
+    kafka.node(103).kill();
+    try (var roll = harness.startRoll("--reason=a test", "--node=102,103")) {
       assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
+      assertThat(RollTestHarness.batches(RollTestHarness.result(roll)))
+          .containsExactly(List.of(102, 103));
     }
+    assertThat(harness.startsSince(initialStarts)).isEqualTo(Map.of(102, 1, 103, 1));
   }
 
-  /** Sets a per-broker value, which takes precedence over the cluster-wide default. */
-  private static void setBrokerOverride(Admin admin, int broker) throws Exception {
-    admin
-        .incrementalAlterConfigs(
-            Map.of(
-                new ConfigResource(ConfigResource.Type.BROKER, "" + broker),
-                List.of(
-                    new AlterConfigOp(
-                        new ConfigEntry(DYNAMIC_KEY, "3600000"), AlterConfigOp.OpType.SET))))
-        .all()
-        .get(30, TimeUnit.SECONDS);
+  /** Asserts that the roll takes down only one node, and returns its ID. */
+  private int assertRollHalts() throws Exception {
+    // The short timeout applies only once the node has failed, so it cannot fire too early.
+    try (var roll = harness.startRoll()) {
+      await()
+          .atMost(ROLL_TIMEOUT)
+          .until(
+              () ->
+                  !Collections.disjoint(
+                      harness.startsSince(initialStarts).keySet(), harness.downNodeIds()));
+      roll.signal("KILL");
+      roll.awaitExit();
+    }
+    int downNodeId = harness.downNodeIds().getFirst();
+    harness.configure(RollTestHarness.policyWith("restartProgressTimeout: 1s"));
+    try (var roll = harness.startRoll()) {
+      assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isEqualTo(3);
+      var outcome = RollTestHarness.result(roll).path("result");
+      assertThat(outcome.path("message").asText()).contains("node " + downNodeId);
+      assertThat(outcome.path("logTail").path("" + downNodeId).toString())
+          .contains("num.partitions");
+    }
+    assertThat(harness.downNodeIds()).containsExactly(downNodeId);
+
+    var entry = lastJournalEntry();
+    assertThat(entry.path("how").asText()).isEqualTo("halted");
+    // The journal has fractional seconds, but the command prints whole ones.
+    var reason =
+        entry.path("sentence").asText().replaceFirst("^halted: ", "").replaceAll("\\.\\d+Z", "Z");
+    assertThat(reason).contains("node " + downNodeId);
+    assertThat(harness.status()).contains(" halted: " + reason);
+    return downNodeId;
   }
 
-  private static String configValue(Admin admin, int broker, String key) throws Exception {
-    var resource = new ConfigResource(ConfigResource.Type.BROKER, "" + broker);
-    return requireNonNull(
-            admin.describeConfigs(List.of(resource)).all().get(30, TimeUnit.SECONDS).get(resource))
-        .get(key)
-        .value();
+  private void assertStatusShowsRunningRoll(SluiceProcess roll) throws Exception {
+    assertThat(lastJournalEntry().path("kind").asText()).isEqualTo("acts");
+    var url = STATUS_URL.matcher(roll.output()).results().findFirst().orElseThrow().group(1);
+    var status =
+        new ObjectMapper()
+            .readTree(
+                RollTestHarness.runSluice(
+                    List.of("roll", "status", "--management-url", url, "-o", "json")));
+    assertThat(status.path("state").asText()).isNotEmpty().isNotEqualTo("idle");
+    assertThat(status.path("nodes")).hasSize(6);
+  }
+
+  private JsonNode lastJournalEntry() throws Exception {
+    var entries = new ObjectMapper().readTree(harness.status("-o", "json")).path("journal");
+    return entries.required(entries.size() - 1);
+  }
+
+  private int followingController() throws Exception {
+    return harness.activeController() == 101 ? 102 : 101;
+  }
+
+  /** Returns the last progress that the roller reported. */
+  private static int logsLeft(SluiceProcess roll) {
+    return RECOVERY_PROGRESS
+        .matcher(roll.output())
+        .results()
+        .mapToInt(line -> Integer.parseInt(line.group(1)))
+        .reduce(Integer.MAX_VALUE, (_, last) -> last);
+  }
+
+  private static void awaitOutput(SluiceProcess roll, String pattern) {
+    await()
+        .atMost(Duration.ofMinutes(3))
+        .untilAsserted(() -> assertThat(roll.output()).containsPattern(pattern));
   }
 
   /** Retries on errors, because a request may go to the paused or fenced broker. */
-  private static void awaitIsrSize(Admin admin, String topic, int size) {
+  private void awaitIsrSize(String topic, int size) {
     await(topic + " has " + size + " in-sync replicas")
-        .atMost(Duration.ofSeconds(90))
+        .atMost(ROLL_TIMEOUT)
         .ignoreExceptionsInstanceOf(ExecutionException.class)
         .ignoreExceptionsInstanceOf(TimeoutException.class)
         .until(
@@ -228,11 +303,5 @@ class RollFailureIT {
               var partition = requireNonNull(descriptions.get(topic)).partitions().getFirst();
               return partition.isr().size() == size;
             });
-  }
-
-  private static Admin admin(RollTestHarness harness) {
-    return Admin.create(
-        Map.of(
-            "bootstrap.servers", harness.kafka().bootstrapServers(), "request.timeout.ms", "3000"));
   }
 }

@@ -1,5 +1,6 @@
 package dev.sluice.integration.roller;
 
+import static dev.sluice.integration.fixture.RollTestHarness.ROLL_TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.integration.fixture.CommandPlatformConfig;
@@ -10,7 +11,6 @@ import dev.sluice.localcluster.LocalClusterConfig;
 import dev.sluice.localcluster.LocalClusterRollPlatform;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
@@ -52,21 +52,17 @@ class RollHiddenConfigIT {
           kafka.nodes().stream().filter(node -> node.id() != broker.id()).findFirst().orElseThrow();
       var yaml =
           CommandPlatformConfig.yaml(kafka, dir).replaceAll(" +revision:.*\n", "")
-              + RollTestHarness.POLICY
               + "stateDir: state\nkafka: { bootstrapServers: '"
               + kafka.bootstrapServers()
               + "' }\n";
-      Files.writeString(dir.resolve("roll.yaml"), yaml);
-      assertThat(roll("plan")).contains("Configuration is not compared");
-      Files.writeString(
-          dir.resolve("roll.yaml"),
-          yaml + "configuration: { file: '" + kafka.dir() + "/server-{id}/server.properties' }\n");
-      assertThat(roll("plan"))
+      assertThat(roll("plan", yaml)).contains("Configuration is not compared");
+      yaml += "configuration: { file: '" + kafka.dir() + "/server-{id}/server.properties' }\n";
+      assertThat(roll("plan", yaml))
           .contains("nothing to do")
           .containsPattern("num.partitions .* unresolved");
 
       broker.updateProperties(Map.of("super.users", "User:alice"));
-      assertThat(roll("run")).contains("super.users");
+      assertThat(roll("run", yaml)).contains("super.users");
       assertThat(harness.startCounts()).isEqualTo(Map.of(broker.id(), 2, controller.id(), 1));
 
       broker.updateProperties(
@@ -82,13 +78,13 @@ class RollHiddenConfigIT {
       var file = LocalClusterRollPlatform.propertiesFile(kafka.dir(), broker.id());
       Files.writeString(file, Files.readString(file).replace("old.plugin.key", "new.plugin.key"));
       controller.updateProperties(Map.of("super.users", "User:alice"));
-      assertThat(roll("run"))
+      assertThat(roll("run", yaml))
           .contains(
               "static config: super.users",
               "static config: broker.rack, listener.name.other.plain.sasl.jaas.config, listeners, new.plugin.key, old.plugin.key, ssl.key.password");
 
       broker.updateProperties(Map.of("log.cleaner.backoff.ms", "1234"));
-      assertThat(roll("run")).contains("set log.cleaner.backoff.ms");
+      assertThat(roll("run", yaml)).contains("set log.cleaner.backoff.ms");
       assertThat(harness.startCounts()).isEqualTo(Map.of(broker.id(), 3, controller.id(), 2));
       assertThat(
               harness.readJournal()
@@ -98,10 +94,11 @@ class RollHiddenConfigIT {
     }
   }
 
-  private String roll(String command) throws Exception {
-    try (var process =
-        SluiceProcess.start("roll", command, "-c", dir.resolve("roll.yaml").toString())) {
-      assertThat(process.awaitExit(Duration.ofMinutes(2))).as(process.output()).isZero();
+  private String roll(String command, String yaml) throws Exception {
+    var policy = command.equals("plan") ? RollTestHarness.PLAN_POLICY : RollTestHarness.POLICY;
+    var file = Files.writeString(dir.resolve("roll.yaml"), yaml + policy);
+    try (var process = SluiceProcess.start("roll", command, "-c", file.toString())) {
+      assertThat(process.awaitExit(ROLL_TIMEOUT)).as(process.output()).isZero();
       assertThat(process.output()).doesNotContain("hunter", "alice");
       return process.stdout();
     }

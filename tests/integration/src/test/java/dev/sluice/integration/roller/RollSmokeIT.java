@@ -1,84 +1,44 @@
 package dev.sluice.integration.roller;
 
+import static dev.sluice.integration.fixture.RollTestHarness.ROLL_TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.app.HeadlessBrowser;
 import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.RollTestHarness;
-import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.LocalClusterConfig;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.AlterConfigOp;
-import org.apache.kafka.clients.admin.ConfigEntry;
-import org.apache.kafka.clients.admin.NewPartitionReassignment;
-import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Rolls an idle cluster behind the proxy. {@link RollUnderLoadIT} is more thorough but slower.
- *
- * <p>If Chromium is installed, the test also follows the roll in the dashboard, and saves
- * screenshots in {@code target/screenshots}.
- */
+/** Rolls an idle cluster behind the proxy. {@link RollUnderLoadIT} is more thorough but slower. */
 class RollSmokeIT {
 
-  private static final Duration ROLL_TIMEOUT = Duration.ofMinutes(5);
   private static final int RECORDS = 100;
-  private static final Path SCREENSHOT_DIR = Path.of("target", "screenshots");
-  private static final String MOVING_TOPIC = "moving";
-
-  /** A throttled follower still fetches one such record about every ten seconds. */
-  private static final String LARGE_VALUE = "x".repeat(900_000);
-
-  private static final int LARGE_RECORDS = 25;
 
   @Test
   void shouldRestartEachNodeOnceAndKeepRecords(@TempDir Path dir) throws Exception {
-    var cluster =
-        LocalClusterConfig.combined(3)
-            .withNodeProperty(1, "broker.rack", "east")
-            .withNodeProperty(2, "broker.rack", "west")
-            .withNodeProperty(3, "broker.rack", "west");
-    try (var harness = RollTestHarness.start(cluster, dir);
-        var proxy = EmbeddedProxy.startFor(harness.kafka(), "orders");
-        var admin = new JavaClients(harness.kafka().bootstrapServers()).admin();
-        var browser = HeadlessBrowser.startIfInstalled(RollSmokeIT.class, dir).orElse(null)) {
+    try (var harness = RollTestHarness.start(LocalClusterConfig.combined(3), dir);
+        var proxy = EmbeddedProxy.startFor(harness.kafka(), "orders")) {
       var clients = new JavaClients(proxy.bootstrapServers("orders"));
       var topic = clients.createTopic();
       try (var producer = clients.producer(Map.of())) {
         JavaClients.produce(producer, topic, RECORDS);
       }
-      int activeController = harness.activeController();
-      int reassignmentTarget = activeController % 3 + 1;
-      int firstNodeId = reassignmentTarget % 3 + 1;
-      if (browser != null) {
-        startThrottledReassignment(admin, clients, activeController, reassignmentTarget);
-      }
 
-      try (var roll = harness.startRoll("--reason", "smoke test", "--management-port", "0")) {
-        if (browser != null) {
-          verifyFirstBatch(browser, roll, firstNodeId);
-          verifyBlockedBatch(browser, reassignmentTarget);
-          JavaClients.getResult(admin.deleteTopics(List.of(MOVING_TOPIC)).all());
-        }
+      try (var roll = harness.startRoll("--reason", "smoke test")) {
         assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
         var result = RollTestHarness.result(roll);
         assertThat(RollTestHarness.batches(result))
             .containsExactlyInAnyOrder(List.of(1), List.of(2), List.of(3));
         assertThat(result.required("report").required("underMinIsr")).isEmpty();
-        if (browser != null) {
-          verifyFinishedRoll(browser);
-        }
+        assertThat(roll.output().lines().filter(line -> line.startsWith("NODE ")))
+            .as("one node table per batch")
+            .hasSize(3);
+        assertThat(roll.output()).contains("[####################] 3/3");
       }
 
       assertThat(harness.startCounts().values()).containsOnly(2);
@@ -93,58 +53,5 @@ class RollSmokeIT {
         assertThat(JavaClients.consume(consumer, RECORDS)).hasSize(RECORDS).doesNotHaveDuplicates();
       }
     }
-  }
-
-  /** Blocks the restart of two brokers until {@link #MOVING_TOPIC} is deleted. */
-  private static void startThrottledReassignment(
-      Admin admin, JavaClients clients, int source, int target) throws Exception {
-    var topic =
-        new NewTopic(MOVING_TOPIC, Map.of(0, List.of(source)))
-            .configs(
-                Map.of("min.insync.replicas", "1", "leader.replication.throttled.replicas", "*"));
-    var throttle =
-        new AlterConfigOp(
-            new ConfigEntry("leader.replication.throttled.rate", "1"), AlterConfigOp.OpType.SET);
-    var broker = new ConfigResource(ConfigResource.Type.BROKER, Integer.toString(source));
-    JavaClients.getResult(admin.incrementalAlterConfigs(Map.of(broker, List.of(throttle))).all());
-    JavaClients.getResult(admin.createTopics(List.of(topic)).all());
-    try (var producer = clients.producer(Map.of())) {
-      for (int i = 0; i < LARGE_RECORDS; i++) {
-        producer.send(new ProducerRecord<>(MOVING_TOPIC, LARGE_VALUE)).get();
-      }
-    }
-    var replicas = Optional.of(new NewPartitionReassignment(List.of(source, target)));
-    JavaClients.getResult(
-        admin
-            .alterPartitionReassignments(Map.of(new TopicPartition(MOVING_TOPIC, 0), replicas))
-            .all());
-  }
-
-  private static void verifyFirstBatch(HeadlessBrowser browser, SluiceProcess roll, int nodeId)
-      throws Exception {
-    roll.awaitAnyOutput("(status API: ");
-    browser.resize(1440, 900);
-    browser.awaitPage(roll.output().replaceFirst("(?s).*Dashboard: (\\S+) .*", "$1"));
-    browser.awaitText(".roll-batch", "Node " + nodeId);
-    assertThat(browser.texts("[aria-label='Rack east'] b")).containsExactly("Node 1");
-    assertThat(browser.texts("[aria-label='Rack west'] b")).containsExactly("Node 2", "Node 3");
-    browser.screenshot(SCREENSHOT_DIR.resolve("roll-first-batch.png"));
-  }
-
-  private static void verifyBlockedBatch(HeadlessBrowser browser, int nodeId) throws Exception {
-    browser.awaitText(".roll-next", "Blocked by a safety check");
-    browser.awaitText(".roll-batch[data-status=done]", "Batch 1");
-    browser.awaitText(".roll-next", "Node " + nodeId + " is blocked by the partition reassignment");
-    browser.awaitText(".roll-node[data-key='" + nodeId + "']", "blocked");
-    browser.awaitText("[data-key=time-left]", "about");
-    browser.screenshot(SCREENSHOT_DIR.resolve("roll-blocked.png"));
-  }
-
-  /** The page keeps the result although the process has exited. */
-  private static void verifyFinishedRoll(HeadlessBrowser browser) throws Exception {
-    browser.awaitText("[data-roll]", "finished");
-    assertThat(browser.text("[data-key=nodes]")).contains("3 of 3");
-    assertThat(browser.texts(".roll-batch[data-status=done]")).hasSize(3);
-    browser.screenshot(SCREENSHOT_DIR.resolve("roll-finished.png"));
   }
 }

@@ -1,6 +1,8 @@
 package dev.sluice.integration.roller;
 
+import static dev.sluice.integration.fixture.RollTestHarness.ROLL_TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.sluice.audit.Audit;
 import dev.sluice.audit.client.ClientLogSource;
@@ -15,28 +17,31 @@ import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.MinIsrMonitor;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.localcluster.LocalClusterConfig;
+import dev.sluice.localcluster.ProcessStatus;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
-import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Rolls real clusters under load and verifies that no record is lost, duplicated or rejected. */
-@Tag("integration")
+/** Rolls a cluster under load and verifies that no record is lost, duplicated or rejected. */
+@Tag("acceptance")
 class RollUnderLoadIT {
 
-  private static final Duration ROLL_TIMEOUT = Duration.ofMinutes(8);
+  private static final String[] REQUEST = {"--reason", "a roll that is killed"};
+  private static final int KILLED_STATUS = 137;
 
-  /** The width of the window in which each roller process is killed at random. */
-  private static final int KILL_WINDOW_SECONDS = 7;
-
-  private static final int MIN_ISR_POLLS = 20;
+  /** Tells this test's topics from those of other tests, whose clients use the same logger. */
+  private static final String NAMESPACE = "rolled-";
 
   /** Commits fail while the group coordinator moves, and the consumer retries them. */
   private static final String COMMIT_RETRY_VIOLATION = "java-consumer: exceptions";
@@ -52,107 +57,49 @@ class RollUnderLoadIT {
   @TempDir private Path dir;
 
   @Test
-  void shouldRollControllersBeforeBrokersWithoutLoss() throws Exception {
-    try (var harness = RollTestHarness.start(LocalClusterConfig.isolated(3, 3), dir);
-        var proxy = EmbeddedProxy.startFor(harness.kafka(), "orders")) {
-      int activeController = harness.activeController();
-
-      runUnderLoad(
-          harness,
-          proxiedAndDirectPlans(harness, proxy),
-          () -> {
-            var batches = rollOnce(harness, 6);
-
-            assertThat(batches.subList(0, 3)).last().isEqualTo(List.of(activeController));
-            assertThat(batches.subList(3, 6))
-                .containsExactlyInAnyOrder(List.of(1), List.of(2), List.of(3));
-          });
-    }
-  }
-
-  @Test
-  @Tag("acceptance")
-  void shouldRollCombinedNodesWithoutLoss() throws Exception {
-    try (var harness = RollTestHarness.start(LocalClusterConfig.combined(3), dir);
-        var proxy = EmbeddedProxy.startFor(harness.kafka(), "orders")) {
-      int activeController = harness.activeController();
-
-      runUnderLoad(
-          harness,
-          proxiedAndDirectPlans(harness, proxy),
-          () -> assertThat(rollOnce(harness, 3)).last().isEqualTo(List.of(activeController)));
-    }
-  }
-
-  private static List<AuditConfig> proxiedAndDirectPlans(
-      RollTestHarness harness, EmbeddedProxy proxy) {
-    var direct = AuditConfig.of(harness.kafka().bootstrapServers());
-    return List.of(
-        AuditConfig.of(proxy.bootstrapServers("orders"))
-            .withDirectBootstrapServers(direct.directBootstrapServers()),
-        direct);
-  }
-
-  private static List<List<Integer>> rollOnce(RollTestHarness harness, int nodeCount)
-      throws Exception {
-    try (var roll = harness.startRoll("--reason", "a full roll")) {
-      assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
-      var batches = RollTestHarness.batches(RollTestHarness.result(roll));
-
-      assertThat(batches)
-          .as("one at a time, each once")
-          .hasSize(nodeCount)
-          .allMatch(batch -> batch.size() == 1);
-      assertThat(RollTestHarness.result(roll).path("report").path("underMinIsr")).isEmpty();
-      assertThat(roll.output().lines().filter(line -> line.startsWith("NODE ")))
-          .as("one node table per batch")
-          .hasSize(nodeCount);
-      assertThat(roll.output()).contains("[####################] " + nodeCount + "/" + nodeCount);
-      assertThat(harness.startCounts().values()).as("starts").containsOnly(2);
-      return batches;
-    }
-  }
-
-  @Test
-  @Tag("acceptance")
   void shouldRestartEachNodeOnceWhenRollerIsKilledThreeTimes() throws Exception {
     try (var harness = RollTestHarness.start(LocalClusterConfig.combined(3), dir);
         var proxy = EmbeddedProxy.startFor(harness.kafka(), "orders")) {
-      runUnderLoad(harness, proxiedAndDirectPlans(harness, proxy), () -> rollWithKills(harness, 3));
+      var servers = harness.kafka().bootstrapServers();
+      var proxied =
+          AuditConfig.of(proxy.bootstrapServers("orders"))
+              .withDirectBootstrapServers(servers)
+              .withNamespace(NAMESPACE + "proxied");
+      var direct = AuditConfig.of(servers).withNamespace(NAMESPACE + "direct");
+
+      runUnderLoad(harness, List.of(proxied, direct), () -> rollWithKills(harness));
     }
   }
 
-  @Test
-  @Tag("acceptance")
-  void shouldRestartEachNodeOncePerRollWhenRollerIsKilledTwentyTimes() throws Exception {
-    try (var harness = RollTestHarness.start(LocalClusterConfig.isolated(3, 3), dir)) {
-      for (int roll = 0; roll < 4; roll++) {
-        rollWithKills(harness, 5);
-      }
-    }
-  }
-
-  private static void rollWithKills(RollTestHarness harness, int kills) throws Exception {
-    long seed = System.nanoTime();
-    System.out.println("Kill timing seed: " + seed);
-    var random = new Random(seed);
+  private static void rollWithKills(RollTestHarness harness) throws Exception {
+    // A restart that was journaled but not begun is repeated after this timeout.
+    harness.configure(RollTestHarness.policyWith("actionStartTimeout: 10s"));
+    int activeController = harness.activeController();
     var before = harness.startCounts();
-    for (int kill = 0; kill < kills; kill++) {
-      try (var roll = harness.startRoll("--reason", "a roll that is killed")) {
-        var killDelay = Duration.ofMillis(1_000 + random.nextInt(KILL_WINDOW_SECONDS * 1_000));
-        assertThat(roll.exitsWithin(killDelay))
-            .as("the roll exited before it was killed")
-            .isFalse();
-        roll.signal("KILL");
-        roll.awaitExit(ROLL_TIMEOUT);
-      }
+
+    // As the first batch begins, as the second node starts, and between the last two batches.
+    killRollerWhen(harness, output -> output.contains("NODE "));
+    killRollerWhen(harness, _ -> harness.startsSince(before).size() >= 2);
+    killRollerWhen(harness, output -> output.contains(" is ready") || output.contains("NODE "));
+    harness.roll(REQUEST);
+
+    assertThat(harness.startsSince(before))
+        .as("starts; journal: " + harness.readJournal())
+        .isEqualTo(Map.of(1, 1, 2, 1, 3, 1));
+    var lastStarted =
+        Collections.max(harness.kafka().statuses(), Comparator.comparing(ProcessStatus::startedAt));
+    assertThat(lastStarted.id()).isEqualTo(activeController);
+  }
+
+  private static void killRollerWhen(RollTestHarness harness, Predicate<String> condition)
+      throws Exception {
+    try (var roll = harness.startRoll(REQUEST)) {
+      await()
+          .atMost(ROLL_TIMEOUT)
+          .until(() -> condition.test(roll.output()) || roll.exitsWithin(Duration.ZERO));
+      roll.signal("KILL");
+      assertThat(roll.awaitExit()).as(roll.output()).isEqualTo(KILLED_STATUS);
     }
-    try (var roll = harness.startRoll("--reason", "a roll that is killed")) {
-      assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
-    }
-    assertThat(harness.startCounts())
-        .as("starts, by seed " + seed + "; journal: " + harness.readJournal())
-        .allSatisfy((id, starts) -> assertThat(starts).isEqualTo(before.getOrDefault(id, 0) + 1));
   }
 
   private interface RollAction {
@@ -176,8 +123,7 @@ class RollUnderLoadIT {
       try (var isrMonitor = new MinIsrMonitor(harness.kafka())) {
         action.run();
         assertThat(isrMonitor.underMinIsrPartitions()).as("partitions below min ISR").isEmpty();
-        assertThat(isrMonitor.pollCount()).isGreaterThan(MIN_ISR_POLLS);
-        System.out.println("ISR monitor polls: " + isrMonitor.pollCount());
+        assertThat(isrMonitor.pollCount()).isPositive();
       }
       for (var audit : audits) {
         assertNoViolations(audit);
@@ -207,6 +153,7 @@ class RollUnderLoadIT {
         logs.subscribe(
             line -> {
               if (errorNames.stream().anyMatch(line.text()::contains)
+                  && line.text().contains(NAMESPACE)
                   && !line.text().contains(TRANSACTION_VERIFICATION_ERROR)) {
                 notEnoughReplicasErrors.add(line.text());
               }

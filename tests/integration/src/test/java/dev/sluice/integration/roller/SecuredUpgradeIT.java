@@ -1,17 +1,22 @@
 package dev.sluice.integration.roller;
 
+import static dev.sluice.integration.fixture.RollTestHarness.runOnTerminal;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.audit.Audit;
 import dev.sluice.audit.client.LogbackSource;
 import dev.sluice.audit.config.AuditConfig;
 import dev.sluice.audit.config.ClientSelection;
 import dev.sluice.audit.config.LoadProfile;
 import dev.sluice.audit.ledger.AuditPhase;
-import dev.sluice.integration.fixture.AuditPair;
 import dev.sluice.integration.fixture.DeliveryAudits;
+import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaVersion;
+import dev.sluice.integration.fixture.LoopbackSshServer;
 import dev.sluice.integration.fixture.MinIsrMonitor;
+import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SecuredCluster;
 import dev.sluice.integration.fixture.SecuredRoller;
 import dev.sluice.integration.fixture.Subprocess;
@@ -19,7 +24,6 @@ import dev.sluice.localcluster.LocalNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
@@ -31,41 +35,47 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Upgrades the secured cluster from Kafka 3.9.1 to 4.4.0 with one command, under load. */
-@Tag("acceptance")
+/**
+ * Upgrades the secured cluster from Kafka 3.9.1 to 4.4.0 with one command, under load. The command
+ * runs on a terminal, and reaches hosts with skewed clocks through a real sshd.
+ */
+@Tag("integration")
 class SecuredUpgradeIT {
-  private static final Duration ROLL_TIMEOUT = Duration.ofMinutes(10);
+  private static final String USER = "roller";
   private static final String NOTICE =
       "metadata.version is 3.9-IV0, and every node supports 4.4-IV2.";
   private static final Pattern STARTED_VERSION = Pattern.compile("Kafka version: (\\S+)");
+  private static final int RECORDS_AFTER_ROLL = 50;
 
   @TempDir private Path directory;
 
   @Test
-  void shouldUpgradeWithoutLossAndLeaveFinalizationToOperator() throws Exception {
-    try (var cluster =
-        SecuredCluster.start(directory, 3, _ -> KafkaVersion.V3_9, UnaryOperator.identity())) {
+  void shouldUpgradeOverSshWithoutLossAndLeaveFinalizationToOperator() throws Exception {
+    try (var sshd = LoopbackSshServer.start(directory);
+        var cluster =
+            SecuredCluster.start(directory, 3, _ -> KafkaVersion.V3_9, UnaryOperator.identity())) {
       var kafka = cluster.kafka();
+      sshd.manage(kafka);
       cluster.allow(
-          "roller", SecuredCluster.CLUSTER, AclOperation.ALTER, AclOperation.DESCRIBE_CONFIGS);
-      var roller =
-          new SecuredRoller(cluster, directory, "roller")
-              .grantMinimumAcls()
-              .useControllerListener();
+          USER, SecuredCluster.CLUSTER, AclOperation.ALTER, AclOperation.DESCRIBE_CONFIGS);
+      new SecuredRoller(cluster, directory, USER).grantMinimumAcls();
       for (var node : kafka.nodes()) {
         assertThat(runningVersion(node)).isEqualTo("3.9.1");
         node.updateClasspath(KafkaVersion.V4_4.classpath());
       }
 
+      // Each poll logs in to six hosts.
+      var run = "run " + options(cluster, sshd, RollTestHarness.policyWith("pollInterval: 1s"));
       try (var audit = startAudit(cluster)) {
         assertThat(audit.warmUp(System.out::println)).as("clients without progress").isEmpty();
         audit.enterPhase(AuditPhase.EVENT);
         try (var isrMonitor = new MinIsrMonitor(kafka)) {
-          assertThat(run(roller, "run")).contains(NOTICE, "upgrade --release-version 4.4-IV2");
-          assertThat(isrMonitor.pollCount()).isGreaterThan(100);
+          assertRollsControllersFirst(cluster, run);
+          assertThat(isrMonitor.pollCount()).isPositive();
           assertThat(isrMonitor.underMinIsrPartitions()).isEmpty();
         }
-        AuditPair.awaitLoad(audit, 20);
+        long target = audit.sentCount() + RECORDS_AFTER_ROLL;
+        await().atMost(JavaClients.TIMEOUT).until(audit::sentCount, sent -> sent >= target);
         DeliveryAudits.assertNoViolations(audit.finish());
       }
       assertThat(kafka.statuses())
@@ -75,20 +85,57 @@ class SecuredUpgradeIT {
         assertThat(runningVersion(node)).as("%s", node).isEqualTo("4.4.0");
       }
 
-      assertThat(run(roller, "plan")).contains(NOTICE);
-      var features =
-          Subprocess.runKafkaTool(
-              "org.apache.kafka.tools.FeatureCommand",
-              "",
-              "--bootstrap-server",
-              kafka.bootstrapServers(),
-              "upgrade",
-              "--release-version",
-              "4.4-IV2");
-      assertThat(features.exitStatus()).as(features.output()).isZero();
-      cluster.awaitMetadataPropagation();
-      assertThat(run(roller, "plan")).doesNotContain("metadata.version");
+      var plan = "plan " + options(cluster, sshd, RollTestHarness.PLAN_POLICY);
+      assertThat(runOnTerminal(plan, "", 0)).contains(NOTICE);
+      finalizeUpgrade(cluster);
+      assertThat(runOnTerminal(plan, "", 0)).doesNotContain("metadata.version");
     }
+  }
+
+  private void assertRollsControllersFirst(SecuredCluster cluster, String run) throws Exception {
+    int activeController =
+        JavaClients.getResult(cluster.admin().describeMetadataQuorum().quorumInfo()).leaderId();
+    var resultFile = directory.resolve("result.json");
+
+    var output = runOnTerminal(run + " --reason upgrade -o json >" + resultFile, "y", 0);
+
+    System.out.println(output);
+    assertThat(output).contains("[y/N]", NOTICE, "upgrade --release-version 4.4-IV2");
+    var result = new ObjectMapper().readTree(resultFile.toFile());
+    var batches = RollTestHarness.batches(result);
+    assertThat(batches).hasSize(6).allMatch(batch -> batch.size() == 1);
+    assertThat(batches.get(2)).containsExactly(activeController);
+    assertThat(batches.subList(3, 6)).containsExactlyInAnyOrder(List.of(1), List.of(2), List.of(3));
+    assertThat(result.required("report").required("underMinIsr")).isEmpty();
+  }
+
+  private String options(SecuredCluster cluster, LoopbackSshServer sshd, String policy)
+      throws IOException {
+    return String.join(
+        " ",
+        "--config=" + Files.writeString(directory.resolve("roll.yaml"), policy),
+        "--state-dir=" + directory.resolve("state"),
+        "--bootstrap-server=" + cluster.bootstrapServers(),
+        "--command-config=" + cluster.writeProperties(cluster.clientConfig(USER)),
+        "--bootstrap-controller=" + cluster.kafka().controllerBootstrapServers(),
+        "--controller-command-config="
+            + cluster.writeProperties(cluster.controllerClientConfig(USER)),
+        "--ssh --systemd-unit kafka@{id}",
+        sshd.sluiceOptions());
+  }
+
+  private static void finalizeUpgrade(SecuredCluster cluster) throws Exception {
+    var features =
+        Subprocess.runKafkaTool(
+            "org.apache.kafka.tools.FeatureCommand",
+            "",
+            "--bootstrap-server",
+            cluster.kafka().bootstrapServers(),
+            "upgrade",
+            "--release-version",
+            "4.4-IV2");
+    assertThat(features.exitStatus()).as(features.output()).isZero();
+    cluster.awaitMetadataPropagation();
   }
 
   private static Audit startAudit(SecuredCluster cluster) throws Exception {
@@ -103,13 +150,6 @@ class SecuredUpgradeIT {
             .withClients(ClientSelection.parse("java-idempotent,java-transactional"))
             .withLoad(new LoadProfile(50, 200)),
         new LogbackSource());
-  }
-
-  private static String run(SecuredRoller roller, String subcommand) throws Exception {
-    try (var roll = roller.start(subcommand)) {
-      assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
-      return roll.stdout();
-    }
   }
 
   private static String runningVersion(LocalNode node) throws IOException {

@@ -18,10 +18,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the commands of {@code --ssh} through a real sshd, without Kafka. */
+@Tag("integration")
 class SshSystemdCommandsIT {
 
   private static final RollNode NODE = node(1, "127.0.0.1");
@@ -57,7 +59,7 @@ class SshSystemdCommandsIT {
       Path gate = dir.resolve("gate");
       var command =
           new SshSystemdCommands("kafka", Optional.empty(), sshd.clientOptions())
-              .hook("mkfifo '%1$s' && timeout 60 cat '%1$s'".formatted(gate)).arguments().stream()
+              .hook("mkfifo '%1$s' && timeout 600 cat '%1$s'".formatted(gate)).arguments().stream()
                   .map(word -> word.replace("{host}", "127.0.0.1").replace("{id}", "1"))
                   .toList();
       var builder = new ProcessBuilder(command).redirectErrorStream(true);

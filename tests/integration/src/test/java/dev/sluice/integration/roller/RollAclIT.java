@@ -1,0 +1,89 @@
+package dev.sluice.integration.roller;
+
+import static dev.sluice.integration.fixture.RollTestHarness.ROLL_TIMEOUT;
+import static dev.sluice.integration.fixture.SecuredCluster.CLUSTER;
+import static dev.sluice.integration.fixture.SecuredCluster.topic;
+import static dev.sluice.integration.roller.SecuredRollIT.assertHalts;
+import static dev.sluice.integration.roller.SecuredRollIT.assertHiddenTopicBlocksRestart;
+import static org.apache.kafka.common.acl.AclOperation.ALTER;
+import static org.apache.kafka.common.acl.AclOperation.DESCRIBE_CONFIGS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.KafkaVersion;
+import dev.sluice.integration.fixture.MinIsrMonitor;
+import dev.sluice.integration.fixture.RollTestHarness;
+import dev.sluice.integration.fixture.SecuredCluster;
+import dev.sluice.integration.fixture.SecuredRoller;
+import dev.sluice.localcluster.ProcessStatus;
+import java.nio.file.Path;
+import java.util.List;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Rolls the secured cluster with a least-privilege principal. */
+@Tag("acceptance")
+class RollAclIT {
+
+  private static final String USER = "roller";
+  private static final String OFFSETS = "__consumer_offsets";
+
+  @TempDir private Path directory;
+
+  @ParameterizedTest
+  @EnumSource(names = {"V3_9", "V4_4"})
+  void shouldNameMissingAclsAndRollWithMinimumAcls(KafkaVersion version) throws Exception {
+    try (var cluster = SecuredCluster.start(directory, version)) {
+      var roller = new SecuredRoller(cluster, directory, USER);
+      cluster.createTopic(OFFSETS);
+      assertHalts(roller, "plan", "Describe on Cluster");
+      assertHiddenTopicBlocksRestart(cluster, directory);
+
+      try (var isrMonitor = new MinIsrMonitor(cluster.kafka());
+          var roll = roller.grantMinimumAcls().start("run", "--reason", "minimum ACLs")) {
+        assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
+        assertThat(isrMonitor.pollCount()).isPositive();
+        assertThat(isrMonitor.underMinIsrPartitions()).isEmpty();
+      }
+      assertThat(cluster.kafka().statuses()).extracting(ProcessStatus::startCount).containsOnly(2);
+
+      assertDeniedTopicsBlockUntilBrokerIsExempt(cluster, roller);
+    }
+  }
+
+  private static void assertDeniedTopicsBlockUntilBrokerIsExempt(
+      SecuredCluster cluster, SecuredRoller roller) throws Exception {
+    // DescribeConfigs on the cluster switches Kafka 4.4 to ListConfigResources.
+    cluster.allow(USER, CLUSTER, DESCRIBE_CONFIGS);
+    deny(cluster, OFFSETS, AclOperation.ALL);
+    deny(cluster, "payments", DESCRIBE_CONFIGS);
+    assertHalts(
+        roller.useControllerListener(),
+        "run",
+        "ACLs: Alter on Cluster; Describe on Topic %1$s; DescribeConfigs on Topic %1$s, payments."
+            .formatted(OFFSETS));
+    assertThat(cluster.kafka().statuses()).extracting(ProcessStatus::startCount).containsOnly(2);
+
+    cluster.allow(USER, CLUSTER, ALTER);
+    roller.policy(RollTestHarness.policyWith("exemptions: [ { node: 1, rule: visibility } ]"));
+    try (var roll = roller.start("run", "--node", "1", "--reason", "exempt")) {
+      assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
+      assertThat(roll.output()).contains("may host partitions that cannot be checked");
+    }
+    assertThat(cluster.kafka().node(1).status().startCount()).isEqualTo(3);
+  }
+
+  private static void deny(SecuredCluster cluster, String topic, AclOperation operation)
+      throws Exception {
+    var entry = new AccessControlEntry("User:" + USER, "*", operation, AclPermissionType.DENY);
+    JavaClients.getResult(
+        cluster.admin().createAcls(List.of(new AclBinding(topic(topic), entry))).all());
+    cluster.awaitMetadataPropagation();
+  }
+}

@@ -1,0 +1,75 @@
+package dev.sluice.integration.roller;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.RollTestHarness;
+import dev.sluice.localcluster.LocalClusterConfig;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Verifies that a config change restarts a broker only if a dynamic update cannot apply it. */
+@Tag("acceptance")
+class RollConfigChangeIT {
+
+  private static final String RETENTION = "log.retention.ms";
+  private static final String READ_ONLY_KEY = "num.partitions";
+
+  /** A broker rejects an update that more than doubles its four threads. */
+  private static final String THREADS = "num.io.threads";
+
+  @TempDir private Path dir;
+
+  @Test
+  void shouldRestartOnlyForReadOnlyConfigOrRejectedUpdate() throws Exception {
+    try (var harness = RollTestHarness.start(LocalClusterConfig.isolated(1, 2), dir);
+        var admin = new JavaClients(harness.kafka().bootstrapServers()).admin()) {
+      var kafka = harness.kafka();
+      var before = harness.startCounts();
+      var override =
+          new AlterConfigOp(new ConfigEntry(RETENTION, "3600000"), AlterConfigOp.OpType.SET);
+      JavaClients.getResult(
+          admin.incrementalAlterConfigs(Map.of(broker(2), List.of(override))).all());
+
+      kafka.node(1).updateProperties(Map.of(RETENTION, "7200000", THREADS, "8"));
+      kafka.node(2).updateProperties(Map.of(RETENTION, "7200000"));
+      harness.roll(
+          "--overwrite-dynamic-config", RETENTION, "--allow-destructive-config", RETENTION);
+      assertThat(harness.startsSince(before)).isEmpty();
+      assertThat(configs(admin, 1)).containsEntry(RETENTION, "7200000").containsEntry(THREADS, "8");
+      assertThat(configs(admin, 2)).containsEntry(RETENTION, "7200000");
+
+      kafka.node(1).updateProperties(Map.of(READ_ONLY_KEY, "7"));
+      harness.roll();
+      assertThat(harness.startsSince(before)).isEqualTo(Map.of(1, 1));
+      assertThat(configs(admin, 1)).containsEntry(READ_ONLY_KEY, "7");
+
+      kafka.node(2).updateProperties(Map.of(THREADS, "16"));
+      harness.configure(RollTestHarness.policyWith("reconfigurationTimeout: 500ms"));
+      assertThat(harness.roll()).contains("action on node 2 failed: ", "had no effect: " + THREADS);
+      assertThat(harness.startsSince(before)).isEqualTo(Map.of(1, 1, 2, 1));
+      assertThat(configs(admin, 2)).containsEntry(THREADS, "16");
+    }
+  }
+
+  private static Map<String, String> configs(Admin admin, int brokerId) throws Exception {
+    return JavaClients.getResult(admin.describeConfigs(List.of(broker(brokerId))).all())
+        .values()
+        .stream()
+        .flatMap(config -> config.entries().stream())
+        .collect(Collectors.toMap(ConfigEntry::name, entry -> String.valueOf(entry.value())));
+  }
+
+  private static ConfigResource broker(int id) {
+    return new ConfigResource(ConfigResource.Type.BROKER, Integer.toString(id));
+  }
+}
