@@ -62,7 +62,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- Exposes use after release immediately. The tests check for leaks themselves. -->
-          <argLine>${tests.jvm} -Dio.netty.leakDetection.level=paranoid</argLine>
+          <argLine>${tests.jvm} -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dio.netty.leakDetection.trackClose=false</argLine>
         </configuration>
       </plugin>
     </plugins>

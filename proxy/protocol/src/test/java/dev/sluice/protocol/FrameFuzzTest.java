@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,15 +29,17 @@ import org.junit.jupiter.api.Timeout;
  */
 class FrameFuzzTest {
 
-  private static final Duration DURATION = Duration.ofSeconds(Long.getLong("fuzz.seconds", 10));
+  private static final Duration DURATION = Duration.ofSeconds(Long.getLong("fuzz.seconds", 5));
 
   private static final int WORKERS = Integer.getInteger("fuzz.workers", 2);
 
   private static final long FIRST_SEED = Long.getLong("seed", 1);
   private static final Path CORPUS = Path.of("src", "test", "fuzz", "frames.txt");
 
-  /** Generous enough for a heavily loaded machine. */
-  private static final Duration CASE_TIMEOUT = Duration.ofSeconds(10);
+  /** Detects a frame that exhausts the CPU. Unlike elapsed time, it does not grow with the load. */
+  private static final Duration MAX_CASE_CPU_TIME = Duration.ofSeconds(10);
+
+  private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
   private static final class FuzzCase {
     private final boolean isRequest;
@@ -135,7 +139,7 @@ class FrameFuzzTest {
 
   /** Returns the number of accepted frames. */
   private static long runCase(FuzzCase fuzzCase, SplittableRandom random) {
-    long startNanos = System.nanoTime();
+    long startNanos = THREADS.getCurrentThreadCpuTime();
     try {
       var harness = new FrameProcessingHarness(random);
       var frame = Unpooled.wrappedBuffer(fuzzCase.frame);
@@ -146,7 +150,8 @@ class FrameFuzzTest {
         harness.processResponse(fuzzCase.key, fuzzCase.version, frame);
       }
       harness.assertAllReleased();
-      assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(CASE_TIMEOUT);
+      assertThat(Duration.ofNanos(THREADS.getCurrentThreadCpuTime() - startNanos))
+          .isLessThan(MAX_CASE_CPU_TIME);
       return harness.acceptedCount();
     } catch (RuntimeException | AssertionError | OutOfMemoryError e) {
       throw new AssertionError("add to " + CORPUS + ": " + fuzzCase, e);

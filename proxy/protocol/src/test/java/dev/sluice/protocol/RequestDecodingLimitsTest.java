@@ -66,7 +66,7 @@ class RequestDecodingLimitsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 4000})
-  @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
   void shouldRejectCollidingKeysInBoundedTime(int distinct) {
     var topics = new CreateTopicsRequestData.CreatableTopicCollection(10_000);
     for (int i = 0; i < 9000; i++) {

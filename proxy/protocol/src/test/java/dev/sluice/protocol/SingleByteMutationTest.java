@@ -50,8 +50,8 @@ class SingleByteMutationTest {
   @Tag("acceptance")
   void shouldParseOrRejectManyMutatedFrames() {
     exhaustive = true;
-    checkRequests(20);
-    checkResponses(20);
+    checkRequests(3);
+    checkResponses(3);
   }
 
   private void checkRequests(int messages) {

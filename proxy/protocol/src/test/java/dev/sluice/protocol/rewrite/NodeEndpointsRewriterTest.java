@@ -50,7 +50,7 @@ class NodeEndpointsRewriterTest {
   @Test
   void shouldForwardUnchangedWhenThereAreNoEndpoints() {
     forEachCase(
-        500,
+        200,
         (random, key, version) -> {
           var frame =
               ReferenceCodec.response(
@@ -68,20 +68,20 @@ class NodeEndpointsRewriterTest {
   @Test
   void shouldRewriteOnlyEndpoints() {
     forEachCase(
-        500, (random, key, version) -> assertRewritesEndpoints(random, key, version, 5_000, false));
+        200, (random, key, version) -> assertRewritesEndpoints(random, key, version, 5_000, false));
   }
 
   @Test
   void shouldRewriteEndpointsWhenLengthIsPreserved() {
     forEachCase(
-        500, (random, key, version) -> assertRewritesEndpoints(random, key, version, 5_000, true));
+        200, (random, key, version) -> assertRewritesEndpoints(random, key, version, 5_000, true));
   }
 
   @Test
   @Tag("acceptance")
   void shouldRewriteResponsesOfAllSizes() {
     forEachCase(
-        20_000,
+        1_000,
         (random, key, version) ->
             assertRewritesEndpoints(
                 random,

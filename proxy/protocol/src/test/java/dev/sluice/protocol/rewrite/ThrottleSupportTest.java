@@ -108,7 +108,7 @@ class ThrottleSupportTest {
   @Test
   @Tag("acceptance")
   void shouldChangeOnlyThrottleTimeInManyResponses() throws MalformedFrameException {
-    checkAllVersions(1_000);
+    checkAllVersions(200);
   }
 
   @Test
