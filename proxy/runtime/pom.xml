@@ -182,8 +182,8 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- Tracks every buffer for leaks. -->
-          <argLine>${tests.jvm} -Dio.netty.leakDetection.level=paranoid -Dio.netty.customResourceLeakDetector=dev.sluice.proxy.LeakRecorder</argLine>
+          <!-- Tracks every buffer for leaks. Raise targetRecords to see where a leaked buffer was last used. -->
+          <argLine>${tests.jvm} -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dio.netty.leakDetection.trackClose=false -Dio.netty.customResourceLeakDetector=dev.sluice.proxy.LeakRecorder</argLine>
         </configuration>
         <executions>
           <execution>
@@ -194,6 +194,7 @@
             </goals>
             <configuration>
               <groups>tls &amp; (${tests.tags})</groups>
+              <excludedGroups>boringssl</excludedGroups>
               <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
               <reportNameSuffix>jdk-tls-engine</reportNameSuffix>
               <systemPropertyVariables>

@@ -160,6 +160,11 @@ public final class Proxy {
   }
 
   // Visible for testing.
+  EventLoopGroup workerGroup() {
+    return workerGroup;
+  }
+
+  // Visible for testing.
   ControlExecutor controlExecutor() {
     return controlExecutor;
   }

@@ -1,5 +1,6 @@
 package dev.sluice.proxy;
 
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -22,7 +23,7 @@ public final class BlackholeServer implements AutoCloseable {
   private final List<Socket> backlog = new ArrayList<>();
 
   public BlackholeServer() throws IOException {
-    serverSocket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+    serverSocket = new ServerSocket(FreePorts.allocate(), 1, InetAddress.getLoopbackAddress());
     boolean hasRoom = true;
     while (hasRoom) {
       hasRoom = tryConnect();

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Raises Awaitility's default timeout for overloaded machines. Registered in {@code
+ * Makes Awaitility poll often, and wait long enough for overloaded machines. Registered in {@code
  * META-INF/services}.
  */
 public final class DefaultAwaitTimeoutExtension implements BeforeAllCallback {
@@ -16,5 +16,6 @@ public final class DefaultAwaitTimeoutExtension implements BeforeAllCallback {
   @Override
   public void beforeAll(ExtensionContext context) {
     Awaitility.setDefaultTimeout(TIMEOUT);
+    Awaitility.setDefaultPollInterval(Duration.ofMillis(10));
   }
 }

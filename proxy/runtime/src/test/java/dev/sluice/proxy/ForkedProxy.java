@@ -67,7 +67,6 @@ public final class ForkedProxy implements AutoCloseable {
     var command = processBuilder(broker, port, ":").redirectOutput(Redirect.to(file));
     var child = new ForkedProxy(new Endpoint("127.0.0.1", port), command.start());
     await()
-        .atMost(TIMEOUT)
         .ignoreExceptions()
         .untilAsserted(
             () -> {
@@ -88,6 +87,7 @@ public final class ForkedProxy implements AutoCloseable {
     command.addAll(
         List.of(
             "-XX:TieredStopAtLevel=1",
+            "-XX:+UseSerialGC",
             "--enable-native-access=ALL-UNNAMED",
             "--sun-misc-unsafe-memory-access=allow",
             "-cp",
@@ -123,7 +123,6 @@ public final class ForkedProxy implements AutoCloseable {
 
   public void awaitLine(String text) {
     await()
-        .atMost(TIMEOUT)
         .untilAsserted(() -> assertThat(List.copyOf(output)).anyMatch(line -> line.contains(text)));
   }
 

@@ -29,19 +29,23 @@ import dev.sluice.proxy.metrics.SniRejectReason;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.socket.SocketChannel;
+import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.BindException;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.SocketException;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.awaitility.core.ConditionFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +60,9 @@ public final class ProxyFixture implements AutoCloseable {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
+  /** A drain delays each client by up to a millisecond times the number of clients. */
+  private static final Duration MAX_DRAIN_SPREAD = Duration.ofMillis(10);
+
   private final ProxyLogCapture log = new ProxyLogCapture();
   private final MeterRegistry registry = new SimpleMeterRegistry();
   private final Proxy proxy;
@@ -65,7 +72,7 @@ public final class ProxyFixture implements AutoCloseable {
   public record Options(LimitsConfig limits, NetworkConfig network, Duration drainTimeout) {
 
     public static final Options DEFAULT =
-        new Options(LimitsConfig.DEFAULT, NetworkConfig.DEFAULT, Duration.ofSeconds(10));
+        new Options(LimitsConfig.DEFAULT, TestLimits.NETWORK, TestLimits.NEVER);
 
     public Options withLimitsOf(Options other) {
       return new Options(other.limits, network, drainTimeout);
@@ -99,7 +106,7 @@ public final class ProxyFixture implements AutoCloseable {
     var fixture =
         new ProxyFixture(
             new ProxyConfig(
-                NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster)),
+                TestLimits.NETWORK, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster)),
             (_, _, _) -> {},
             Optional.of(new TakeOverControl.State(List.of(), routing)));
     var takeOver = fixture.proxy.takeOver();
@@ -121,17 +128,27 @@ public final class ProxyFixture implements AutoCloseable {
     var cluster = clusterConfig(NAME, broker.endpoint(), FreePorts.allocateRange(NODES + 1));
     var fixture =
         start(
-            NetworkConfig.DEFAULT,
+            TestLimits.NETWORK,
             VirtualClusterFailurePolicy.DEFAULT,
             List.of(ScriptedFilter.addTo(cluster, filters)));
-    fixture.awaitState(NAME, VirtualClusterState.Serving.class);
+    fixture.awaitServing(NAME);
     return fixture;
   }
 
   public static ProxyFixture serving(StubBroker broker, Options options) {
-    return serving(List.of(broker.endpoint()), options);
+    var fixture = serving(List.of(broker.endpoint()), options);
+    fixture.awaitServing(NAME);
+    return fixture;
   }
 
+  /** Starts a proxy that cannot connect to the broker until {@link StubBroker#releaseProbes}. */
+  public static ProxyFixture connectingTo(StubBroker broker, Options options) {
+    // A single bootstrap server would not be probed.
+    var refusing = new Endpoint("127.0.0.1", FreePorts.allocate());
+    return serving(List.of(broker.holdProbes().endpoint(), refusing), options);
+  }
+
+  /** Does not wait for the discovery of brokers, so the servers may hang. */
   public static ProxyFixture serving(List<Endpoint> bootstrapServers, Options options) {
     var fixture =
         start(
@@ -169,12 +186,12 @@ public final class ProxyFixture implements AutoCloseable {
     var fixture =
         new ProxyFixture(
             new ProxyConfig(
-                NetworkConfig.DEFAULT,
+                TestLimits.NETWORK,
                 VirtualClusterFailurePolicy.DEFAULT,
                 shutdown,
                 List.of(cluster)),
             (_, _, _) -> {});
-    fixture.awaitState(NAME, VirtualClusterState.Serving.class);
+    fixture.awaitServing(NAME);
     return fixture;
   }
 
@@ -183,7 +200,7 @@ public final class ProxyFixture implements AutoCloseable {
     var cluster = clusterConfig(NAME, broker.endpoint(), FreePorts.allocateRange(NODES + 1));
     var fixture =
         start(
-            NetworkConfig.DEFAULT,
+            TestLimits.NETWORK,
             VirtualClusterFailurePolicy.DEFAULT,
             List.of(
                 new VirtualClusterConfig(
@@ -192,18 +209,14 @@ public final class ProxyFixture implements AutoCloseable {
                     cluster.bootstrapServers(),
                     cluster.gateways(),
                     cluster.limits())));
-    fixture.awaitState(NAME, VirtualClusterState.Serving.class);
+    fixture.awaitServing(NAME);
     return fixture;
   }
 
   public static VirtualClusterConfig clusterConfig(
       String name, Endpoint bootstrapServer, int firstPort) {
     return clusterConfig(
-        name,
-        List.of(bootstrapServer),
-        firstPort,
-        LimitsConfig.DEFAULT,
-        DrainConfig.DEFAULT_TIMEOUT);
+        name, List.of(bootstrapServer), firstPort, LimitsConfig.DEFAULT, TestLimits.NEVER);
   }
 
   public static VirtualClusterConfig clusterConfig(
@@ -243,6 +256,15 @@ public final class ProxyFixture implements AutoCloseable {
     } catch (ConnectException e) {
       assertThat(e).hasMessageContaining("refused");
     }
+  }
+
+  public static void awaitRefusedAt(Endpoint address) {
+    // A connection is reset if the port closes while it is being opened.
+    await().ignoreException(SocketException.class).untilAsserted(() -> assertRefusedAt(address));
+  }
+
+  public static void awaitPortFree(int port) {
+    await().ignoreException(BindException.class).untilAsserted(() -> occupyPort(port).close());
   }
 
   public static ServerSocket occupyPort(int port) throws IOException {
@@ -352,25 +374,71 @@ public final class ProxyFixture implements AutoCloseable {
   }
 
   public void awaitDisconnect(DisconnectCause cause) {
-    await()
-        .atMost(TIMEOUT)
-        .untilAsserted(() -> assertThat(disconnects(cause)).as("%s", cause).isEqualTo(1));
+    await().untilAsserted(() -> assertThat(disconnects(cause)).as("%s", cause).isEqualTo(1));
+    awaitPendingTasks();
   }
 
   public void awaitState(String name, Class<? extends VirtualClusterState> state) {
     await()
-        .atMost(TIMEOUT)
         .until(
             () -> proxy.virtualCluster(name).orElseThrow().lifecycle().state(), state::isInstance);
+    awaitPendingTasks();
+  }
+
+  /** Waits until the virtual cluster is serving and has tried to discover its brokers. */
+  public void awaitServing(String name) {
+    await()
+        .until(
+            () -> proxy.virtualCluster(name).orElseThrow(),
+            status ->
+                status.lifecycle().state() instanceof VirtualClusterState.Serving
+                    && status.discovery().complete());
+    awaitPendingTasks();
+  }
+
+  public void awaitRequestsInFlight(int count) {
+    awaitPendingTasks(); // A request still counts just after its response was written.
+    await().until(() -> status().requestsInFlight() == count);
+    awaitPendingTasks();
+  }
+
+  /** Waits until a drain that has started has reached the first connection of each client. */
+  public void awaitQuiescing() {
+    awaitNextIteration(proxy.controlExecutor(), MAX_DRAIN_SPREAD);
+    awaitPendingTasks();
+  }
+
+  /**
+   * Waits until the proxy has handled the connections and bytes that have arrived, and has run the
+   * tasks that are due. Returns early if it shuts down.
+   */
+  public void awaitPendingTasks() {
+    // Accepting, registering and reading a connection can each take place on another thread.
+    for (int round = 0; round < 3; round++) {
+      awaitNextIteration(proxy.controlExecutor(), Duration.ZERO);
+      proxy.workerGroup().forEach(eventLoop -> awaitNextIteration(eventLoop, Duration.ZERO));
+    }
+  }
+
+  /** An event loop polls its sockets before it runs a timer that one of its tasks has scheduled. */
+  private void awaitNextIteration(EventExecutor executor, Duration delay) {
+    var reached = new CompletableFuture<Boolean>();
+    try {
+      executor.execute(
+          () ->
+              executor.schedule(
+                  () -> reached.complete(true), delay.toNanos(), TimeUnit.NANOSECONDS));
+    } catch (RejectedExecutionException _) {
+      return; // The proxy has shut down.
+    }
+    ProxyOperations.awaitResult(
+        CompletableFuture.anyOf(reached, proxy.terminationFuture().toCompletableFuture()));
   }
 
   public void awaitNoConnections() {
-    awaitNoConnections(await());
-  }
-
-  private void awaitNoConnections(ConditionFactory polling) {
-    polling
-        .atMost(TIMEOUT)
+    awaitPendingTasks();
+    await()
+        .pollDelay(Duration.ZERO)
         .untilAsserted(
             () ->
                 assertThat(
@@ -378,6 +446,7 @@ public final class ProxyFixture implements AutoCloseable {
                             .map(status -> status.connections() + "/" + status.requestsInFlight()))
                     .as("connections/requests in flight")
                     .allMatch("0/0"::equals));
+    awaitPendingTasks();
   }
 
   public ShutdownResult stop() {
@@ -400,7 +469,7 @@ public final class ProxyFixture implements AutoCloseable {
   public void close() {
     try {
       if (!proxy.isStopping()) {
-        awaitNoConnections(await().pollInterval(Duration.ofMillis(10)));
+        awaitNoConnections();
       }
     } finally {
       stop();

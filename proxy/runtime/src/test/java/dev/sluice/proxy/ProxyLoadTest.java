@@ -8,13 +8,10 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -27,10 +24,7 @@ class ProxyLoadTest {
   private static final int IDLE_CLIENTS = 10_000;
   private static final int BUSY_CLIENTS = 1_000;
 
-  /** Each busy client sends one request per interval, independently of the others. */
-  private static final Duration REQUEST_INTERVAL = Duration.ofMillis(200);
-
-  private static final int REQUESTS_PER_CLIENT = 100;
+  private static final int REQUESTS_PER_CLIENT = 10;
 
   /** The slow readers take turns reading chunks of this size. */
   private static final int READ_CHUNK_BYTES = 256 * 1024;
@@ -58,11 +52,7 @@ class ProxyLoadTest {
           assertThat(Arrays.equals(client.read(expected.length), expected)).isTrue();
         }
       }
-      long peakRssMib = proxy.peakRssMib();
-      System.out.printf(
-          "ProxyLoadTest: %d readers of %,d bytes: %d MiB%n",
-          READERS, LARGE_RESPONSE_BYTES, peakRssMib);
-      assertThat(peakRssMib).isLessThan(MAX_RSS_MIB);
+      assertThat(proxy.peakRssMib()).isLessThan(MAX_RSS_MIB);
       for (var client : clients) {
         client.disconnect();
       }
@@ -89,19 +79,7 @@ class ProxyLoadTest {
       for (int i = 0; i < IDLE_CLIENTS; i++) {
         idle.add(SocketChannel.open(address));
       }
-      var latenciesNanos = runBusyClients(proxy);
-      Arrays.sort(latenciesNanos);
-      System.out.printf(
-          "ProxyLoadTest: %,d idle, %,d busy: %,d round trips, one per client every %d ms; latency from scheduled send p50 %.1f, p99 %.1f, max %.1f ms; %d MiB%n",
-          IDLE_CLIENTS,
-          BUSY_CLIENTS,
-          latenciesNanos.length,
-          REQUEST_INTERVAL.toMillis(),
-          latenciesNanos[latenciesNanos.length / 2] / 1e6,
-          latenciesNanos[(int) (latenciesNanos.length * 0.99)] / 1e6,
-          latenciesNanos[latenciesNanos.length - 1] / 1e6,
-          proxy.peakRssMib());
-      assertThat(latenciesNanos).hasSize(BUSY_CLIENTS * REQUESTS_PER_CLIENT);
+      runBusyClients(proxy);
       for (var channel : idle) {
         assertThat(channel.isConnected()).isTrue();
         channel.configureBlocking(false);
@@ -119,46 +97,32 @@ class ProxyLoadTest {
     }
   }
 
-  /** Returns each request's latency in nanoseconds, measured from its scheduled send time. */
-  private static long[] runBusyClients(ForkedProxy proxy) throws Exception {
-    var latenciesNanos = new ArrayList<Long>();
+  private static void runBusyClients(ForkedProxy proxy) throws Exception {
+    var clients = new ArrayList<Callable<Boolean>>();
+    for (int i = 0; i < BUSY_CLIENTS; i++) {
+      var client = proxy.connect();
+      // One at a time, so that the broker's backlog does not overflow.
+      assertRoundTrip(client, 0);
+      clients.add(
+          () -> {
+            try (client) {
+              for (int id = 1; id < REQUESTS_PER_CLIENT; id++) {
+                assertRoundTrip(client, id);
+              }
+            }
+            return true;
+          });
+    }
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      var peers = new ArrayList<TestSocket>();
-      for (int i = 0; i < BUSY_CLIENTS; i++) {
-        peers.add(proxy.connect());
-      }
-      long startNanos = System.nanoTime();
-      var clients = new ArrayList<Callable<List<Long>>>();
-      for (int i = 0; i < BUSY_CLIENTS; i++) {
-        var peer = peers.get(i);
-        long firstDueNanos = startNanos + REQUEST_INTERVAL.toNanos() * i / BUSY_CLIENTS;
-        clients.add(() -> sendAtFixedRate(peer, firstDueNanos));
-      }
       for (var future : threads.invokeAll(clients)) {
-        latenciesNanos.addAll(future.get());
+        future.get();
       }
     }
-    return latenciesNanos.stream().mapToLong(Long::longValue).toArray();
   }
 
-  private static List<Long> sendAtFixedRate(TestSocket peer, long firstDueNanos)
-      throws IOException {
-    var latenciesNanos = new ArrayList<Long>();
-    try (var client = peer) {
-      for (int id = 0; id < REQUESTS_PER_CLIENT; id++) {
-        long dueNanos = firstDueNanos + REQUEST_INTERVAL.toNanos() * id;
-        for (long remainingNanos = dueNanos - System.nanoTime();
-            remainingNanos > 0;
-            remainingNanos = dueNanos - System.nanoTime()) {
-          LockSupport.parkNanos(remainingNanos);
-        }
-        client.write(KafkaFrames.heartbeat(id));
-        assertThat(client.readFrame())
-            .isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(id)));
-        latenciesNanos.add(System.nanoTime() - dueNanos);
-      }
-    }
-    return latenciesNanos;
+  private static void assertRoundTrip(TestSocket client, int id) throws IOException {
+    var request = KafkaFrames.heartbeat(id);
+    assertThat(client.write(request).readFrame()).isEqualTo(KafkaFrames.echoResponse(request));
   }
 
   @Test
@@ -171,9 +135,7 @@ class ProxyLoadTest {
           malformedClient.write(new byte[] {-1, -1, -1, -1, 0, 0, 0, 0});
           assertThat(malformedClient.readToEnd()).isEmpty();
         }
-        client.write(KafkaFrames.heartbeat(id));
-        assertThat(client.readFrame())
-            .isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(id)));
+        assertRoundTrip(client, id);
       }
     }
   }

@@ -8,7 +8,6 @@ import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.drain.DrainReport;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -36,17 +35,19 @@ public final class ProxyOperations {
   }
 
   public static VirtualClusterLifecycle awaitReloadComplete(ProxyFixture proxy) {
-    return awaitResult(
-        ReloadSteps.of(proxy.proxy())
-            .awaitState(ProxyFixture.NAME, lifecycle -> !lifecycle.state().isReloading()));
+    var reloaded =
+        awaitResult(
+            ReloadSteps.of(proxy.proxy())
+                .awaitState(ProxyFixture.NAME, lifecycle -> !lifecycle.state().isReloading()));
+    proxy.awaitPendingTasks();
+    return reloaded;
   }
 
   /** Waits for the last drain's report, which is published shortly after the drain ends. */
   public static DrainReport awaitDrainReport(ProxyFixture proxy) {
-    return Awaitility.await()
-        .atMost(Duration.ofSeconds(TIMEOUT_SECONDS))
-        .until(() -> proxy.status().lastDrain(), Optional::isPresent)
-        .orElseThrow();
+    Awaitility.await().until(() -> proxy.status().lastDrain().isPresent());
+    proxy.awaitPendingTasks();
+    return proxy.status().lastDrain().orElseThrow();
   }
 
   /** Waits until the generation's preparation has succeeded or failed. */

@@ -31,7 +31,10 @@ import org.jspecify.annotations.Nullable;
 /** Creates certificates, TLS configurations and TLS sockets from one test CA. */
 public final class ProxyTlsFixture {
 
-  /** Whether the proxy is expected to use BoringSSL. Tests tagged "tls" also run without it. */
+  /**
+   * Whether the proxy is expected to use BoringSSL. Tests tagged "tls" also run without it, unless
+   * they are tagged "boringssl".
+   */
   public static final boolean BORINGSSL = !Boolean.getBoolean("io.netty.handler.ssl.noOpenSsl");
 
   private final Path dir;

@@ -43,7 +43,7 @@ public final class ScriptedFilter implements FilterFactory {
       (_, body) -> RequestFilterResult.forward(body);
   private BiFunction<FilterContext, ApiMessage, CompletionStage<ResponseFilterResult>> onResponse =
       (_, body) -> ResponseFilterResult.forward(body);
-  private Duration timeout = FilterConfig.DEFAULT_TIMEOUT;
+  private Duration timeout = TestLimits.NEVER;
   private Callable<@Nullable Void> initialize = () -> null;
   private Runnable close = () -> {};
   private volatile @Nullable FilterFactoryContext factoryContext;

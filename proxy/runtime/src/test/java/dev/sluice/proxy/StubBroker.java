@@ -1,5 +1,6 @@
 package dev.sluice.proxy;
 
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MetadataProbeCodec;
 import io.netty.buffer.ByteBuf;
@@ -24,8 +25,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server on an ephemeral port that runs a script for each connection. Use it for byte-level
- * tests; tests of Kafka's behavior need real brokers.
+ * A server on a free port that runs a script for each connection. Use it for byte-level tests;
+ * tests of Kafka's behavior need real brokers.
  */
 public final class StubBroker implements AutoCloseable {
 
@@ -86,7 +87,7 @@ public final class StubBroker implements AutoCloseable {
 
   private static ServerSocket bind() {
     try {
-      return new ServerSocket(0, 100, InetAddress.getLoopbackAddress());
+      return new ServerSocket(FreePorts.allocate(), 100, InetAddress.getLoopbackAddress());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

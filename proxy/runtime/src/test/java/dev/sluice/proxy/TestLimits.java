@@ -1,15 +1,22 @@
 package dev.sluice.proxy;
 
+import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NetworkConfig;
 import java.time.Duration;
 import java.util.Map;
 
-/** Creates configurations with limits and timeouts that tests can reach quickly. */
+/** Creates configurations in which only the limits and timeouts that a test chooses are reached. */
 public final class TestLimits {
 
-  static final Duration NO_LOG_RATE_LIMIT = Duration.ZERO;
+  /** A timeout that does not expire during a test, even on an overloaded machine. */
+  public static final Duration NEVER = Duration.ofHours(1);
+
+  public static final NetworkConfig NETWORK = logRateLimit(NEVER);
+  public static final DrainConfig DRAIN = DrainConfig.ofTimeout(NEVER);
+
+  private static final Duration NO_LOG_RATE_LIMIT = Duration.ZERO;
 
   private TestLimits() {}
 
@@ -39,7 +46,7 @@ public final class TestLimits {
   }
 
   public static NetworkConfig logRateLimit(Duration interval) {
-    return network(Map.of(), NetworkConfig.DEFAULT_SHUTDOWN_TIMEOUT, interval);
+    return network(Map.of(), NEVER, interval);
   }
 
   public static ProxyFixture.Options limits(
@@ -50,7 +57,7 @@ public final class TestLimits {
   }
 
   public static NetworkConfig network(Map<LimitType, Duration> timeouts) {
-    return network(timeouts, NetworkConfig.DEFAULT_SHUTDOWN_TIMEOUT, NO_LOG_RATE_LIMIT);
+    return network(timeouts, NEVER, NO_LOG_RATE_LIMIT);
   }
 
   private static NetworkConfig network(
@@ -58,14 +65,11 @@ public final class TestLimits {
     return new NetworkConfig(
         NetworkConfig.DEFAULT_WORKER_THREADS,
         shutdown,
-        timeouts.getOrDefault(LimitType.IDLE_TIMEOUT, NetworkConfig.DEFAULT_IDLE_TIMEOUT),
-        timeouts.getOrDefault(
-            LimitType.AUTHENTICATION_TIMEOUT, NetworkConfig.DEFAULT_AUTHENTICATION_TIMEOUT),
-        timeouts.getOrDefault(
-            LimitType.PARTIAL_FRAME_TIMEOUT, NetworkConfig.DEFAULT_PARTIAL_FRAME_TIMEOUT),
-        timeouts.getOrDefault(LimitType.CONNECT_TIMEOUT, NetworkConfig.DEFAULT_CONNECT_TIMEOUT),
-        timeouts.getOrDefault(
-            LimitType.TLS_HANDSHAKE_TIMEOUT, NetworkConfig.DEFAULT_TLS_HANDSHAKE_TIMEOUT),
+        timeouts.getOrDefault(LimitType.IDLE_TIMEOUT, NEVER),
+        timeouts.getOrDefault(LimitType.AUTHENTICATION_TIMEOUT, NEVER),
+        timeouts.getOrDefault(LimitType.PARTIAL_FRAME_TIMEOUT, NEVER),
+        timeouts.getOrDefault(LimitType.CONNECT_TIMEOUT, NEVER),
+        timeouts.getOrDefault(LimitType.TLS_HANDSHAKE_TIMEOUT, NEVER),
         logInterval);
   }
 }

@@ -9,12 +9,12 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterLifecycle;
-import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.ReloadSteps;
 import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.listener.GatewayEndpoint;
 import dev.sluice.proxy.metrics.DisconnectCause;
@@ -77,8 +77,17 @@ class ExceptionIsolationTest {
         };
     failingAppender.start();
     var logger = (Logger) LoggerFactory.getLogger(VirtualCluster.class);
-    var second = Duration.ofSeconds(1);
-    var network = new NetworkConfig(1, second, second, second, second, second, second, second);
+    var timeout = Duration.ofMillis(300);
+    var network =
+        new NetworkConfig(
+            1,
+            TestLimits.NEVER,
+            timeout,
+            timeout,
+            TestLimits.NEVER,
+            TestLimits.NEVER,
+            TestLimits.NEVER,
+            timeout);
     try (var broker = StubBroker.echo();
         var proxy =
             ProxyFixture.serving(broker, ProxyFixture.Options.DEFAULT.withNetwork(network))) {
@@ -94,11 +103,13 @@ class ExceptionIsolationTest {
               .connections()
               .context()
               .logLimiter();
-      await().until(() -> warnings.tryAcquire(DisconnectCause.BAD_REQUEST).isEmpty());
+      while (warnings.tryAcquire(DisconnectCause.BAD_REQUEST).isPresent()) {
+        Thread.onSpinWait();
+      }
       await().untilTrue(thrown);
 
       try (var client = proxy.connect()) {
-        client.socket().setSoTimeout(20_000);
+
         assertThat(client.readToEnd()).isEmpty();
       }
       proxy.awaitDisconnect(DisconnectCause.IDLE);
@@ -139,7 +150,7 @@ class ExceptionIsolationTest {
               .add(
                   ProxyFixture.clusterConfig(
                       "two", broker.endpoint(), FreePorts.allocateRange(3))));
-      proxy.awaitState("two", VirtualClusterState.Serving.class);
+      proxy.awaitServing("two");
       ProxyOperations.awaitResult(ReloadSteps.of(proxy.proxy()).remove("two"));
       await("both listeners receive both events").until(() -> calls.get() == 4);
     }

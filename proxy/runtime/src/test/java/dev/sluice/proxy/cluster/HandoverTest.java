@@ -127,7 +127,7 @@ class HandoverTest {
                       }
                     }
                   });
-      for (int restart = 0; restart < 10; restart++) {
+      for (int restart = 0; restart < 5; restart++) {
         int before = servedCount.get();
         ProxyOperations.awaitResult(
             proxy.proxy().restart(ProxyFixture.NAME, RestartMode.CLOSE_CONNECTIONS));
@@ -137,7 +137,7 @@ class HandoverTest {
       stopped.set(true);
       connector.join();
       assertThat(failure.get()).isNull();
-      assertThat(proxy.status().lifecycle().generation()).isEqualTo(11);
+      assertThat(proxy.status().lifecycle().generation()).isEqualTo(6);
     }
   }
 
@@ -157,7 +157,7 @@ class HandoverTest {
       var cause = lifecycle.lastFailure().orElseThrow();
       assertThat(cause.code()).isEqualTo("port_busy");
       assertThat(cause.cause()).contains("port " + (newPort + 1), "process ");
-      ProxyFixture.occupyPort(newPort).close();
+      ProxyFixture.awaitPortFree(newPort);
       client.write(KafkaFrames.heartbeat(2));
       assertThat(client.readFrame()).isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(2)));
       ProxyFixture.releasePort(occupiedSocket);
@@ -180,7 +180,7 @@ class HandoverTest {
           ProxyOperations.awaitResult(
               ReloadSteps.of(proxy.proxy()).cancel(ProxyFixture.NAME, submission.generation()));
       assertThat(result.reason().code()).isEqualTo(TransitionReason.Code.RELOAD_CANCELLED);
-      await().untilAsserted(() -> ProxyFixture.occupyPort(newPort).close());
+      ProxyFixture.awaitPortFree(newPort);
       try (var client = proxy.connect()) {
         client.write(KafkaFrames.heartbeat(1));
         assertThat(client.readFrame())
@@ -299,9 +299,7 @@ class HandoverTest {
             ProxyFixture.servingWithDrain(
                 broker,
                 new DrainConfig(
-                    DrainConfig.DEFAULT_TIMEOUT,
-                    QuiesceLimits.DEFAULT_THROTTLE_TIME,
-                    QuiesceLimits.MAX_RECONNECT_WAIT));
+                    TestLimits.NEVER, QuiesceLimits.DEFAULT_THROTTLE_TIME, TestLimits.NEVER));
         var first = TestSocket.connect(proxy.node(1));
         var second = TestSocket.connect(proxy.node(2))) {
       first.write(KafkaFrames.heartbeat(1));

@@ -76,7 +76,7 @@ class InPlaceSwitchFallbackTest {
         var node1Client = connectWithSasl(proxy.node(1));
         var node2Client = connectWithSasl(proxy.node(2))) {
       node1Client.write(KafkaFrames.heartbeat(2));
-      await().until(() -> proxy.status().requestsInFlight(), inFlight -> inFlight == 1);
+      proxy.awaitRequestsInFlight(1);
       ProxyOperations.switchTo(
           proxy, InPlaceSwitchTest.configWithUpstream(proxy, newBroker), SwitchMode.IN_PLACE);
       // Long enough for the idle connection to be closed if it did not wait for the busy one.

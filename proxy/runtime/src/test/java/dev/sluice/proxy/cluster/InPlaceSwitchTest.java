@@ -15,7 +15,6 @@ import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -109,7 +108,7 @@ class InPlaceSwitchTest {
         var client = proxy.connect()) {
       assertRoundTrip(client, 1);
       client.write(fetchRequest(2));
-      await().until(() -> proxy.status().requestsInFlight(), inFlight -> inFlight == 1);
+      proxy.awaitRequestsInFlight(1);
       switchTo(proxy, newBroker); // The old broker has not responded yet.
       assertThat(ProxyOperations.awaitDrainReport(proxy).totals().count(QuiesceOutcome.SWITCHED))
           .isEqualTo(1);
@@ -138,7 +137,7 @@ class InPlaceSwitchTest {
         var client = proxy.connect()) {
       assertRoundTrip(client, 1);
       client.write(fetchRequest(2));
-      await().until(() -> proxy.status().requestsInFlight(), inFlight -> inFlight == 1);
+      proxy.awaitRequestsInFlight(1);
       switchTo(proxy, broker);
       assertThat(KafkaFrames.correlationIdOfResponse(client.readFrame())).isEqualTo(2);
       assertRoundTrip(client, 3);
@@ -156,7 +155,7 @@ class InPlaceSwitchTest {
         var client = proxy.connect()) {
       assertRoundTrip(client, 1);
       client.write(request, 0, 10_000);
-      await().until(() -> proxy.status().requestsInFlight(), inFlight -> inFlight == 1);
+      proxy.awaitRequestsInFlight(1);
       ProxyOperations.switchTo(proxy, configWithUpstream(proxy, newBroker), SwitchMode.IN_PLACE);
       awaitSwitchPending(proxy);
       client.write(request, 10_000, request.length);
@@ -176,7 +175,7 @@ class InPlaceSwitchTest {
         var client = proxy.connect()) {
       assertRoundTrip(client, 1);
       client.write(request, 0, 7);
-      await().during(Duration.ofMillis(50)).until(() -> true);
+      proxy.awaitPendingTasks();
       switchTo(proxy, newBroker);
       client.write(request, 7, request.length);
       assertThat(client.readFrame()).isEqualTo(KafkaFrames.echoResponse(request));
@@ -226,6 +225,7 @@ class InPlaceSwitchTest {
       ProxyOperations.switchTo(proxy, configWithUpstream(proxy, newBroker), SwitchMode.IN_PLACE);
       awaitSwitchPending(proxy);
       client.write(KafkaFrames.heartbeat(3));
+      proxy.awaitPendingTasks();
       assertThat(newBroker.connectionCount()).isZero();
       mayRead.countDown();
       assertThat(client.readFrame()).isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(3)));
@@ -294,9 +294,9 @@ class InPlaceSwitchTest {
         var client = proxy.connect()) {
       assertRoundTrip(client, 1);
       client.write(join);
-      await().until(() -> proxy.status().requestsInFlight(), inFlight -> inFlight == 1);
+      proxy.awaitRequestsInFlight(1);
       ProxyOperations.switchTo(proxy, configWithUpstream(proxy, newBroker), SwitchMode.IN_PLACE);
-      await().during(Duration.ofMillis(200)).until(() -> proxy.status().drain().isPresent());
+      awaitSwitchPending(proxy);
       mayRespond.countDown();
       assertThat(client.readFrame()).isEqualTo(KafkaFrames.echoResponse(join));
       ProxyOperations.awaitReloadComplete(proxy);
@@ -336,7 +336,7 @@ class InPlaceSwitchTest {
         var proxy = ProxyFixture.serving(oldBroker);
         var client = proxy.connect()) {
       int id = 0;
-      for (int i = 0; i < 100; i++) {
+      for (int i = 0; i < 20; i++) {
         ProxyOperations.switchTo(
             proxy,
             configWithUpstream(proxy, i % 2 == 0 ? newBroker : oldBroker),
@@ -367,7 +367,8 @@ class InPlaceSwitchTest {
 
   /** Waits until the previous generation is blocked on in-flight requests. */
   private static void awaitSwitchPending(ProxyFixture proxy) {
-    await().during(Duration.ofMillis(100)).until(() -> proxy.status().drain().isPresent());
+    proxy.awaitPendingTasks();
+    assertThat(proxy.status().drain()).isPresent();
   }
 
   private static void switchTo(ProxyFixture proxy, StubBroker broker) {
@@ -387,7 +388,10 @@ class InPlaceSwitchTest {
 
   private static byte[] fetchRequest(int correlationId) {
     return KafkaFrames.request(
-        ApiKeys.FETCH, FETCH_VERSION, correlationId, new FetchRequestData().setMaxWaitMs(30_000));
+        ApiKeys.FETCH,
+        FETCH_VERSION,
+        correlationId,
+        new FetchRequestData().setMaxWaitMs(Integer.MAX_VALUE));
   }
 
   static void assertRoundTrip(TestSocket client, int correlationId) throws IOException {

@@ -7,7 +7,6 @@ import dev.sluice.lifecycle.TransitionReason;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Draining;
-import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
@@ -15,8 +14,8 @@ import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.ReloadSteps;
 import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
-import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.ShutdownConfig;
 import java.time.Duration;
 import java.util.Arrays;
@@ -54,13 +53,13 @@ class VirtualClusterCommandsTest {
         var proxy = ProxyFixture.serving(broker)) {
       ProxyOperations.awaitResult(proxy.proxy().drain(ProxyFixture.NAME));
       proxy.awaitState(ProxyFixture.NAME, Stopped.class);
-      await().untilAsserted(() -> ProxyFixture.assertRefusedAt(proxy.bootstrap()));
+      ProxyFixture.awaitRefusedAt(proxy.bootstrap());
       assertThat(
               ProxyOperations.awaitResult(
                   proxy.proxy().restart(ProxyFixture.NAME, RestartMode.CLOSE_CONNECTIONS)))
           .isInstanceOf(TransitionResult.Rejected.class);
       ProxyOperations.awaitResult(proxy.proxy().start(ProxyFixture.NAME));
-      proxy.awaitState(ProxyFixture.NAME, Serving.class);
+      proxy.awaitServing(ProxyFixture.NAME);
       assertThat(proxy.status().lifecycle().previous()).isPresent();
       try (var client = proxy.connect()) {
         client.write(KafkaFrames.heartbeat(1));
@@ -84,7 +83,7 @@ class VirtualClusterCommandsTest {
                       .noneMatch(meter -> "two".equals(meter.getId().getTag("virtual_cluster"))));
       assertThat(ProxyOperations.awaitResult(ReloadSteps.of(proxy.proxy()).add(config)))
           .isInstanceOf(TransitionResult.Updated.class);
-      proxy.awaitState("two", Serving.class);
+      proxy.awaitServing("two");
       var previous = proxy.proxy().virtualCluster("two").orElseThrow().lifecycle().previous();
       assertThat(previous.orElseThrow().reason().code()).isEqualTo(TransitionReason.Code.QUIESCED);
       try (var client = TestSocket.connect(config.gateways().getFirst().bootstrapAddress())) {
@@ -102,7 +101,7 @@ class VirtualClusterCommandsTest {
       var newCluster =
           ProxyFixture.clusterConfig("two", broker.endpoint(), FreePorts.allocateRange(3));
       ProxyOperations.awaitResult(ReloadSteps.of(proxy.proxy()).add(newCluster));
-      proxy.awaitState("two", Serving.class);
+      proxy.awaitServing("two");
       assertThat(ProxyOperations.awaitResult(ReloadSteps.of(proxy.proxy()).add(newCluster)))
           .isInstanceOf(TransitionResult.Rejected.class);
       assertThat(proxy.proxy().virtualClusters())
@@ -127,7 +126,7 @@ class VirtualClusterCommandsTest {
       client.write(KafkaFrames.heartbeat(1));
       await().until(broker::connectionCount, count -> count == 1);
       var _ = proxy.proxy().stop("now");
-      await().untilAsserted(() -> ProxyFixture.assertRefusedAt(proxy.bootstrap()));
+      ProxyFixture.awaitRefusedAt(proxy.bootstrap());
       proxy.awaitState(ProxyFixture.NAME, Draining.class);
       mayRespond.countDown();
       assertThat(client.readToEnd()).isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)));
@@ -146,9 +145,9 @@ class VirtualClusterCommandsTest {
             .toList();
     var proxy =
         ProxyFixture.start(
-            NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.copyOf(clusters));
+            TestLimits.NETWORK, VirtualClusterFailurePolicy.DEFAULT, List.copyOf(clusters));
     for (var name : names) {
-      proxy.awaitState(name, Serving.class);
+      proxy.awaitServing(name);
     }
     return proxy;
   }

@@ -1,6 +1,7 @@
 package dev.sluice.proxy.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.lifecycle.RetryDecision;
@@ -10,16 +11,15 @@ import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Escalation;
 import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.Initializing;
-import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.LimitsConfig;
-import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.io.IOException;
 import java.net.ServerSocket;
@@ -49,7 +49,7 @@ class VirtualClusterStartupTest {
                 SERVE_REMAINING,
                 ProxyFixture.clusterConfig("bad", broker.endpoint(), badPort),
                 ProxyFixture.clusterConfig("good", broker.endpoint(), goodPort))) {
-      proxy.awaitState("good", Serving.class);
+      proxy.awaitServing("good");
       proxy.awaitState("bad", Failed.class);
       var failure = failure(proxy, "bad");
       assertThat(failure.code()).isEqualTo("port_busy");
@@ -57,8 +57,8 @@ class VirtualClusterStartupTest {
           .contains("port " + (badPort + 2), "node 2 of gateway local", "process ")
           .contains(Long.toString(ProcessHandle.current().pid()));
       // The failed cluster has released its other ports.
-      ProxyFixture.occupyPort(badPort).close();
-      ProxyFixture.occupyPort(badPort + 1).close();
+      ProxyFixture.awaitPortFree(badPort);
+      ProxyFixture.awaitPortFree(badPort + 1);
       try (var client = TestSocket.connect(new Endpoint("127.0.0.1", goodPort))) {
         client.write(KafkaFrames.heartbeat(1));
         assertThat(client.readFrame())
@@ -66,7 +66,7 @@ class VirtualClusterStartupTest {
       }
       ProxyFixture.releasePort(occupiedSocket);
       assertThat(proxy.proxy().retry("bad")).isPresent();
-      proxy.awaitState("bad", Serving.class);
+      proxy.awaitServing("bad");
       try (var client = TestSocket.connect(new Endpoint("127.0.0.1", badPort))) {
         client.write(KafkaFrames.heartbeat(2));
         assertThat(client.readFrame())
@@ -81,9 +81,9 @@ class VirtualClusterStartupTest {
     try (var _ = ProxyFixture.occupyPort(port);
         var proxy = start(SERVE_REMAINING, ProxyFixture.clusterConfig("bad", UNREACHABLE, port))) {
       proxy.awaitState("bad", Failed.class);
-      await()
-          .during(Duration.ofMillis(300))
-          .until(() -> proxy.proxy().lifecycles().getFirst().state() instanceof Failed);
+      assertThat(proxy.proxy().lifecycles().getFirst().state())
+          .isInstanceOfSatisfying(
+              Failed.class, failed -> assertThat(failed.retryDecision().nextRetry()).isEmpty());
       assertThat(proxy.proxy().isStopping()).isFalse();
     }
   }
@@ -129,14 +129,14 @@ class VirtualClusterStartupTest {
         var broker = StubBroker.echo();
         var proxy =
             ProxyFixture.start(
-                NetworkConfig.DEFAULT,
+                TestLimits.NETWORK,
                 policy,
                 List.of(ProxyFixture.clusterConfig("one", broker.endpoint(), port)),
                 recorder)) {
       await().until(recorder.escalations::size, size -> size >= 3);
       assertThat(recorder.escalations).containsOnly(Escalation.FAILED);
       ProxyFixture.releasePort(occupiedSocket);
-      proxy.awaitState("one", Serving.class);
+      proxy.awaitServing("one");
     }
   }
 
@@ -153,7 +153,7 @@ class VirtualClusterStartupTest {
     try (var _ = ProxyFixture.occupyPort(port);
         var proxy =
             ProxyFixture.start(
-                NetworkConfig.DEFAULT,
+                TestLimits.NETWORK,
                 policy,
                 List.of(ProxyFixture.clusterConfig("one", UNREACHABLE, port)),
                 recorder)) {
@@ -187,7 +187,7 @@ class VirtualClusterStartupTest {
     try (var broker = StubBroker.echo();
         var proxy =
             ProxyFixture.start(
-                NetworkConfig.DEFAULT,
+                TestLimits.NETWORK,
                 SERVE_REMAINING,
                 List.of(
                     ProxyFixture.clusterConfig(
@@ -195,7 +195,7 @@ class VirtualClusterStartupTest {
                 (_, _, _) -> {
                   throw new IllegalStateException("injected failure");
                 })) {
-      proxy.awaitState("one", Serving.class);
+      proxy.awaitServing("one");
     }
   }
 
@@ -249,7 +249,7 @@ class VirtualClusterStartupTest {
         start(
             VirtualClusterFailurePolicy.DEFAULT,
             ProxyFixture.clusterConfig("one", UNREACHABLE, FreePorts.allocateRange(3)))) {
-      proxy.awaitState("one", Serving.class);
+      proxy.awaitServing("one");
     }
   }
 
@@ -276,9 +276,15 @@ class VirtualClusterStartupTest {
               Failed.class,
               failed ->
                   assertThat(failed.retryDecision()).isInstanceOf(RetryDecision.RetryAt.class));
+      // Once its ports are bound, only the failed cluster keeps it from serving.
       await()
-          .during(Duration.ofMillis(200))
-          .until(() -> proxy.proxy().lifecycles().getFirst().state() instanceof Initializing);
+          .untilAsserted(
+              () ->
+                  assertThatCode(
+                          () -> TestSocket.connect(new Endpoint("127.0.0.1", waitingPort)).close())
+                      .doesNotThrowAnyException());
+      proxy.awaitPendingTasks();
+      assertThat(proxy.proxy().lifecycles().getFirst().state()).isInstanceOf(Initializing.class);
       assertThat(proxy.stop().byFailurePolicy()).isFalse();
       assertThat(proxy.proxy().lifecycles())
           .allMatch(lifecycle -> lifecycle.state() instanceof Stopped);
@@ -288,7 +294,7 @@ class VirtualClusterStartupTest {
 
   private static ProxyFixture start(
       VirtualClusterFailurePolicy policy, VirtualClusterConfig... clusters) {
-    return ProxyFixture.start(NetworkConfig.DEFAULT, policy, List.of(clusters));
+    return ProxyFixture.start(TestLimits.NETWORK, policy, List.of(clusters));
   }
 
   private static dev.sluice.lifecycle.InitializationFailure failure(

@@ -8,9 +8,9 @@ import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.StubBroker;
-import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -27,6 +27,7 @@ import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBrok
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -242,6 +243,7 @@ class AddressRewritingTest {
   }
 
   @Test
+  @Tag("integration")
   void shouldRediscoverMovedBroker() throws Exception {
     var lookups = new AtomicInteger();
     var closedPort = FreePorts.allocate();
@@ -255,12 +257,10 @@ class AddressRewritingTest {
                       KafkaFrames.response(
                           ApiKeys.METADATA, MetadataProbeCodec.VERSION, 0, metadata(2, port)));
                 });
-        var proxy =
-            ProxyFixture.serving(List.of(first.endpoint()), TestLimits.connectTimeout(500))) {
-      await().until(lookups::get, times -> times == 1);
+        var proxy = ProxyFixture.serving(first)) {
+
       await()
-          .atMost(java.time.Duration.ofSeconds(60))
-          .pollInterval(java.time.Duration.ofMillis(500))
+          .pollInterval(Duration.ofMillis(200))
           .until(
               () -> {
                 try (var client = TestSocket.connect(proxy.node(2))) {

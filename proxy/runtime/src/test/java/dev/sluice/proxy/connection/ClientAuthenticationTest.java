@@ -9,7 +9,6 @@ import dev.sluice.filter.ClientIdentity;
 import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.ResponseFilterResult;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
-import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.ConfigOverrides;
@@ -22,7 +21,6 @@ import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
-import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -183,10 +181,10 @@ class ClientAuthenticationTest {
     var unfinished = ByteBuffer.wrap(API_VERSIONS.clone()).putInt(100_000).array();
     try (var proxy =
         ProxyFixture.start(
-            NetworkConfig.DEFAULT,
+            TestLimits.NETWORK,
             VirtualClusterFailurePolicy.DEFAULT,
             List.of(ScriptedFilter.addTo(ConfigOverrides.withLimits(cluster, limits), recorder)))) {
-      proxy.awaitState(ProxyFixture.NAME, VirtualClusterState.Serving.class);
+      proxy.awaitServing(ProxyFixture.NAME);
       try (var _ = proxy.connect().write(unfinished);
           var _ = proxy.connect().write(unfinished);
           var user = proxy.connect()) {
@@ -294,10 +292,11 @@ class ClientAuthenticationTest {
 
   @Test
   void shouldCloseAtDeadlineAlthoughClientKeepsSendingRequests() throws Exception {
-    var options = TestLimits.idleTimeouts(Duration.ofMinutes(1), Duration.ofSeconds(2));
+    var options = TestLimits.idleTimeouts(TestLimits.NEVER, Duration.ofMillis(500));
     try (var proxy = ProxyFixture.serving(broker, options);
-        var user = proxy.connect()) {
-      readFrames(user.write(ALICE), 2);
+        var user = logInBeforeDeadline(proxy)) {
+      proxy.awaitPendingTasks();
+      int earlierWarnings = proxy.log().connectionWarnings().size();
       try (var waiting = proxy.connect();
           var busy = proxy.connect()) {
         waiting.write(handshake("SILENT"));
@@ -306,8 +305,21 @@ class ClientAuthenticationTest {
       }
       readFrames(user.write(HEARTBEAT), 1);
       assertThat(proxy.log().connectionWarnings())
-          .hasSize(2)
+          .hasSize(earlierWarnings + 2)
           .allMatch(line -> line.contains("did not authenticate within"));
+    }
+  }
+
+  /** Retries, because the deadline can pass first on an overloaded machine. */
+  private static TestSocket logInBeforeDeadline(ProxyFixture proxy) throws IOException {
+    while (true) {
+      var client = proxy.connect();
+      try {
+        readFrames(client.write(ALICE).write(HEARTBEAT), 3);
+        return client;
+      } catch (IOException _) {
+        client.close();
+      }
     }
   }
 

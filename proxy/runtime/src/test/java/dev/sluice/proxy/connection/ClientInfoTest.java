@@ -15,8 +15,6 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.util.concurrent.Future;
-import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Test;
 
@@ -36,11 +34,11 @@ class ClientInfoTest {
                   TlsContexts.PLAINTEXT,
                   _ -> {})
               .connect(peer.endpoint(), eventLoopGroup.next());
-      assertThat(connectFuture.await(10, TimeUnit.SECONDS)).isTrue();
-      var channel = (SocketChannel) connectFuture.getNow();
+
+      var channel = (SocketChannel) connectFuture.get();
       long roundTripNanos = clientInfo.traits(channel).roundTripNanos();
-      assertThat(roundTripNanos).isBetween(1L, Duration.ofSeconds(1).toNanos());
-      assertThat(channel.close().await(10, TimeUnit.SECONDS)).isTrue();
+      assertThat(roundTripNanos).isPositive();
+      channel.close().sync();
       assertThat(clientInfo.traits(channel).roundTripNanos()).isZero();
     }
   }

@@ -10,8 +10,6 @@ import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
-import dev.sluice.proxy.config.LimitType;
-import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.net.GracefulChannelCloser;
 import java.io.ByteArrayOutputStream;
@@ -24,7 +22,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -33,8 +31,6 @@ class ConnectionCloseTest {
 
   private static final Duration LONGER_THAN_LINGER =
       Duration.ofSeconds(GracefulChannelCloser.LINGER_SECONDS + 1);
-
-  private static final Duration BROKER_DELAY = Duration.ofMillis(1200);
 
   private static final int ACKS_ZERO_REQUEST_COUNT = 300;
 
@@ -47,7 +43,7 @@ class ConnectionCloseTest {
       try (var client = proxy.connect()) {
         client.write(sent);
       }
-      assertThat(received.get(10, TimeUnit.SECONDS)).isEqualTo(sent);
+      assertThat(received.get()).isEqualTo(sent);
       proxy.awaitDisconnect(DisconnectCause.CLIENT_CLOSED);
     }
   }
@@ -69,18 +65,15 @@ class ConnectionCloseTest {
   void shouldForwardRequestsWhenClientClosesBeforeBrokerConnects() throws Exception {
     var sent = acksZeroRequests();
     var received = new CompletableFuture<byte[]>();
-    try (var blackhole = new BlackholeServer();
-        var broker = new StubBroker(client -> received.complete(client.readToEnd())).holdProbes();
-        var proxy =
-            ProxyFixture.serving(
-                List.of(blackhole.endpoint(), broker.endpoint()), TestLimits.connectTimeout(400))) {
+    try (var broker = new StubBroker(client -> received.complete(client.readToEnd()));
+        var proxy = ProxyFixture.connectingTo(broker, ProxyFixture.Options.DEFAULT)) {
       try (var client = proxy.connect()) {
         client.write(sent, 0, 5);
         client.write(sent, 5, sent.length);
       }
-      await().until(() -> proxy.limitReachedCount(LimitType.CONNECT_TIMEOUT) > 0);
+      proxy.awaitPendingTasks();
       broker.releaseProbes();
-      assertThat(received.get(10, TimeUnit.SECONDS)).isEqualTo(sent);
+      assertThat(received.get()).isEqualTo(sent);
     }
   }
 
@@ -100,9 +93,10 @@ class ConnectionCloseTest {
       var writer = Thread.ofVirtual().start(() -> writeAndClose(client, sent));
       await().until(() -> proxy.status().requestsInFlight(), inFlight -> inFlight > 0);
       var shutdown = proxy.proxy().stop("now").toCompletableFuture();
-      await().during(Duration.ofMillis(300)).until(() -> !shutdown.isDone());
+      proxy.awaitQuiescing();
+      assertThat(shutdown).isNotDone();
       mayRead.countDown();
-      assertThat(received.get(10, TimeUnit.SECONDS)).isEqualTo(sent);
+      assertThat(received.get()).isEqualTo(sent);
       writer.join();
       proxy.awaitShutdown();
     }
@@ -159,15 +153,11 @@ class ConnectionCloseTest {
       bytes.writeBytes(KafkaFrames.heartbeat(i));
       expected.writeBytes(KafkaFrames.echoResponse(KafkaFrames.heartbeat(i)));
     }
-    try (var blackhole = new BlackholeServer();
-        var broker = StubBroker.echo().holdProbes();
-        var proxy =
-            ProxyFixture.serving(
-                List.of(blackhole.endpoint(), broker.endpoint()),
-                TestLimits.connectTimeout(300).withLimits(new LimitsConfig(1 << 20, 10, 3)));
+    try (var broker = StubBroker.echo();
+        var proxy = ProxyFixture.connectingTo(broker, TestLimits.limits(1 << 20, 10, 3));
         var client = proxy.connect()) {
       client.write(bytes.toByteArray()).halfClose();
-      await().until(() -> proxy.limitReachedCount(LimitType.CONNECT_TIMEOUT) > 0);
+      proxy.awaitPendingTasks();
       broker.releaseProbes();
       assertThat(client.readToEnd()).isEqualTo(expected.toByteArray());
     }
@@ -275,7 +265,7 @@ class ConnectionCloseTest {
         var proxy = ProxyFixture.serving(broker)) {
       var client = proxy.connect();
       client.write(largeAcksZeroRequest(), 0, 300);
-      await().until(() -> proxy.status().requestsInFlight(), inFlight -> inFlight == 1);
+      proxy.awaitRequestsInFlight(1);
       client.reset();
       proxy.awaitNoConnections();
     }
@@ -287,7 +277,7 @@ class ConnectionCloseTest {
         var proxy = ProxyFixture.serving(broker)) {
       var client = proxy.connect();
       client.write(KafkaFrames.concat(KafkaFrames.heartbeat(1), KafkaFrames.futureApiVersions(2)));
-      await().until(() -> proxy.status().requestsInFlight(), inFlight -> inFlight == 2);
+      proxy.awaitRequestsInFlight(2);
       client.reset();
       proxy.awaitNoConnections();
     }
@@ -351,14 +341,21 @@ class ConnectionCloseTest {
 
   @Test
   void shouldNotSpinOnHalfClosedConnection() throws Exception {
-    try (var broker = new StubBroker(_ -> await().pollDelay(BROKER_DELAY).until(() -> true));
+    var mayClose = new CountDownLatch(1);
+    try (var broker = new StubBroker(_ -> mayClose.await());
         var proxy = ProxyFixture.serving(broker);
         var client = proxy.connect()) {
       client.write(KafkaFrames.heartbeat(1)).halfClose();
       await().until(broker::connectionCount, count -> count == 1);
-      long before = workerCpuNanos();
+      proxy.awaitPendingTasks();
+
+      var previous = new AtomicLong();
+      await("event loops that use no CPU time")
+          .pollInterval(Duration.ofMillis(200))
+          .until(ConnectionCloseTest::workerCpuNanos, nanos -> nanos == previous.getAndSet(nanos));
+
+      mayClose.countDown();
       assertThat(client.readToEnd()).isEmpty();
-      assertThat(Duration.ofNanos(workerCpuNanos() - before)).isLessThan(Duration.ofMillis(300));
     }
   }
 

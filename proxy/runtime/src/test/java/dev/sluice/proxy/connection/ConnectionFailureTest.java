@@ -10,7 +10,6 @@ import ch.qos.logback.core.AppenderBase;
 import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
-import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
@@ -18,14 +17,13 @@ import dev.sluice.proxy.ProxyFixture.Options;
 import dev.sluice.proxy.ProxyTlsFixture;
 import dev.sluice.proxy.ScriptedFilter;
 import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
-import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.AbstractList;
 import java.util.List;
 import java.util.Optional;
@@ -44,7 +42,6 @@ import org.slf4j.LoggerFactory;
  */
 class ConnectionFailureTest {
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int ALWAYS = Integer.MAX_VALUE;
   private static final Options ONE_IN_FLIGHT =
       Options.DEFAULT.withLimits(
@@ -88,14 +85,13 @@ class ConnectionFailureTest {
       proxy.expectInternalError("injected failure");
       client.write(KafkaFrames.concat(KafkaFrames.heartbeat(1), KafkaFrames.futureApiVersions(2)));
       await()
-          .atMost(TIMEOUT)
           .until(
               () -> proxy.limitReachedCount(LimitType.MAX_IN_FLIGHT_REQUESTS), count -> count == 1);
       new FailingAllocator(1, failure).install(proxy);
       mayRespond.countDown();
       awaitClose(client);
       proxy.awaitDisconnect(expected);
-      await().atMost(TIMEOUT).until(() -> proxy.status().connections(), count -> count == 0);
+      await().until(() -> proxy.status().connections(), count -> count == 0);
     }
   }
 
@@ -169,8 +165,8 @@ class ConnectionFailureTest {
       var cluster = withGateways(plain, List.of(gateway));
       try (var proxy =
           ProxyFixture.start(
-              NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster))) {
-        proxy.awaitState(ProxyFixture.NAME, Serving.class);
+              TestLimits.NETWORK, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster))) {
+        proxy.awaitServing(ProxyFixture.NAME);
         try (var client = new TestSocket(tls.connect(proxy.bootstrap()))) {
           client.write(KafkaFrames.heartbeat(1));
           requestReceived.await();

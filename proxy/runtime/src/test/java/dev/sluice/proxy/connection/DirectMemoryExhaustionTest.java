@@ -9,7 +9,6 @@ import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestSocket;
 import java.io.IOException;
 import java.net.Socket;
-import java.time.Duration;
 import java.util.ArrayList;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,7 +27,6 @@ class DirectMemoryExhaustionTest {
   private static final String OVERSIZED_BUDGET_OPTION = "-DmaxMemory=" + (1 << 30);
 
   private static final int SMALL_BUFFER = 64 * 1024;
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @Test
   void shouldCloseConnectionsAndRecoverWhenOutOfDirectMemory() throws Exception {
@@ -50,10 +48,7 @@ class DirectMemoryExhaustionTest {
         reader.disconnect();
       }
       // Retries, because the proxy may not have released the memory yet.
-      await()
-          .atMost(TIMEOUT)
-          .ignoreExceptions()
-          .untilAsserted(() -> assertNewClientIsServed(proxy));
+      await().ignoreExceptions().untilAsserted(() -> assertNewClientIsServed(proxy));
     } finally {
       for (var reader : readers) {
         reader.close();

@@ -1,15 +1,11 @@
 package dev.sluice.proxy.connection;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
-import dev.sluice.proxy.BlackholeServer;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.StubBroker;
-import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
-import dev.sluice.proxy.config.LimitType;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -268,16 +264,15 @@ class FrameForwardingTest {
     for (int i = 0; i < 2000; i++) {
       requests.add(KafkaFrames.heartbeat(i, 200));
     }
-    try (var blackhole = new BlackholeServer();
-        var broker = StubBroker.echo().holdProbes();
-        var proxy =
-            ProxyFixture.serving(
-                List.of(blackhole.endpoint(), broker.endpoint()), TestLimits.connectTimeout(300));
+    try (var broker = StubBroker.echo();
+        var proxy = ProxyFixture.connectingTo(broker, ProxyFixture.Options.DEFAULT);
         var client = proxy.connect()) {
       var requestBytes = KafkaFrames.concat(requests.toArray(byte[][]::new));
-      var writer =
-          Thread.ofVirtual().start(() -> writeInChunks(client, requestBytes, new Random(1)));
-      await().until(() -> proxy.limitReachedCount(LimitType.CONNECT_TIMEOUT) > 0);
+      int earlyBytes = 20_000;
+      client.write(requestBytes, 0, earlyBytes);
+      var rest = Arrays.copyOfRange(requestBytes, earlyBytes, requestBytes.length);
+      var writer = Thread.ofVirtual().start(() -> writeInChunks(client, rest, new Random(1)));
+      proxy.awaitPendingTasks();
       broker.releaseProbes();
       for (var request : requests) {
         assertThat(Arrays.equals(client.readFrame(), KafkaFrames.echoResponse(request))).isTrue();

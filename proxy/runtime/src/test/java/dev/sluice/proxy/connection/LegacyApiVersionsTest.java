@@ -1,7 +1,6 @@
 package dev.sluice.proxy.connection;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
 import dev.sluice.filter.ApiSelector;
@@ -66,7 +65,7 @@ class LegacyApiVersionsTest {
         var client = proxy.connect()) {
       client.write(KafkaFrames.heartbeat(1)).readFrame();
       client.write(fetch);
-      await().until(() -> proxy.status().requestsInFlight() == 1);
+      proxy.awaitRequestsInFlight(1);
 
       ProxyOperations.awaitResult(proxy.proxy().drain(ProxyFixture.NAME));
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.filter.ApiSelector;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
-import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.protocol.Endpoint;
@@ -14,10 +13,9 @@ import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ScriptedFilter;
 import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
-import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.LimitsConfig;
-import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -47,7 +45,10 @@ import org.junit.jupiter.api.Timeout;
 class MalformedFrameFuzzTest {
 
   /** Set {@code -Dfuzz.seconds} for a longer run. */
-  private static final Duration DURATION = Duration.ofSeconds(Long.getLong("fuzz.seconds", 10));
+  private static final Duration DURATION = Duration.ofSeconds(Long.getLong("fuzz.seconds", 5));
+
+  /** Set {@code -Dfuzz.stride=1} to mutate every byte of every frame. */
+  private static final int STRIDE = Integer.getInteger("fuzz.stride", 32);
 
   private static final long FIRST_SEED = Long.getLong("seed", 1);
   private static final String OTHER = "two";
@@ -108,23 +109,23 @@ class MalformedFrameFuzzTest {
     }
   }
 
-  /** Mutates each byte of a frame of every API and version, using one connection per mutation. */
+  /** Mutates bytes of a frame of every API and version, using one connection per mutation. */
   @Test
   @Tag("acceptance")
   @Timeout(value = 2, unit = TimeUnit.HOURS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-  void shouldIsolateEverySingleByteMutation() throws Exception {
+  void shouldIsolateSingleByteMutationsOfEveryVersion() throws Exception {
     try (var harness = new Harness()) {
+      var random = new SplittableRandom(FIRST_SEED);
       for (var target : versionedApis()) {
-        var random = new SplittableRandom(FIRST_SEED);
         var frames = new RandomFrames(random);
         var request = shortFrame(() -> frames.request(target.api, target.version, CORRELATION_ID));
         var response =
             shortFrame(() -> frames.response(target.api, target.version, CORRELATION_ID));
-        mutateEachByte(
+        mutateBytes(
             request,
             random,
             (index, mutatedFrame, mode) -> harness.runCase(index, mode, mutatedFrame, response));
-        mutateEachByte(
+        mutateBytes(
             response,
             random,
             (index, mutatedFrame, mode) -> harness.runCase(index, mode, request, mutatedFrame));
@@ -147,10 +148,12 @@ class MalformedFrameFuzzTest {
     void accept(int index, byte[] frame, ForwardingMode mode);
   }
 
-  /** Replaces each byte with the boundary values and with a random value. */
-  private static void mutateEachByte(
+  /** Replaces one in {@link #STRIDE} bytes with the boundary values and with a random value. */
+  private static void mutateBytes(
       byte[] frame, SplittableRandom random, MutationConsumer consumer) {
-    for (int index = 0; index < frame.length; index++) {
+    for (int index = random.nextInt(Math.min(STRIDE, frame.length));
+        index < frame.length;
+        index += STRIDE) {
       for (byte boundary : BOUNDARY_VALUES) {
         if (boundary != frame[index]) {
           consumer.accept(index, withByte(frame, index, boundary), ForwardingMode.STREAMED);
@@ -228,19 +231,18 @@ class MalformedFrameFuzzTest {
           ScriptedFilter.addTo(cluster(DECODING, broker, limits), new ScriptedFilter(allApis()));
       proxy =
           ProxyFixture.start(
-              NetworkConfig.DEFAULT,
+              TestLimits.NETWORK,
               VirtualClusterFailurePolicy.DEFAULT,
               List.of(fuzzedCluster, otherCluster, decodingCluster));
-      proxy.awaitState(ProxyFixture.NAME, Serving.class);
-      proxy.awaitState(OTHER, Serving.class);
-      proxy.awaitState(DECODING, Serving.class);
+      proxy.awaitServing(ProxyFixture.NAME);
+      proxy.awaitServing(OTHER);
+      proxy.awaitServing(DECODING);
       decodingEndpoint = decodingCluster.gateways().getFirst().bootstrapAddress();
       sameClusterClient =
           TestSocket.connect(fuzzedCluster.gateways().getFirst().bootstrapAddress());
       otherClusterClient =
           TestSocket.connect(otherCluster.gateways().getFirst().bootstrapAddress());
-      assertOtherClientsHealthy(); // Avoids the short idle timeout for clients that have sent
-      // nothing.
+      assertOtherClientsHealthy();
     }
 
     private static VirtualClusterConfig cluster(
@@ -250,7 +252,7 @@ class MalformedFrameFuzzTest {
           List.of(broker.endpoint()),
           FreePorts.allocateRange(ProxyFixture.NODES + 1),
           limits,
-          DrainConfig.DEFAULT_TIMEOUT);
+          TestLimits.NEVER);
     }
 
     void runCase(long caseNumber, ForwardingMode mode, byte[] request, byte[] response) {

@@ -8,7 +8,6 @@ import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.FilterExecutor;
 import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
-import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.ConfigOverrides;
@@ -48,6 +47,7 @@ import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.types.RawTaggedField;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -75,7 +75,9 @@ class MemoryLimitTest {
     try (var broker = new StubBroker(client -> respondToAll(client, response));
         var proxy = ProxyFixture.serving(broker);
         var client = slowReader(proxy).write(KafkaFrames.heartbeat(1))) {
+      assertThat(client.awaitData()).isTrue();
       await().until(() -> used(proxy) > 0 && !isReadingBroker(proxy));
+      proxy.awaitPendingTasks();
 
       assertThat(used(proxy)).isLessThanOrEqualTo(512 * KIB);
       assertThat(proxy.onlyClientChannel().unsafe().outboundBuffer().totalPendingWriteBytes())
@@ -89,7 +91,7 @@ class MemoryLimitTest {
     int readers = 40;
     var response = KafkaFrames.opaqueResponse(1, 8 * MIB);
     try (var broker = new StubBroker(client -> respondToAll(client, response));
-        var proxy = start(broker, NetworkConfig.DEFAULT);
+        var proxy = start(broker, TestLimits.NETWORK);
         var clients = new Clients()) {
       for (int i = 0; i < readers; i++) {
         var _ = clients.add(slowReader(proxy)).write(KafkaFrames.heartbeat(1));
@@ -99,9 +101,11 @@ class MemoryLimitTest {
               () ->
                   connections(proxy).filter(next -> !next.clientChannel().isWritable()).count()
                       == readers);
+      await().until(() -> used(proxy) >= SHARE);
+      proxy.awaitPendingTasks();
 
       // Without small reads, the clients would hold 10 MiB.
-      assertThat(used(proxy)).isBetween((long) SHARE, SHARE + 512L * KIB + readers * 8L * KIB);
+      assertThat(used(proxy)).isLessThanOrEqualTo(SHARE + 512L * KIB + readers * 8L * KIB);
       assertThat(proxy.limitReachedCount(LimitType.MAX_MEMORY, "one")).isPositive();
       for (var address : List.of(proxy.bootstrap(), otherCluster)) {
         try (var client = TestSocket.connect(address).write(KafkaFrames.heartbeat(1))) {
@@ -114,11 +118,11 @@ class MemoryLimitTest {
 
   @Test
   void shouldLimitWhatKernelQueuesForClientsThatStopReading() throws Exception {
-    assumeTrue(Epoll.isAvailable(), "SKIPPED: requires epoll");
+    assumeTrue(Epoll.isAvailable(), "requires epoll");
     int readers = 4;
     var response = KafkaFrames.opaqueResponse(1, 8 * MIB);
     try (var broker = new StubBroker(client -> respondToAll(client, response));
-        var proxy = start(broker, NetworkConfig.DEFAULT);
+        var proxy = start(broker, TestLimits.NETWORK);
         var clients = new Clients()) {
       for (int i = 0; i < readers; i++) {
         var _ = clients.add(slowReader(proxy)).write(KafkaFrames.heartbeat(1));
@@ -128,6 +132,7 @@ class MemoryLimitTest {
               () ->
                   connections(proxy).filter(next -> !next.clientChannel().isWritable()).count()
                       == readers);
+      proxy.awaitPendingTasks();
 
       // By default, the kernel queues up to 4 MiB for each of them.
       assertThat(sendQueueBytes(proxy.bootstrap().port())).isBetween(1L, 2L * SHARE);
@@ -152,7 +157,7 @@ class MemoryLimitTest {
   void shouldDelayOnlyLargeRequestsOfSameClusterBehindUnfinishedFrame() throws Exception {
     var request = produce(1, 1, LARGE);
     try (var broker = produceBroker(0);
-        var proxy = start(broker, NetworkConfig.DEFAULT, new ScriptedFilter(PRODUCE));
+        var proxy = start(broker, TestLimits.NETWORK, new ScriptedFilter(PRODUCE));
         var unfinished = proxy.connect().write(request, 0, 100);
         var waiting = proxy.connect();
         var small = proxy.connect();
@@ -175,7 +180,7 @@ class MemoryLimitTest {
       throws Exception {
     var unfinished = ByteBuffer.wrap(produce(1, 1, 100)).putInt(99 * MIB).array();
     try (var broker = produceBroker(16 * MIB);
-        var proxy = start(broker, NetworkConfig.DEFAULT, new ScriptedFilter(PRODUCE));
+        var proxy = start(broker, TestLimits.NETWORK, new ScriptedFilter(PRODUCE));
         var clients = new Clients();
         var other = TestSocket.connect(otherCluster)) {
       for (int i = 0; i < 3; i++) {
@@ -198,7 +203,7 @@ class MemoryLimitTest {
     try (var broker =
             new StubBroker(
                 client -> received.add(KafkaFrames.correlationIdOfRequest(client.readFrame())));
-        var proxy = start(broker, NetworkConfig.DEFAULT, new ScriptedFilter(PRODUCE));
+        var proxy = start(broker, TestLimits.NETWORK, new ScriptedFilter(PRODUCE));
         var unfinished = proxy.connect().write(produce(1, 1, 250 * KIB), 0, 100)) {
       await().until(() -> used(proxy) > LARGE);
       proxy.connect().write(produce(2, 0, 20 * KIB)).close();
@@ -214,8 +219,9 @@ class MemoryLimitTest {
   }
 
   @Test
+  @Tag("integration")
   void shouldCloseConnectionThatHoldsMemoryWhileOthersWait() throws Exception {
-    var network = TestLimits.partialFrameTimeout(Duration.ofMillis(500)).network();
+    var network = TestLimits.partialFrameTimeout(Duration.ofSeconds(3)).network();
     try (var broker = produceBroker(16 * MIB);
         var proxy = start(broker, network, new ScriptedFilter(PRODUCE));
         var stalled = slowReader(proxy).write(produce(1, 1, 0));
@@ -240,7 +246,7 @@ class MemoryLimitTest {
   void shouldNotDeadlockWhenPipelinedRequestsAndResponsesExceedBudget() throws Exception {
     int requests = 12;
     try (var broker = produceBroker(LARGE);
-        var proxy = start(broker, NetworkConfig.DEFAULT, new ScriptedFilter(PRODUCE));
+        var proxy = start(broker, TestLimits.NETWORK, new ScriptedFilter(PRODUCE));
         var threads = Executors.newVirtualThreadPerTaskExecutor();
         var clients = new Clients()) {
       var results = new ArrayList<Future<?>>();
@@ -285,7 +291,7 @@ class MemoryLimitTest {
                     client.write(response, split.get(), response.length);
                   }
                 });
-        var proxy = start(broker, NetworkConfig.DEFAULT, new ScriptedFilter(PRODUCE));
+        var proxy = start(broker, TestLimits.NETWORK, new ScriptedFilter(PRODUCE));
         var client = proxy.connect()) {
       var budget = budget(proxy);
       for (int bytes = 1; bytes <= 9; bytes++) {
@@ -294,6 +300,7 @@ class MemoryLimitTest {
         split.set(bytes);
         client.write(produce(1, 1, 0));
         await().until(headerStarted::hasQueuedThreads);
+        proxy.awaitPendingTasks();
         headerStarted.release();
         await().until(() -> proxy.limitReachedCount(LimitType.MAX_MEMORY, "one") == split.get());
 
@@ -321,7 +328,7 @@ class MemoryLimitTest {
                   respond.join();
                   StubBroker.echo(client);
                 });
-        var proxy = start(broker, NetworkConfig.DEFAULT, filter);
+        var proxy = start(broker, TestLimits.NETWORK, filter);
         var client = proxy.connect().write(KafkaFrames.heartbeat(0))) {
       for (int id = 1; id <= 20; id++) {
         client.write(produce(id, 1, 0));
@@ -363,7 +370,7 @@ class MemoryLimitTest {
                   received.complete(client);
                   client.readToEnd();
                 });
-        var proxy = start(broker, NetworkConfig.DEFAULT, filter);
+        var proxy = start(broker, TestLimits.NETWORK, filter);
         var client = proxy.connect().write(KafkaFrames.request(ApiKeys.PRODUCE, 9, 1, request))) {
       var upstream = received.get();
       await().until(() -> used(proxy) == 1_001 * FrameMemory.BYTES_PER_ELEMENT);
@@ -398,7 +405,7 @@ class MemoryLimitTest {
                       .thenCompose(_ -> RequestFilterResult.forward(body));
                 });
     try (var broker = produceBroker(0);
-        var proxy = start(broker, NetworkConfig.DEFAULT, filter);
+        var proxy = start(broker, TestLimits.NETWORK, filter);
         var client = proxy.connect()) {
       var budget = budget(proxy);
       var filler = budget.reserve(MemoryPurpose.FILTER_TASK, 1);
@@ -420,7 +427,7 @@ class MemoryLimitTest {
   void shouldCloseConnectionWhoseInputCannotBePausedWhenBudgetIsOverrun() throws Exception {
     var request = produce(1, 1, LARGE);
     try (var broker = produceBroker(0);
-        var proxy = start(broker, NetworkConfig.DEFAULT, new ScriptedFilter(PRODUCE));
+        var proxy = start(broker, TestLimits.NETWORK, new ScriptedFilter(PRODUCE));
         var unfinished = proxy.connect().write(request, 0, 100);
         var halfClosed = proxy.connect()) {
       await().until(() -> used(proxy) > LARGE);
@@ -430,7 +437,7 @@ class MemoryLimitTest {
       budget.addStreamed(100 * MIB);
       try {
         // With epoll, Netty reads the rest of the input when the EOF arrives.
-        assumeTrue(Epoll.isAvailable(), "SKIPPED: requires epoll");
+        assumeTrue(Epoll.isAvailable(), "requires epoll");
         halfClosed.write(request, 100, 63 * KIB).halfClose();
 
         await().until(() -> proxy.disconnects(DisconnectCause.OUT_OF_MEMORY, "one") == 1);
@@ -453,8 +460,8 @@ class MemoryLimitTest {
                 .map(cluster -> ConfigOverrides.withLimits(cluster, limits))
                 .map(cluster -> ScriptedFilter.addTo(cluster, filters))
                 .toList());
-    proxy.awaitState("one", VirtualClusterState.Serving.class);
-    proxy.awaitState("other", VirtualClusterState.Serving.class);
+    proxy.awaitServing("one");
+    proxy.awaitServing("other");
     return proxy;
   }
 

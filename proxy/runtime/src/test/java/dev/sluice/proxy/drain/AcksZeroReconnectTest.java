@@ -48,7 +48,7 @@ class AcksZeroReconnectTest {
   @ValueSource(booleans = {true, false})
   void shouldNotOvertakeRequestsOfDrainedConnection(boolean disconnectsAtOnce) throws Exception {
     try (var broker = new StubBroker(this::respond);
-        var proxy = start(broker, Duration.ofMinutes(1))) {
+        var proxy = start(broker, TestLimits.NEVER)) {
       drainProducer(proxy);
 
       try (var reconnected = proxy.connect().write(SECOND_PRODUCE)) {
@@ -82,7 +82,7 @@ class AcksZeroReconnectTest {
   void shouldForwardRequestsOfWaitingClientThatClosesDuringShutdown(boolean reset)
       throws Exception {
     try (var broker = new StubBroker(this::respond);
-        var proxy = start(broker, Duration.ofMinutes(1))) {
+        var proxy = start(broker, TestLimits.NEVER)) {
       drainProducer(proxy);
       var reconnected = proxy.connect().write(SECOND_PRODUCE);
       assertOtherClientIsServed(proxy);
@@ -102,7 +102,7 @@ class AcksZeroReconnectTest {
   @Test
   void shouldKeepWaitingAfterRestartThatKeepsConnections() throws Exception {
     try (var broker = new StubBroker(this::respond);
-        var proxy = start(broker, Duration.ofMinutes(1))) {
+        var proxy = start(broker, TestLimits.NEVER)) {
       drainProducer(proxy);
       ProxyOperations.awaitReloadComplete(proxy);
 
@@ -139,7 +139,7 @@ class AcksZeroReconnectTest {
         };
     try (var executor = Executors.newSingleThreadExecutor();
         var broker = new StubBroker(stallingBroker);
-        var proxy = start(broker, Duration.ofMinutes(1));
+        var proxy = start(broker, TestLimits.NEVER);
         var producer = proxy.connect()) {
       producer.socket().setSendBufferSize(KAFKA_SOCKET_BUFFER_BYTES);
       var producing =
@@ -152,11 +152,13 @@ class AcksZeroReconnectTest {
               });
       await().until(() -> received.get() == stallAfter);
       var previous = new AtomicInteger();
-      await().until(sent::get, count -> count == previous.getAndSet(count));
+      await()
+          .pollInterval(Duration.ofMillis(100))
+          .until(sent::get, count -> count == previous.getAndSet(count));
       long backlogBytes = (long) (sent.get() - stallAfter) * request.length;
       mayProcess.countDown();
 
-      assertThat(producing).succeedsWithin(Duration.ofMinutes(1));
+      assertThat(producing).succeedsWithin(Duration.ofMinutes(2));
       await().until(() -> received.get() == total);
       assertThat(backlogBytes).isLessThan(3 << 20);
     }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.lifecycle.quiesce.QuiesceLimits;
 import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
@@ -72,7 +73,13 @@ class CloseOperationTest {
 
       ProxyOperations.awaitResult(proxy.proxy().closeConnections(NAME, _ -> true, "any ID"));
 
-      await().during(Duration.ofMillis(400)).untilAsserted(() -> assertRoundTrip(node, 2));
+      proxy.awaitQuiescing();
+      // A quiescing connection would be closed in the quiet period after a response.
+      var pause = QuiesceLimits.QUIET_PERIOD.multipliedBy(5);
+      await()
+          .pollInterval(pause)
+          .during(pause.multipliedBy(3))
+          .untilAsserted(() -> assertRoundTrip(node, 2));
       assertRespondedAndClosed(bootstrap);
       assertThat(node.readToEnd()).isEmpty();
     }
@@ -129,7 +136,7 @@ class CloseOperationTest {
       assertThat(close(proxy, id)).isEqualTo(1);
 
       // The close must have reached the event loop before the response does.
-      proxy.onlyConnection().eventLoop().submit(() -> {}).sync();
+      proxy.awaitPendingTasks();
       assertRespondedAndClosed(client);
       ProxyOperations.awaitReloadComplete(proxy);
       assertThat(ProxyOperations.awaitDrainReport(proxy).totals().outcomes())
@@ -158,7 +165,7 @@ class CloseOperationTest {
         var client = proxy.connect()) {
       var request = KafkaFrames.heartbeat(1, 100);
       var response = client.write(request).readFrame();
-      await().until(() -> proxy.status().requestsInFlight() == 0);
+      proxy.awaitRequestsInFlight(0);
       var before = connections(proxy).getFirst();
       assertThat(before.address()).isEqualTo(client.socket().getLocalSocketAddress());
       assertThat(before.requestBytes()).isEqualTo(request.length);

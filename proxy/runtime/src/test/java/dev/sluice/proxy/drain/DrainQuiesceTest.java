@@ -27,7 +27,6 @@ import java.util.concurrent.CountDownLatch;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.HeartbeatResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests throttling and local responses during a drain. */
@@ -39,7 +38,10 @@ class DrainQuiesceTest {
   void shouldCompletePendingFetchEarly() throws Exception {
     var fetch =
         KafkaFrames.request(
-            ApiKeys.FETCH, FETCH_VERSION, 2, new FetchRequestData().setMaxWaitMs(30_000));
+            ApiKeys.FETCH,
+            FETCH_VERSION,
+            2,
+            new FetchRequestData().setMaxWaitMs(Integer.MAX_VALUE));
     try (var broker =
             new StubBroker(
                 client -> {
@@ -51,7 +53,7 @@ class DrainQuiesceTest {
       client.write(KafkaFrames.heartbeat(1));
       client.readFrame();
       client.write(fetch);
-      await().until(() -> proxy.status().requestsInFlight(), inFlight -> inFlight == 1);
+      proxy.awaitRequestsInFlight(1);
       var _ = proxy.proxy().stop("now");
       assertThat(KafkaFrames.correlationIdOfResponse(client.readFrame())).isEqualTo(2);
       assertThat(client.readToEnd()).isEmpty();
@@ -63,14 +65,8 @@ class DrainQuiesceTest {
 
   /** The fetch is the only in-flight request, and reads on the connection are suspended. */
   @Test
-  @Tag("integration")
   void shouldRespondToFetchSentWhileThrottled() throws Exception {
-    int attempts = 1;
-    while (!tryFetchWhileThrottled()) {
-      assertThat(attempts++)
-          .as("attempts in which the fetch may have arrived too late")
-          .isLessThan(5);
-    }
+    await().until(DrainQuiesceTest::tryFetchWhileThrottled);
   }
 
   /** Returns false if the fetch got no response but may have arrived after the throttle time. */
@@ -83,13 +79,12 @@ class DrainQuiesceTest {
         var proxy =
             ProxyFixture.servingWithDrain(
                 broker,
-                new DrainConfig(
-                    DrainConfig.DEFAULT_TIMEOUT, QuiesceLimits.MAX_THROTTLE_TIME, Duration.ZERO));
+                new DrainConfig(TestLimits.NEVER, QuiesceLimits.MAX_THROTTLE_TIME, Duration.ZERO));
         var client = proxy.connect()) {
       client.write(KafkaFrames.heartbeat(1));
       await().until(broker::connectionCount, count -> count == 1);
       ProxyOperations.awaitResult(proxy.proxy().drain(ProxyFixture.NAME));
-      await().until(() -> proxy.status().drain().isPresent());
+      proxy.awaitQuiescing();
       long startNanos = System.nanoTime();
       mayRespond.countDown();
       client.readFrame();
@@ -120,9 +115,7 @@ class DrainQuiesceTest {
 
   @Test
   void shouldUseConfiguredThrottleTime() throws Exception {
-    var drain =
-        new DrainConfig(
-            DrainConfig.DEFAULT_TIMEOUT, QuiesceLimits.MAX_THROTTLE_TIME, Duration.ZERO);
+    var drain = new DrainConfig(TestLimits.NEVER, QuiesceLimits.MAX_THROTTLE_TIME, Duration.ZERO);
 
     var response = drainWithRequestInFlight(drain);
 
@@ -135,7 +128,7 @@ class DrainQuiesceTest {
   @Test
   void shouldNotThrottleWithSuspendReadsStrategy() throws Exception {
     var response =
-        drainWithRequestInFlight(withStrategy(DrainConfig.DEFAULT, DrainStrategy.SUSPEND_READS));
+        drainWithRequestInFlight(withStrategy(TestLimits.DRAIN, DrainStrategy.SUSPEND_READS));
 
     assertThat(response.data().throttleTimeMs()).isZero();
     assertThat(response.counters().throttledResponses()).isZero();
@@ -147,7 +140,7 @@ class DrainQuiesceTest {
     try (var broker = new StubBroker(TestSocket::readToEnd);
         var proxy =
             ProxyFixture.servingWithDrain(
-                broker, withStrategy(DrainConfig.DEFAULT, DrainStrategy.FORCE_CLOSE));
+                broker, withStrategy(TestLimits.DRAIN, DrainStrategy.FORCE_CLOSE));
         var client = proxy.connect()) {
       client.write(KafkaFrames.heartbeat(1));
       await().until(broker::connectionCount, count -> count == 1);
@@ -170,7 +163,7 @@ class DrainQuiesceTest {
       client.write(KafkaFrames.heartbeat(1));
       await().until(broker::connectionCount, count -> count == 1);
       ProxyOperations.awaitResult(proxy.proxy().drain(ProxyFixture.NAME));
-      await().until(() -> proxy.status().drain().isPresent());
+      proxy.awaitQuiescing();
       mayRespond.countDown();
       var response = KafkaFrames.responseBody(ApiKeys.HEARTBEAT, version, client.readFrame());
       assertThat(client.readToEnd()).isEmpty();
@@ -183,7 +176,7 @@ class DrainQuiesceTest {
 
   @Test
   void shouldDrainConnectionThatIsAtMaxInFlight() throws Exception {
-    var fetch = new FetchRequestData().setMaxWaitMs(30_000);
+    var fetch = new FetchRequestData().setMaxWaitMs(Integer.MAX_VALUE);
     try (var broker =
             new StubBroker(
                 peer -> peer.write(KafkaFrames.echoResponse(peer.readFrame())).readToEnd());
@@ -234,7 +227,7 @@ class DrainQuiesceTest {
               QuiesceOptions.QuiesceMode.THROTTLE_AND_CLOSE,
               Duration.ofMillis(200),
               System.nanoTime(),
-              Duration.ofSeconds(30)));
+              TestLimits.NEVER));
       // Injected, because only some transports report the client's EOF while reads are paused.
       connection
           .eventLoop()

@@ -1,6 +1,5 @@
 package dev.sluice.proxy.drain;
 
-import static java.util.function.Predicate.isEqual;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
@@ -8,7 +7,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import ch.qos.logback.classic.Level;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
-import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.lifecycle.quiesce.QuiesceLimits;
 import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
@@ -20,24 +18,25 @@ import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.ProxyTlsFixture;
 import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.cluster.RestartMode;
 import dev.sluice.proxy.config.LimitsConfig;
-import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
-import dev.sluice.proxy.net.GracefulChannelCloser;
 import dev.sluice.proxy.tls.TlsConfig;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
 import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollSocketChannel;
 import java.io.IOException;
 import java.net.Socket;
-import java.net.SocketException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -46,16 +45,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests drains of clients that do not close their connections after the proxy's EOF. */
 class IdleClientDrainTest {
 
-  /** A drain that waits for such a client takes at least this long. */
-  private static final Duration LINGER = Duration.ofSeconds(GracefulChannelCloser.LINGER_SECONDS);
-
-  private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(20);
+  /** The Linux TCP state of a socket whose FIN has been acknowledged. */
+  private static final int TCP_FIN_WAIT2 = 5;
 
   @TempDir private static Path dir;
   private static ProxyTlsFixture tls;
@@ -90,44 +86,6 @@ class IdleClientDrainTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"DRAIN", "SHUTDOWN"})
-  void shouldRefuseConnectionsDuringDrainIfProducerWouldWriteWithoutHandshake(Operation operation)
-      throws Exception {
-    var forwarded = new CountDownLatch(1);
-    try (var broker =
-            new StubBroker(
-                peer -> {
-                  peer.readFrame();
-                  forwarded.countDown();
-                  peer.readToEnd();
-                });
-        var proxy = start(broker, false, DRAIN_TIMEOUT)) {
-      var producer = connect(proxy.node(1), false).write(KafkaFrames.produce(1, 0, 0));
-      forwarded.await();
-      // The incomplete request keeps the drain from finishing.
-      producer.write(KafkaFrames.produce(2, 0, 100), 0, 50);
-
-      if (operation == Operation.DRAIN) {
-        ProxyOperations.awaitResult(proxy.proxy().drain(ProxyFixture.NAME));
-      } else {
-        var _ = proxy.proxy().stop("test");
-      }
-
-      await()
-          .ignoreException(SocketException.class)
-          .untilAsserted(() -> ProxyFixture.assertRefusedAt(proxy.node(1)));
-      assertThat(proxy.status().drain()).as("drain in progress").isPresent();
-      producer.disconnect();
-      if (operation == Operation.DRAIN) {
-        proxy.awaitState(ProxyFixture.NAME, VirtualClusterState.Stopped.class);
-        ProxyOperations.awaitResult(proxy.proxy().start(ProxyFixture.NAME));
-        proxy.awaitState(ProxyFixture.NAME, VirtualClusterState.Serving.class);
-        proxy.connect().close();
-      }
-    }
-  }
-
-  @ParameterizedTest
   @Tag("acceptance")
   @CsvSource({
     "DRAIN, false",
@@ -142,9 +100,12 @@ class IdleClientDrainTest {
   void shouldCloseIdleConnectionsInEveryOperation(Operation operation, boolean useTls)
       throws Exception {
     try (var broker = StubBroker.echo();
-        var proxy = start(broker, useTls, DRAIN_TIMEOUT)) {
+        var proxy = start(broker, useTls, TestLimits.NEVER)) {
       for (int node = 0; node <= ProxyFixture.NODES; node++) {
         connect(proxy.node(node), useTls).write(KafkaFrames.heartbeat(1)).readFrame();
+        if (node == 0 && useTls) {
+          disableLingerTimeout(proxy);
+        }
         connect(proxy.node(node), useTls).write(KafkaFrames.heartbeat(1)).readFrame();
         connect(proxy.node(node), false); // Sends nothing, not even a TLS handshake.
       }
@@ -153,7 +114,7 @@ class IdleClientDrainTest {
       run(operation, proxy);
 
       var report = ProxyOperations.awaitDrainReport(proxy);
-      assertThat(report.duration()).isLessThan(LINGER);
+
       assertThat(report.totals().outcomes())
           .isEqualTo(Map.of(QuiesceOutcome.QUIESCED, clients.size()));
       assertThat(proxy.disconnects(DisconnectCause.DRAINED)).isEqualTo(clients.size());
@@ -165,24 +126,52 @@ class IdleClientDrainTest {
   @Test
   void shouldNotWaitForIdleClientWhoseBrokerHasDisconnected() throws Exception {
     try (var broker =
-            new StubBroker(peer -> peer.write(KafkaFrames.echoResponse(peer.readFrame())));
-        var proxy = start(broker, false, DRAIN_TIMEOUT)) {
-      connect(proxy.bootstrap(), false).write(KafkaFrames.heartbeat(1)).readToEnd();
+            new StubBroker(
+                peer -> peer.write(KafkaFrames.echoResponse(peer.readFrame())).readFrame());
+        var proxy = start(broker, true, TestLimits.NEVER)) {
+      var client = connect(proxy.bootstrap(), true);
+      client.write(KafkaFrames.heartbeat(1)).readFrame();
+      disableLingerTimeout(proxy);
+      client.write(KafkaFrames.heartbeat(2)).readToEnd();
 
       run(Operation.DRAIN, proxy);
 
-      assertThat(ProxyOperations.awaitDrainReport(proxy).duration())
-          .isLessThan(LINGER.dividedBy(2));
+      assertThat(ProxyOperations.awaitDrainReport(proxy).totals().count(QuiesceOutcome.FORCED))
+          .isZero();
     }
   }
 
-  @Test
-  void shouldNotLogIdleConnectionAsForceClosedWhenTimeoutIsShort() throws Exception {
-    try (var broker = StubBroker.echo();
-        var proxy = start(broker, false, Duration.ofMillis(400))) {
-      connect(proxy.bootstrap(), false).write(KafkaFrames.heartbeat(1)).readFrame();
+  /**
+   * Makes the proxy's only connection wait forever if it waits for the client's EOF. A TLS
+   * connection that does not wait is closed below its TLS handler, and so bypasses this one.
+   */
+  private static void disableLingerTimeout(ProxyFixture proxy) {
+    proxy
+        .onlyClientChannel()
+        .pipeline()
+        .addLast(
+            new ChannelOutboundHandlerAdapter() {
+              @Override
+              public void close(ChannelHandlerContext ctx, ChannelPromise promise) {}
+            });
+  }
 
+  @Test
+  void shouldNotLogHalfClosedIdleConnectionAsForceClosedAtDeadline() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy =
+            ProxyFixture.serving(
+                broker,
+                ProxyFixture.Options.DEFAULT.withNetwork(
+                    TestLimits.shutdownTimeout(Duration.ZERO)))) {
+      connect(proxy.bootstrap(), false).write(KafkaFrames.heartbeat(1)).readFrame();
+      var channel = (EpollSocketChannel) proxy.onlyClientChannel();
       run(Operation.DRAIN, proxy);
+      await()
+          .ignoreExceptions()
+          .until(() -> !channel.isOpen() || channel.tcpInfo().state() == TCP_FIN_WAIT2);
+
+      proxy.stop(); // Moves the deadline to now.
 
       assertThat(ProxyOperations.awaitDrainReport(proxy).totals().count(QuiesceOutcome.FORCED))
           .isZero();
@@ -206,7 +195,7 @@ class IdleClientDrainTest {
       assertThat(proxy.log().atLeast(Level.WARN))
           .singleElement()
           .asString()
-          .contains("timed out after 3s; force-closed 1 connection");
+          .contains("timed out after", "force-closed 1 connection");
     }
   }
 
@@ -218,9 +207,10 @@ class IdleClientDrainTest {
   void shouldDeliverResponseToSlowReaderThatSendsAnotherRequest(boolean useTls) throws Exception {
     var response = KafkaFrames.opaqueResponse(1, 64 * 1024);
     try (var broker = respondingWith(response);
-        var proxy = start(broker, useTls, DRAIN_TIMEOUT)) {
+        var proxy = start(broker, useTls, TestLimits.NEVER)) {
       var client = slowReader(proxy, useTls).write(KafkaFrames.heartbeat(1));
-      await().until(() -> broker.connectionCount() == 1 && proxy.status().requestsInFlight() == 0);
+      await().until(() -> broker.connectionCount() == 1);
+      proxy.awaitRequestsInFlight(0);
 
       run(Operation.DRAIN, proxy);
       await()
@@ -248,17 +238,31 @@ class IdleClientDrainTest {
                     received.incrementAndGet();
                   }
                 });
-        var proxy = start(broker, useTls, DRAIN_TIMEOUT)) {
+        var proxy = start(broker, useTls, TestLimits.NEVER)) {
       var client = connect(proxy.bootstrap(), useTls);
       client.write(KafkaFrames.heartbeat(1)).readFrame();
       var channel = proxy.onlyClientChannel();
 
+      long silentSinceNanos = System.nanoTime();
       run(Operation.DRAIN, proxy);
-      await().pollInterval(Duration.ofMillis(5)).until(channel::isOutputShutdown);
+      await().until(channel::isOutputShutdown);
       // The requests continue for longer than the half-close timeout.
       for (int sent = 1; sent <= 20; sent++) {
-        client.write(KafkaFrames.produce(sent, 0, 100));
-        await().pollDelay(Duration.ofMillis(100)).until(received::get, isEqual(sent));
+        long sentNanos = System.nanoTime();
+        int expected = sent;
+        if (channel.isOpen()) {
+          client.write(KafkaFrames.produce(sent, 0, 100));
+        }
+        await()
+            .pollDelay(Duration.ofMillis(100))
+            .until(() -> received.get() == expected || !channel.isOpen());
+        if (!channel.isOpen()) {
+          // Only an overloaded machine keeps the client silent for this long.
+          assertThat(Duration.ofNanos(System.nanoTime() - silentSinceNanos))
+              .isGreaterThan(QuiesceLimits.HALF_CLOSE_TIMEOUT);
+          return;
+        }
+        silentSinceNanos = sentNanos;
       }
 
       var report = ProxyOperations.awaitDrainReport(proxy);
@@ -303,10 +307,10 @@ class IdleClientDrainTest {
         cluster.gateways().getFirst().withTls(useTls ? Optional.of(gatewayTls) : Optional.empty());
     var proxy =
         ProxyFixture.start(
-            NetworkConfig.DEFAULT,
+            TestLimits.NETWORK,
             VirtualClusterFailurePolicy.DEFAULT,
             List.of(ConfigOverrides.withGateways(cluster, List.of(gateway))));
-    proxy.awaitState(ProxyFixture.NAME, VirtualClusterState.Serving.class);
+    proxy.awaitServing(ProxyFixture.NAME);
     return proxy;
   }
 

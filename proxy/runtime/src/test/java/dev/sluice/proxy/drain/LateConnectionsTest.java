@@ -17,6 +17,7 @@ import java.util.Arrays;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -36,7 +37,7 @@ class LateConnectionsTest {
   @ValueSource(booleans = {true, false})
   void shouldServeLateConnectionAndDrainItAfterPortsClose(boolean shutdown) throws Exception {
     try (var broker = new StubBroker(this::respond);
-        var proxy = start(broker, Duration.ofMinutes(1));
+        var proxy = start(broker, TestLimits.NEVER);
         var initial = blockDrain(proxy)) {
       var _ = shutdown ? proxy.proxy().stop("now") : proxy.proxy().drain(ProxyFixture.NAME);
       proxy.awaitState(ProxyFixture.NAME, VirtualClusterState.Draining.class);
@@ -63,7 +64,7 @@ class LateConnectionsTest {
   @Test
   void shouldForwardAcksZeroRequestOfLateConnectionWithoutHandshake() throws Exception {
     try (var broker = new StubBroker(this::respond);
-        var proxy = start(broker, Duration.ofMinutes(1));
+        var proxy = start(broker, TestLimits.NEVER);
         var _ = blockDrain(proxy)) {
       var _ = proxy.proxy().stop("now");
       proxy.awaitState(ProxyFixture.NAME, VirtualClusterState.Draining.class);
@@ -76,9 +77,10 @@ class LateConnectionsTest {
   }
 
   @Test
+  @Tag("integration")
   void shouldCloseLateConnectionGracefullyWhenInitialConnectionIsStuck() throws Exception {
     try (var broker = new StubBroker(this::respond);
-        var proxy = start(broker, Duration.ofSeconds(6));
+        var proxy = start(broker, Duration.ofSeconds(14));
         var initial = blockDrain(proxy)) {
       var _ = proxy.proxy().stop("now");
       proxy.awaitState(ProxyFixture.NAME, VirtualClusterState.Draining.class);
@@ -102,17 +104,14 @@ class LateConnectionsTest {
       mayRespond.countDown();
 
       var _ = proxy.proxy().start(ProxyFixture.NAME);
-      proxy.awaitState(ProxyFixture.NAME, VirtualClusterState.Serving.class);
+      proxy.awaitServing(ProxyFixture.NAME);
       ProxyFixture.assertEchoedAt(proxy.bootstrap());
     }
   }
 
   private static ProxyFixture start(StubBroker broker, Duration drainTimeout) {
     return ProxyFixture.serving(
-        broker,
-        ProxyFixture.Options.DEFAULT
-            .withNetwork(TestLimits.shutdownTimeout(Duration.ofMinutes(1)))
-            .withDrainTimeout(drainTimeout));
+        broker, ProxyFixture.Options.DEFAULT.withDrainTimeout(drainTimeout));
   }
 
   private TestSocket blockDrain(ProxyFixture proxy) throws IOException {

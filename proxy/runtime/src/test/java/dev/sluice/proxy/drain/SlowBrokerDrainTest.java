@@ -10,6 +10,7 @@ import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.metrics.DisconnectCause;
@@ -43,7 +44,7 @@ class SlowBrokerDrainTest {
       sendBacklog(proxy, client);
       ProxyOperations.switchTo(proxy, proxy.status().config(), SwitchMode.IN_PLACE);
       await().until(() -> proxy.status().drain().isPresent());
-      awaitPendingTasks(proxy);
+      proxy.awaitPendingTasks();
 
       mayRespond.countDown();
 
@@ -71,8 +72,8 @@ class SlowBrokerDrainTest {
                   QuiesceOptions.QuiesceMode.THROTTLE_AND_CLOSE,
                   Duration.ofMillis(100),
                   System.nanoTime(),
-                  Duration.ofSeconds(10)));
-      awaitPendingTasks(proxy);
+                  TestLimits.NEVER));
+      proxy.awaitPendingTasks();
 
       mayRespond.countDown();
 
@@ -108,9 +109,5 @@ class SlowBrokerDrainTest {
             () ->
                 proxy.status().requestsInFlight() == PIPELINED_REQUESTS
                     || proxy.limitReachedCount(LimitType.MAX_IN_FLIGHT_REQUESTS) > 0);
-  }
-
-  private static void awaitPendingTasks(ProxyFixture proxy) throws InterruptedException {
-    proxy.onlyConnection().eventLoop().submit(() -> {}).sync();
   }
 }

@@ -18,12 +18,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the reporting of connections that delay a drain. */
 class SlowDrainMonitorTest {
 
   @Test
+  @Tag("integration")
   void shouldReportConnectionsThatBlockDrain() throws Exception {
     int clientCount = SlowDrainMonitor.MAX_REPORTED + 2;
     var mayRespond = new CountDownLatch(1);
@@ -35,9 +37,7 @@ class SlowDrainMonitorTest {
                   mayRespond.await();
                   client.write(KafkaFrames.echoResponse(frame));
                 });
-        var proxy =
-            ProxyFixture.serving(
-                broker, ProxyFixture.Options.DEFAULT.withDrainTimeout(Duration.ofMinutes(1)))) {
+        var proxy = ProxyFixture.serving(broker)) {
       for (int i = 0; i < clientCount; i++) {
         peers.add(proxy.connect().write(KafkaFrames.heartbeat(1)));
       }

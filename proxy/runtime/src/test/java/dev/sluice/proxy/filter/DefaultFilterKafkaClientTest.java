@@ -14,8 +14,8 @@ import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ScriptedFilter;
 import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
-import dev.sluice.proxy.config.NetworkConfig;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -41,7 +41,7 @@ class DefaultFilterKafkaClientTest {
 
   private static final short METADATA_VERSION = 12;
   private static final int METADATA_KEY = ApiKeys.METADATA.id;
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+
   private static final ApiSelector HEARTBEATS = ApiSelector.NONE.withRequests(ApiKeys.HEARTBEAT);
 
   @Test
@@ -132,11 +132,11 @@ class DefaultFilterKafkaClientTest {
   void shouldFailInitializationWhenRequestGetsNoResponse() throws Exception {
     assertThat(initializationFailure(new StubBroker(TestSocket::readToEnd), Duration.ofMillis(300)))
         .contains("failed: timed out after 300ms");
-    assertThat(initializationFailure(new StubBroker(_ -> {}), TIMEOUT))
+    assertThat(initializationFailure(new StubBroker(_ -> {}), TestLimits.NEVER))
         .contains("closed before the response arrived. Check whether the listener requires SASL");
     var unreachableBroker = new StubBroker(_ -> {});
     unreachableBroker.stopAccepting();
-    assertThat(initializationFailure(unreachableBroker, TIMEOUT))
+    assertThat(initializationFailure(unreachableBroker, TestLimits.NEVER))
         .contains("cannot connect to any broker");
   }
 
@@ -158,7 +158,7 @@ class DefaultFilterKafkaClientTest {
     try (var broker = stub;
         var proxy =
             ProxyFixture.start(
-                NetworkConfig.DEFAULT,
+                TestLimits.NETWORK,
                 new VirtualClusterFailurePolicy(
                     VirtualClusterFailurePolicy.Serve.REMAINING, Optional.empty()),
                 List.of(

@@ -20,16 +20,15 @@ import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.ReloadSteps;
 import dev.sluice.proxy.ScriptedFilter;
 import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.ConfigFingerprinter;
-import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.connection.ConnectionChannels;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -294,7 +293,10 @@ class FilterChainTest {
                 });
     var fetch =
         KafkaFrames.request(
-            ApiKeys.FETCH, FETCH_VERSION, 2, new FetchRequestData().setMaxWaitMs(30_000));
+            ApiKeys.FETCH,
+            FETCH_VERSION,
+            2,
+            new FetchRequestData().setMaxWaitMs(Integer.MAX_VALUE));
     try (var broker =
             new StubBroker(
                 client -> {
@@ -306,7 +308,7 @@ class FilterChainTest {
       client.write(KafkaFrames.heartbeat(1));
       client.readFrame();
       client.write(fetch);
-      await().until(() -> proxy.status().requestsInFlight(), inFlight -> inFlight == 1);
+      proxy.awaitRequestsInFlight(1);
       var _ = proxy.proxy().stop("now");
       var body = KafkaFrames.responseBody(ApiKeys.FETCH, FETCH_VERSION, client.readFrame());
       assertThat(new FetchResponseData(body, (short) FETCH_VERSION).errorCode())
@@ -401,7 +403,7 @@ class FilterChainTest {
     try (var broker = StubBroker.echo();
         var proxy =
             ProxyFixture.start(
-                NetworkConfig.DEFAULT,
+                TestLimits.NETWORK,
                 new VirtualClusterFailurePolicy(
                     VirtualClusterFailurePolicy.Serve.REMAINING, Optional.empty()),
                 List.of(
@@ -412,7 +414,7 @@ class FilterChainTest {
                     ScriptedFilter.addTo(
                         ProxyFixture.clusterConfig("good", broker.endpoint(), goodPort),
                         healthy)))) {
-      proxy.awaitState("good", Serving.class);
+      proxy.awaitServing("good");
       proxy.awaitState("bad", Failed.class);
       var failure =
           ((Failed) proxy.proxy().virtualCluster("bad").orElseThrow().lifecycle().state())
@@ -494,7 +496,8 @@ class FilterChainTest {
       for (int id = 0; id < responses.length; id++) {
         client.write(KafkaFrames.heartbeat(id));
       }
-      await().until(() -> proxy.status().requestsInFlight() == responses.length);
+      await().until(() -> broker.connectionCount() == 1);
+      proxy.awaitRequestsInFlight(responses.length);
       var connection = proxy.onlyConnection();
       var loop = connection.eventLoop();
       // A TLS decoder delivers further chunks like this after autoRead has been turned off.
@@ -508,9 +511,8 @@ class FilterChainTest {
           .sync();
 
       for (var response : responses) {
-        var next = suspended.poll(20, TimeUnit.SECONDS);
-        assertThat(next).as("response passed to the filter").isNotNull();
-        loop.submit(() -> Objects.requireNonNull(next).complete(true)).sync();
+        var next = suspended.take();
+        loop.submit(() -> next.complete(true)).sync();
         assertThat(client.readFrame()).isEqualTo(response);
       }
     }

@@ -10,7 +10,6 @@ import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.ResponseFilterResult;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
-import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
@@ -19,9 +18,9 @@ import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.ScriptedFilter;
 import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.cluster.FilterChainFactory;
-import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import java.io.IOException;
 import java.time.Duration;
@@ -178,7 +177,7 @@ class FilterContractTest {
     try (var broker = StubBroker.echo();
         var proxy =
             ProxyFixture.start(
-                NetworkConfig.DEFAULT,
+                TestLimits.NETWORK,
                 VirtualClusterFailurePolicy.DEFAULT,
                 List.of(
                     ScriptedFilter.addTo(
@@ -187,8 +186,8 @@ class FilterContractTest {
                     ScriptedFilter.addTo(
                         ProxyFixture.clusterConfig("beside", broker.endpoint(), firstPort + 3),
                         shared)))) {
-      proxy.awaitState(ProxyFixture.NAME, Serving.class);
-      proxy.awaitState("beside", Serving.class);
+      proxy.awaitServing(ProxyFixture.NAME);
+      proxy.awaitServing("beside");
       assertThat(shared.createCount).hasValue(2);
       ProxyOperations.switchTo(
           proxy, withFilters(proxy.status().config(), List.of()), SwitchMode.IN_PLACE);
@@ -224,7 +223,7 @@ class FilterContractTest {
       ProxyOperations.switchTo(
           proxy, withFilters(proxy.status().config(), List.of()), SwitchMode.IN_PLACE);
       await().untilAsserted(() -> assertThat(other.closeCount).hasValue(1));
-      assertThat(failing.closeCount).hasValue(1);
+      await().untilAsserted(() -> assertThat(failing.closeCount).hasValue(1));
       await()
           .until(
               () -> String.join("\n", proxy.log().atLeast(Level.WARN)),
@@ -247,7 +246,7 @@ class FilterContractTest {
     try (var broker = StubBroker.echo();
         var proxy =
             ProxyFixture.start(
-                NetworkConfig.DEFAULT,
+                TestLimits.NETWORK,
                 new VirtualClusterFailurePolicy(
                     VirtualClusterFailurePolicy.Serve.REMAINING, Optional.empty()),
                 List.of(
@@ -256,7 +255,8 @@ class FilterContractTest {
                             ProxyFixture.NAME, broker.endpoint(), FreePorts.allocateRange(3)),
                         hanging)))) {
       await()
-          .atMost(FilterChainFactory.INIT_TIMEOUT.multipliedBy(2))
+          .atMost(FilterChainFactory.INIT_TIMEOUT.multipliedBy(4))
+          .pollInterval(Duration.ofMillis(200))
           .until(() -> proxy.status().lifecycle().state(), Failed.class::isInstance);
       assertThat(((Failed) proxy.status().lifecycle().state()).failure().cause())
           .contains("f0", "to initialize within 30s");

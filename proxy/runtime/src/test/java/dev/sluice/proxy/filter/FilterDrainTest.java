@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.ResponseFilterResult;
-import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.quiesce.QuiesceLimits;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
@@ -108,7 +107,7 @@ class FilterDrainTest {
         var client = proxy.connect()) {
       sendFirstRequest(client);
       client.write(KafkaFrames.concat(fetch, partialHeader(createTopicsRequest)));
-      await().until(() -> proxy.status().requestsInFlight(), inFlight -> inFlight == 1);
+      proxy.awaitRequestsInFlight(1);
       var _ = proxy.proxy().stop("now");
       assertThat(client.readFrame())
           .isEqualTo(emptyFetchResponse(1, (int) QuiesceLimits.DEFAULT_THROTTLE_TIME.toMillis()));
@@ -137,7 +136,7 @@ class FilterDrainTest {
         var client = proxy.connect()) {
       sendFirstRequest(client);
       client.write(KafkaFrames.concat(fetchRequest(1), fetchRequest(2)));
-      await().until(() -> proxy.status().requestsInFlight(), inFlight -> inFlight == 2);
+      proxy.awaitRequestsInFlight(2);
       var _ = proxy.proxy().stop("now");
       assertThat(KafkaFrames.correlationIdOfResponse(client.readFrame())).isEqualTo(1);
       assertThat(KafkaFrames.correlationIdOfResponse(client.readFrame())).isEqualTo(2);
@@ -175,7 +174,7 @@ class FilterDrainTest {
       client.write(fetchRequest(1));
       await().until(requests::size, size -> size == 1);
       var _ = proxy.proxy().stop("now");
-      proxy.awaitState(ProxyFixture.NAME, VirtualClusterState.Draining.class);
+      proxy.awaitQuiescing();
       var decision =
           shortCircuit
               ? RequestFilterResult.shortCircuit(errorResponse())
@@ -214,7 +213,7 @@ class FilterDrainTest {
   }
 
   private static byte[] fetchRequest(int correlationId) {
-    var body = new FetchRequestData().setMaxWaitMs(30_000);
+    var body = new FetchRequestData().setMaxWaitMs(Integer.MAX_VALUE);
     return KafkaFrames.request(ApiKeys.FETCH, FETCH_VERSION, correlationId, body);
   }
 

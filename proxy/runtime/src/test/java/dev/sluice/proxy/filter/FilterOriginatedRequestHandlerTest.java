@@ -23,6 +23,7 @@ import org.apache.kafka.common.message.EndTxnResponseData;
 import org.apache.kafka.common.message.HeartbeatResponseData;
 import org.apache.kafka.common.message.LeaveGroupRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -91,16 +92,17 @@ class FilterOriginatedRequestHandlerTest {
   }
 
   @Test
+  @Tag("integration")
   void shouldNotCountBrokerWaitTowardTimeLimit() throws Exception {
     run(
         (client, broker) -> {
           client.write(KafkaFrames.heartbeat(1));
           var query = broker.readFrame();
-          client.socket().setSoTimeout(1500);
+          client.socket().setSoTimeout(3_500);
           assertThatThrownBy(client::read).isInstanceOf(SocketTimeoutException.class);
           assertThat(broker.write(result(query)).readFrame()).isEqualTo(KafkaFrames.heartbeat(1));
         },
-        onRequest.timeout(Duration.ofSeconds(1)));
+        onRequest.timeout(Duration.ofSeconds(3)));
   }
 
   @Test

@@ -21,8 +21,8 @@ import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyTlsFixture;
 import dev.sluice.proxy.ScriptedFilter;
 import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
-import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.connection.ConnectionChannels;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import io.netty.buffer.ByteBuf;
@@ -118,10 +118,10 @@ class InlineFilterTest {
       config = ConfigOverrides.withGateways(config, List.of(gateway));
       try (var proxy =
           ProxyFixture.start(
-              NetworkConfig.DEFAULT,
+              TestLimits.NETWORK,
               VirtualClusterFailurePolicy.DEFAULT,
               List.of(ScriptedFilter.addTo(config, appending(1), appending(2))))) {
-        proxy.awaitState(ProxyFixture.NAME, VirtualClusterState.Serving.class);
+        proxy.awaitServing(ProxyFixture.NAME);
         try (var client = new TestSocket(tls.connect(proxy.bootstrap()))) {
           assertProducesAndFetches(client);
           assertThat(executorCalls).hasValue(0);

@@ -28,7 +28,6 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Injects accept failures into a real server socket. */
 class AcceptControllerTest {
@@ -125,7 +124,6 @@ class AcceptControllerTest {
    * disable accepting permanently.
    */
   @Test
-  @Timeout(value = 1, unit = TimeUnit.MINUTES)
   void shouldNotLoseConcurrentEnable() throws Exception {
     var racingChannel = new RacingServerChannel();
     try {

@@ -8,7 +8,6 @@ import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestSocket;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,8 +18,6 @@ class FileDescriptorExhaustionTest {
 
   /** Enough for the JVM and a few dozen connections. */
   private static final int MAX_OPEN_FILES = 160;
-
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @Test
   void shouldPauseAcceptingAndRecoverWhenOutOfFileDescriptors() throws Exception {
@@ -38,10 +35,7 @@ class FileDescriptorExhaustionTest {
         client.disconnect();
       }
       // Retries, because the proxy may not have a descriptor for the broker connection yet.
-      await()
-          .atMost(TIMEOUT)
-          .ignoreExceptions()
-          .untilAsserted(() -> assertNewClientIsServed(proxy));
+      await().ignoreExceptions().untilAsserted(() -> assertNewClientIsServed(proxy));
       assertRoundTrip(existingClient, 4);
     } finally {
       for (var client : clients) {

@@ -8,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
-import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.localcluster.FreePorts;
@@ -18,11 +17,11 @@ import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.ProxyTlsFixture;
 import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
-import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.reload.ReloadReport;
@@ -116,6 +115,7 @@ class LoopbackBindingTest {
 
       assertThatThrownBy(() -> assertEchoedAt(remote.get())).isInstanceOf(IOException.class);
       proxy.awaitDisconnect(DisconnectCause.UNTRUSTED);
+      stalled.reset(); // Ends the drain.
     }
   }
 
@@ -211,9 +211,9 @@ class LoopbackBindingTest {
   private static ProxyFixture start(VirtualClusterConfig... clusters) {
     var proxy =
         ProxyFixture.start(
-            NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of(clusters));
+            TestLimits.NETWORK, VirtualClusterFailurePolicy.DEFAULT, List.of(clusters));
     for (var cluster : clusters) {
-      proxy.awaitState(cluster.name(), Serving.class);
+      proxy.awaitServing(cluster.name());
     }
     return proxy;
   }

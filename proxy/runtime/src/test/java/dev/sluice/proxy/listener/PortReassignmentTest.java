@@ -3,7 +3,6 @@ package dev.sluice.proxy.listener;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
-import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.reload.ClusterOutcome;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.localcluster.FreePorts;
@@ -12,12 +11,12 @@ import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.LimitsConfig;
-import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.reload.ReloadReport;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
@@ -25,7 +24,6 @@ import dev.sluice.proxy.reload.ReloadRequest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -134,7 +132,7 @@ class PortReassignmentTest {
 
   @Test
   void shouldRejectPortOwnedByAnotherCluster() throws Exception {
-    int firstPort = FreePorts.allocateRange(2 * PORTS_PER_CLUSTER);
+    int firstPort = FreePorts.allocateRange(3 * PORTS_PER_CLUSTER);
     int secondPort = firstPort + PORTS_PER_CLUSTER;
     try (var proxy =
         startProxy(
@@ -155,9 +153,9 @@ class PortReassignmentTest {
   private static ProxyFixture startProxy(VirtualClusterConfig... clusters) {
     var proxy =
         ProxyFixture.start(
-            NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of(clusters));
+            TestLimits.NETWORK, VirtualClusterFailurePolicy.DEFAULT, List.of(clusters));
     for (var cluster : clusters) {
-      proxy.awaitState(cluster.name(), Serving.class);
+      proxy.awaitServing(cluster.name());
     }
     return proxy;
   }
@@ -172,11 +170,7 @@ class PortReassignmentTest {
                 port + 1, List.of(new NodeIdRange("all", 1, ProxyFixture.NODES))),
             LOOPBACK);
     return new VirtualClusterConfig(
-        name,
-        Duration.ofSeconds(10),
-        List.of(broker.endpoint()),
-        List.of(gateway),
-        LimitsConfig.DEFAULT);
+        name, TestLimits.NEVER, List.of(broker.endpoint()), List.of(gateway), LimitsConfig.DEFAULT);
   }
 
   private static void reload(ProxyFixture proxy, VirtualClusterConfig... clusters) {

@@ -1,10 +1,8 @@
 package dev.sluice.proxy.listener;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
-import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.localcluster.FreePorts;
@@ -14,11 +12,11 @@ import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
-import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.reload.ReloadReport;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
@@ -139,7 +137,7 @@ class RetiredListenerTest {
     try (var proxy = startProxy(cluster(ONE, firstPort))) {
       reload(proxy, cluster(ONE, "another", secondPort, ProxyFixture.NODES));
       assertThat(proxy.status().retiredPorts()).isEmpty();
-      await().untilAsserted(() -> ProxyFixture.assertRefusedAt(endpoint(firstPort)));
+      ProxyFixture.awaitRefusedAt(endpoint(firstPort));
     }
   }
 
@@ -149,8 +147,7 @@ class RetiredListenerTest {
       reload(proxy, cluster(ONE, secondPort));
       reload(proxy);
       for (int port = firstPort; port < thirdPort; port++) {
-        var address = endpoint(port);
-        await().untilAsserted(() -> ProxyFixture.assertRefusedAt(address));
+        ProxyFixture.awaitRefusedAt(endpoint(port));
       }
     }
   }
@@ -162,8 +159,7 @@ class RetiredListenerTest {
       ProxyOperations.awaitResult(proxy.proxy().drain(ONE));
       proxy.awaitState(ONE, Stopped.class);
       for (int port = firstPort; port < thirdPort; port++) {
-        var address = endpoint(port);
-        await().untilAsserted(() -> ProxyFixture.assertRefusedAt(address));
+        ProxyFixture.awaitRefusedAt(endpoint(port));
       }
     }
   }
@@ -212,8 +208,8 @@ class RetiredListenerTest {
   private static ProxyFixture startProxy(VirtualClusterConfig cluster) {
     var proxy =
         ProxyFixture.start(
-            NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster));
-    proxy.awaitState(ONE, Serving.class);
+            TestLimits.NETWORK, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster));
+    proxy.awaitServing(ONE);
     return proxy;
   }
 

@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
-import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.localcluster.FreePorts;
@@ -27,7 +26,6 @@ import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
 import dev.sluice.proxy.config.IpRange;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
-import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.metrics.SniRejectReason;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
@@ -59,7 +57,7 @@ class SniPortTest {
   private static ProxyTlsFixture tls;
   private static IssuedCertificate certificate;
 
-  private final int port = FreePorts.allocateRange(1);
+  private final int port = FreePorts.allocateRange(ProxyFixture.NODES + 1);
   private final Endpoint address = new Endpoint("127.0.0.1", port);
 
   @BeforeAll
@@ -167,7 +165,7 @@ class SniPortTest {
                 TestLimits.handshakeTimeout(Duration.ofMillis(300)),
                 VirtualClusterFailurePolicy.DEFAULT,
                 List.of(cluster(ONE, broker)))) {
-      proxy.awaitState(ONE, Serving.class);
+      proxy.awaitServing(ONE);
       try (var client = TestSocket.connect(address)) {
         client.write(new byte[] {22, 3, 1, 2, 0, 1}); // The beginning of a ClientHello.
         assertThat(client.readToEnd()).isEmpty();
@@ -288,6 +286,7 @@ class SniPortTest {
       client.write(KafkaFrames.heartbeat(1));
       assertThat(client.readToEnd()).isEmpty();
       await().until(() -> proxy.log().connectionWarnings(), lines -> lines.size() == 1);
+      proxy.awaitPendingTasks();
       assertThat(proxy.log().connectionWarnings().getFirst())
           .contains("non-TLS data instead of a TLS handshake");
       assertThat(proxy.sniRejections(SniRejectReason.BAD_HANDSHAKE)).isEqualTo(1);
@@ -392,9 +391,9 @@ class SniPortTest {
   private static ProxyFixture start(VirtualClusterConfig... clusters) {
     var proxy =
         ProxyFixture.start(
-            NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of(clusters));
+            TestLimits.NETWORK, VirtualClusterFailurePolicy.DEFAULT, List.of(clusters));
     for (var cluster : clusters) {
-      proxy.awaitState(cluster.name(), Serving.class);
+      proxy.awaitServing(cluster.name());
     }
     return proxy;
   }

@@ -20,7 +20,7 @@ class ControlExecutorTest {
           () -> {
             throw new AssertionError("another");
           });
-      assertThat(executor.submit(() -> "done").get(10, TimeUnit.SECONDS)).isEqualTo("done");
+      assertThat(executor.submit(() -> "done").get()).isEqualTo("done");
     } finally {
       executor.shutdownGracefully(0, 1, TimeUnit.SECONDS).await();
     }

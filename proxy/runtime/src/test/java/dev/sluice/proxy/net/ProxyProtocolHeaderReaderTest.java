@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
-import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.ConfigOverrides;
@@ -14,11 +13,11 @@ import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
 import dev.sluice.proxy.config.IpRange;
 import dev.sluice.proxy.config.LimitsConfig;
-import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import java.io.IOException;
@@ -225,6 +224,7 @@ class ProxyProtocolHeaderReaderTest {
         assertNotServed(untrusted, VERSION_1);
         assertServed(trusted, VERSION_1);
       }
+      stalled.reset(); // Ends the drain.
     }
   }
 
@@ -252,8 +252,8 @@ class ProxyProtocolHeaderReaderTest {
   private static ProxyFixture start(VirtualClusterConfig cluster) {
     var proxy =
         ProxyFixture.start(
-            NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster));
-    proxy.awaitState(ProxyFixture.NAME, Serving.class);
+            TestLimits.NETWORK, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster));
+    proxy.awaitServing(ProxyFixture.NAME);
     return proxy;
   }
 

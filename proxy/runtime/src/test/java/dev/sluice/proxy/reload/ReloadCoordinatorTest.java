@@ -16,8 +16,8 @@ import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.cluster.RestartMode;
-import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.reload.ReloadReport.ClusterReport;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
@@ -207,11 +207,11 @@ class ReloadCoordinatorTest {
             ProxyFixture.NAME, broker.endpoint(), FreePorts.allocateRange(ProxyFixture.NODES + 1));
     var proxy =
         ProxyFixture.start(
-            NetworkConfig.DEFAULT,
+            TestLimits.NETWORK,
             VirtualClusterFailurePolicy.DEFAULT,
             List.of(cluster, otherCluster));
-    proxy.awaitState(ProxyFixture.NAME, Serving.class);
-    proxy.awaitState(OTHER, Serving.class);
+    proxy.awaitServing(ProxyFixture.NAME);
+    proxy.awaitServing(OTHER);
     return proxy;
   }
 

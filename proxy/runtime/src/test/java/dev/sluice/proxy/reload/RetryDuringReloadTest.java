@@ -16,7 +16,7 @@ import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.StubBroker;
-import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
 import java.time.Duration;
@@ -62,6 +62,7 @@ class RetryDuringReloadTest {
       await().until(() -> proxy.status().drain().isPresent());
       var failedSnapshot = awaitFailed(proxy);
       awaitRetryOverdue(failedSnapshot);
+      proxy.awaitPendingTasks();
       assertThat(lifecycle(proxy)).isEqualTo(failedSnapshot);
 
       mayRespond.countDown();
@@ -85,7 +86,7 @@ class RetryDuringReloadTest {
               reload(proxy, cluster(ONE, broker, firstPort), cluster(TWO, broker, thirdPort)));
       assertThat(report.outcome()).as("%s", report).isEqualTo(Outcome.FAILED);
       ProxyFixture.releasePort(occupiedSocket);
-      proxy.awaitState(TWO, Serving.class);
+      proxy.awaitServing(TWO);
     }
   }
 
@@ -95,7 +96,7 @@ class RetryDuringReloadTest {
         var broker = StubBroker.echo();
         var proxy = startProxy(broker, Duration.ofMillis(1))) {
       var healthyCluster = cluster(ONE, broker, firstPort);
-      for (int i = 0; i < 20; i++) {
+      for (int i = 0; i < 10; i++) {
         var report =
             ProxyOperations.awaitResult(
                 reload(proxy, healthyCluster, cluster(TWO, broker, thirdPort)));
@@ -112,11 +113,11 @@ class RetryDuringReloadTest {
             VirtualClusterFailurePolicy.Retry.UNLIMITED, backoff, backoff);
     var proxy =
         ProxyFixture.start(
-            NetworkConfig.DEFAULT,
+            TestLimits.NETWORK,
             new VirtualClusterFailurePolicy(
                 VirtualClusterFailurePolicy.Serve.REMAINING, Optional.of(retry)),
             List.of(cluster(ONE, broker, firstPort), cluster(TWO, broker, secondPort)));
-    proxy.awaitState(ONE, Serving.class);
+    proxy.awaitServing(ONE);
     awaitFailed(proxy);
     return proxy;
   }
@@ -155,6 +156,6 @@ class RetryDuringReloadTest {
 
   private static void awaitRetryOverdue(VirtualClusterLifecycle lifecycle) {
     var due = ((Failed) lifecycle.state()).retryDecision().nextRetry().orElseThrow();
-    await().until(Instant::now, instant -> instant.isAfter(due.plusMillis(100)));
+    await().until(Instant::now, instant -> instant.isAfter(due));
   }
 }

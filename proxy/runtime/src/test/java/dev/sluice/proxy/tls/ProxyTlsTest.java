@@ -5,7 +5,6 @@ import static dev.sluice.proxy.ConfigOverrides.withUpstream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
@@ -48,7 +47,6 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -70,7 +68,6 @@ import org.junit.jupiter.api.io.TempDir;
 class ProxyTlsTest {
 
   private static final int LARGE_RESPONSE_BYTES = 6 * 1024 * 1024;
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir private static Path dir;
   private static ProxyTlsFixture tls;
@@ -133,7 +130,7 @@ class ProxyTlsTest {
       client.write(KafkaFrames.concat(requests.toArray(byte[][]::new))).halfClose();
 
       client.readToEnd();
-      await().atMost(TIMEOUT).untilAtomic(received, value -> assertThat(value).isEqualTo(count));
+      await().untilAtomic(received, value -> assertThat(value).isEqualTo(count));
     }
   }
 
@@ -183,8 +180,8 @@ class ProxyTlsTest {
   }
 
   @Test
+  @Tag("boringssl")
   void shouldFreeNativeMemoryOfClosedConnectionsAndReplacedContexts() throws Exception {
-    assumeTrue(ProxyTlsFixture.BORINGSSL);
     try (var broker = StubBroker.echo();
         var proxy = startWithGatewayTls(broker, tls.serverConfig(firstCertificate))) {
       var context =
@@ -200,14 +197,13 @@ class ProxyTlsTest {
           }
         }
         proxy.awaitNoConnections();
-        await().atMost(TIMEOUT).until(() -> engine.refCnt() == 0);
+        await().until(() -> engine.refCnt() == 0);
       }
 
       reload(proxy, withGatewayTls(proxy, tls.serverConfig(secondCertificate)));
 
       // A reference from native code would keep the context from being finalized.
       await()
-          .atMost(TIMEOUT)
           .until(
               () -> {
                 System.gc();
@@ -217,10 +213,9 @@ class ProxyTlsTest {
   }
 
   private static SocketChannel awaitClientChannel(ProxyFixture proxy) {
-    return await()
-        .atMost(TIMEOUT)
-        .ignoreExceptions()
-        .until(proxy::onlyClientChannel, Objects::nonNull);
+    await().until(() -> proxy.status().connections() == 1);
+    proxy.awaitPendingTasks();
+    return proxy.onlyClientChannel();
   }
 
   private static void reload(ProxyFixture proxy, VirtualClusterConfig config) {
@@ -376,8 +371,8 @@ class ProxyTlsTest {
   }
 
   @Test
+  @Tag("boringssl")
   void shouldSuggestJdkEngineForClientWithEd25519Key() throws Exception {
-    assumeTrue(ProxyTlsFixture.BORINGSSL);
     try (var broker = StubBroker.echo();
         var proxy =
             startWithGatewayTls(
@@ -391,8 +386,8 @@ class ProxyTlsTest {
   }
 
   @Test
+  @Tag("boringssl")
   void shouldSuggestJdkEngineForBrokerWithEd25519Key() throws Exception {
-    assumeTrue(ProxyTlsFixture.BORINGSSL);
     var certificate = tls.authority().issueWithKeyType(Algorithm.ed25519, "broker", "ip:127.0.0.1");
     try (var broker = tlsBroker(tls.listen(certificate));
         var proxy = startWithUpstreamTls(broker, tls.clientConfig())) {
@@ -592,7 +587,7 @@ class ProxyTlsTest {
     var cluster =
         withGateways(plain, List.of(plain.gateways().getFirst().withTls(Optional.of(tlsConfig))));
     var proxy = ProxyFixture.start(network, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster));
-    proxy.awaitState(cluster.name(), Serving.class);
+    proxy.awaitServing(cluster.name());
     return proxy;
   }
 
@@ -609,8 +604,8 @@ class ProxyTlsTest {
   private static ProxyFixture start(VirtualClusterConfig cluster) {
     var proxy =
         ProxyFixture.start(
-            NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster));
-    proxy.awaitState(ProxyFixture.NAME, Serving.class);
+            TestLimits.NETWORK, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster));
+    proxy.awaitServing(ProxyFixture.NAME);
     return proxy;
   }
 
@@ -631,7 +626,6 @@ class ProxyTlsTest {
   /** Waits for EOF or for the reset that results from closing with unread bytes. */
   private static void awaitClose(TestSocket client) {
     await()
-        .atMost(TIMEOUT)
         .until(
             () -> {
               try {

@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
@@ -144,8 +145,16 @@ class RevocationListsTest {
   @Test
   void shouldRejectHandshakeAndEarlierSessionOnceCrlHasExpired() throws Exception {
     var session = handshake(load(root.root().toPem()), bob);
+    // Retries, because the CRL can expire before it is loaded.
     var server =
-        load(root.root().toPem(), root.derCrl(Instant.now(), Instant.now().plusSeconds(4)));
+        await()
+            .ignoreException(TlsMaterialException.class)
+            .until(
+                () ->
+                    load(
+                        root.root().toPem(),
+                        root.derCrl(Instant.now(), Instant.now().plusMillis(1_500))),
+                Objects::nonNull);
     var verifier = PeerVerifier.of(server.context());
 
     var problem =

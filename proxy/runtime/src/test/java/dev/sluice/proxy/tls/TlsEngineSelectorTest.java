@@ -1,7 +1,6 @@
 package dev.sluice.proxy.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.proxy.ProxyTlsFixture;
 import io.netty.handler.ssl.JdkSslContext;
@@ -47,8 +46,8 @@ class TlsEngineSelectorTest {
   }
 
   @Test
+  @Tag("boringssl")
   void shouldUseJdkForRestrictedCipherSuites() throws Exception {
-    assumeTrue(ProxyTlsFixture.BORINGSSL);
     var suites = new AllowDenyList(List.of(), List.of("TLS_AES_128_GCM_SHA256"));
     var restricted = new TlsConfig(config.key(), config.trust(), AllowDenyList.DEFAULT, suites);
 

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
-import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.localcluster.FreePorts;
@@ -20,13 +19,13 @@ import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.ProxyTlsFixture;
 import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.cluster.DryRunResult;
 import dev.sluice.proxy.cluster.RestartMode;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.LimitsConfig;
-import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.reload.ReloadReport;
@@ -50,15 +49,18 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import org.apache.kafka.common.message.MetadataResponseData;
@@ -77,9 +79,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests what a change of the trust settings does to open connections. */
 @Tag("tls")
 class TrustReloadTest {
-
-  /** Longer than any wait of a test, so that a drain's deadline cannot close a connection. */
-  private static final Duration DRAIN_TIMEOUT = Duration.ofMinutes(10);
 
   /** The correlation ID of a request that must not reach the broker. */
   private static final int FORBIDDEN = 666;
@@ -151,7 +150,7 @@ class TrustReloadTest {
         var revoked = connect(alice)) {
       var request = KafkaFrames.heartbeat(FORBIDDEN, 100);
       assertServed(revoked).write(request, 0, 50);
-      await().until(() -> proxy.status().requestsInFlight() == 1);
+      proxy.awaitRequestsInFlight(1);
 
       ProxyOperations.switchTo(proxy, cluster(trusting(withCrls(alice))), mode);
 
@@ -307,16 +306,29 @@ class TrustReloadTest {
     var ca =
         new CertificateBuilder().subject("CN=ca").setIsCertificateAuthority(true).buildSelfSigned();
     try (var proxy = start(cluster(trusting(ca.getRootCertificatePEM())))) {
-      var expiry = Instant.now().plusSeconds(5);
-      var carol = new CertificateBuilder().subject("CN=carol").notAfter(expiry).buildIssuedBy(ca);
+      var expiry = new AtomicReference<>(Instant.now());
+      Callable<SSLContext> firstConnection =
+          () -> {
+            var notAfter = Instant.now().plusSeconds(3);
+            expiry.set(notAfter);
+            var carol =
+                new CertificateBuilder().subject("CN=carol").notAfter(notAfter).buildIssuedBy(ca);
+            var issued =
+                tls.sslContext(
+                    new IssuedCertificate(
+                        carol.getKeyPair().getPrivate(), List.of(carol.getCertificatePath())));
+            try (var client =
+                new TestSocket(wrap(new Socket(address.host(), port), issued, protocol))) {
+              assertServed(client);
+            }
+            return issued;
+          };
+      // Retries, because the certificate can expire before it is used.
       var context =
-          tls.sslContext(
-              new IssuedCertificate(
-                  carol.getKeyPair().getPrivate(), List.of(carol.getCertificatePath())));
-      try (var client = new TestSocket(wrap(new Socket(address.host(), port), context, protocol))) {
-        assertServed(client);
-      }
-      await().until(() -> Instant.now().isAfter(expiry));
+          await()
+              .ignoreExceptionsInstanceOf(IOException.class)
+              .until(firstConnection, Objects::nonNull);
+      await().until(() -> Instant.now().isAfter(expiry.get()));
 
       try (var client = new TestSocket(wrap(new Socket(address.host(), port), context, protocol))) {
         assertClosed(client);
@@ -551,7 +563,7 @@ class TrustReloadTest {
   private VirtualClusterConfig cluster(GatewayConfig gateway) {
     return new VirtualClusterConfig(
         ProxyFixture.NAME,
-        DRAIN_TIMEOUT,
+        TestLimits.NEVER,
         List.of(broker.endpoint()),
         List.of(gateway),
         LimitsConfig.DEFAULT);
@@ -567,8 +579,8 @@ class TrustReloadTest {
   private static ProxyFixture start(VirtualClusterConfig cluster) {
     var proxy =
         ProxyFixture.start(
-            NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster));
-    proxy.awaitState(cluster.name(), Serving.class);
+            TestLimits.NETWORK, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster));
+    proxy.awaitServing(cluster.name());
     return proxy;
   }
 

@@ -14,12 +14,11 @@ import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.cluster.RestartMode;
-import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.LimitsConfig;
-import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.RedactedSource;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.reload.ReloadReport;
@@ -53,6 +52,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiVersionsResponse;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -100,10 +100,10 @@ class AuthenticatedDiscoveryTest {
     try (var proxy = startDiscovered()) {
       startBroker(5); // Wants the port of broker 1.
       var _ = proxy.proxy().restart(NAME, RestartMode.KEEP_CONNECTIONS);
-      earlier = await().atMost(TIMEOUT).until(() -> ports(proxy), ports -> ports.size() == 2);
+      earlier = await().until(() -> ports(proxy), ports -> ports.size() == 2);
     }
     try (var proxy = startDiscovered()) {
-      var later = await().atMost(TIMEOUT).until(() -> ports(proxy), ports -> ports.size() == 2);
+      var later = await().until(() -> ports(proxy), ports -> ports.size() == 2);
 
       assertThat(earlier).containsEntry("1", firstPort + 2.0).isNotEqualTo(later);
     }
@@ -136,17 +136,18 @@ class AuthenticatedDiscoveryTest {
   }
 
   @Test
+  @Tag("integration")
   void shouldReportWrongCredentialsAndKeepTrying() throws Exception {
     acceptedPassword = "other";
     try (var proxy = start(config(plain(PASSWORD)))) {
-      await().atMost(TIMEOUT).until(() -> proxy.status().discovery().error().isPresent());
+      await().until(() -> proxy.status().discovery().error().isPresent());
       assertThat(proxy.status().discovery().complete()).isFalse();
       assertThat(proxy.status().discovery().error().orElseThrow())
           .contains("authentication with " + bootstrap.endpoint() + " failed", "Wrong [hidden]");
 
       acceptedPassword = PASSWORD;
 
-      await().atMost(TIMEOUT).until(() -> proxy.status().discovery().complete());
+      proxy.awaitServing(NAME);
       assertThat(proxy.status().discovery().error()).isEmpty();
       assertThat(proxy.log().atLeast(Level.WARN))
           .anyMatch(line -> line.contains("Cannot discover the brokers"))
@@ -186,11 +187,11 @@ class AuthenticatedDiscoveryTest {
   void shouldStopTokenRefreshThreadsOfReplacedCredentials() throws Exception {
     acceptedPassword = "";
     try (var proxy = start(config(oauth("first")))) {
-      await().atMost(TIMEOUT).until(() -> proxy.status().discovery().complete());
+      proxy.awaitServing(NAME);
       assertThat(reload(proxy, config(oauth("second"))).outcome()).isEqualTo(Outcome.APPLIED);
-      await().atMost(TIMEOUT).until(() -> tokenRefreshThreads() == 1);
+      await().until(() -> tokenRefreshThreads() == 1);
     }
-    await().atMost(TIMEOUT).until(() -> tokenRefreshThreads() == 0);
+    await().until(() -> tokenRefreshThreads() == 0);
   }
 
   private static long tokenRefreshThreads() {
@@ -225,7 +226,7 @@ class AuthenticatedDiscoveryTest {
     }
     return new VirtualClusterConfig(
         NAME,
-        DrainConfig.DEFAULT,
+        TestLimits.DRAIN,
         List.of(bootstrap.endpoint()),
         List.of(gateway),
         new LimitsConfig(LimitsConfig.DEFAULT_MAX_FRAME_SIZE, maxConnections, 100),
@@ -237,12 +238,12 @@ class AuthenticatedDiscoveryTest {
 
   private static ProxyFixture start(VirtualClusterConfig config) {
     return ProxyFixture.start(
-        NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of(config));
+        TestLimits.NETWORK, VirtualClusterFailurePolicy.DEFAULT, List.of(config));
   }
 
   private ProxyFixture startDiscovered() throws IOException {
     var proxy = start(config(plain(PASSWORD)));
-    await().atMost(TIMEOUT).until(() -> proxy.status().discovery().complete());
+    proxy.awaitServing(NAME);
     return proxy;
   }
 

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
-import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
@@ -15,10 +14,10 @@ import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting.ByPort;
-import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.io.IOException;
@@ -271,8 +270,8 @@ class AutomaticPortsTest {
   private ProxyFixture start(ByPort routing) {
     var proxy =
         ProxyFixture.start(
-            NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of(config(routing)));
-    proxy.awaitState(NAME, Serving.class);
+            TestLimits.NETWORK, VirtualClusterFailurePolicy.DEFAULT, List.of(config(routing)));
+    proxy.awaitServing(NAME);
     return proxy;
   }
 

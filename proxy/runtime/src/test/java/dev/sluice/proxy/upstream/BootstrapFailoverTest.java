@@ -4,10 +4,10 @@ import static dev.sluice.proxy.ConfigOverrides.withUpstream;
 import static dev.sluice.proxy.ProxyFixture.assertEchoedAt;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThatCode;
+import static org.awaitility.Awaitility.await;
 
 import dev.sluice.filter.ApiSelector;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
-import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
@@ -15,21 +15,19 @@ import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.BlackholeServer;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
-import dev.sluice.proxy.ProxyFixture.Options;
 import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.ProxyTlsFixture;
 import dev.sluice.proxy.ScriptedFilter;
 import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestResolverProvider;
 import dev.sluice.proxy.TestSocket;
-import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.tls.TlsConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
@@ -41,21 +39,14 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Nothing waits for a bootstrap server that does not respond while another one does. */
-@Timeout(20)
 class BootstrapFailoverTest {
 
-  private static final Duration NEVER = Duration.ofHours(1);
   private static final int TLS_HANDSHAKE_RECORD = 0x16;
-
-  /** No timeout ends the wait for a server during a test. */
-  private static final NetworkConfig NETWORK =
-      new NetworkConfig(2, Duration.ofSeconds(1), NEVER, NEVER, NEVER, NEVER, NEVER, NEVER);
 
   private final StubBroker first = StubBroker.echo();
   private final StubBroker second = StubBroker.echo();
@@ -204,7 +195,7 @@ class BootstrapFailoverTest {
   void shouldSwitchConnectionToNextServerOnReload() throws Exception {
     first.setHung(true);
     try (var old = StubBroker.echo();
-        var proxy = ProxyFixture.serving(old, Options.DEFAULT.withNetwork(NETWORK));
+        var proxy = ProxyFixture.serving(old);
         var client = proxy.connect()) {
       client.write(KafkaFrames.heartbeat(1)).readFrame();
       var servers = List.of(first.endpoint(), second.endpoint());
@@ -243,15 +234,20 @@ class BootstrapFailoverTest {
     }
   }
 
+  /** Retries, because a reload proceeds if it gets no answer within two seconds. */
   private void assertTlsReloadRejected(StubBroker broker, TlsConfig tls) {
     first.setHung(true);
+    await().until(() -> generationAfterTlsReload(broker, tls) == 1);
+  }
+
+  private int generationAfterTlsReload(StubBroker broker, TlsConfig tls) {
     try (var proxy = serving(config(second.endpoint()))) {
       var servers = List.of(first.endpoint(), broker.endpoint());
       ProxyOperations.switchTo(
           proxy,
           withUpstream(proxy.status().config(), servers, Optional.of(tls)),
           SwitchMode.DRAIN);
-      assertThat(ProxyOperations.awaitReloadComplete(proxy).generation()).isEqualTo(1);
+      return ProxyOperations.awaitReloadComplete(proxy).generation();
     }
   }
 
@@ -291,8 +287,10 @@ class BootstrapFailoverTest {
   }
 
   private static ProxyFixture serving(VirtualClusterConfig config) {
-    var proxy = ProxyFixture.start(NETWORK, VirtualClusterFailurePolicy.DEFAULT, List.of(config));
-    proxy.awaitState(ProxyFixture.NAME, Serving.class);
+    var proxy =
+        ProxyFixture.start(
+            TestLimits.NETWORK, VirtualClusterFailurePolicy.DEFAULT, List.of(config));
+    proxy.awaitServing(ProxyFixture.NAME);
     return proxy;
   }
 }

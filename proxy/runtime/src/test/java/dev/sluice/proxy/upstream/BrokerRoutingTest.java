@@ -199,7 +199,7 @@ class BrokerRoutingTest {
         startLogin(client, ClientType.LIBRDKAFKA);
         await().until(() -> lookups.get() == 1);
         ProxyOperations.awaitResult(proxy.proxy().drain(ProxyFixture.NAME));
-        await().until(() -> proxy.onlyConnection().isClosing());
+        proxy.awaitQuiescing();
         lookupAllowed.complete(true);
 
         assertThat(client.readToEnd()).isEqualTo(LOGIN_RESPONSE);
@@ -331,7 +331,7 @@ class BrokerRoutingTest {
       proxy.awaitState(ProxyFixture.NAME, VirtualClusterState.Stopped.class);
       advertised.put(2, newCluster.endpoint());
       ProxyOperations.awaitResult(proxy.proxy().start(ProxyFixture.NAME));
-      proxy.awaitState(ProxyFixture.NAME, VirtualClusterState.Serving.class);
+      proxy.awaitServing(ProxyFixture.NAME);
 
       assertThat(heartbeat(proxy, 2)).as("served before rerouting").isFalse();
       assertThat(heartbeat(proxy, 2)).isTrue();
@@ -347,7 +347,7 @@ class BrokerRoutingTest {
       refreshMetadata(proxy);
       advertised.put(2, other.endpoint());
       await()
-          .atMost(Duration.ofSeconds(20))
+          .pollInterval(Duration.ofMillis(100))
           .ignoreExceptionsInstanceOf(IOException.class)
           .until(() -> heartbeat(proxy, 2));
       assertThat(bootstrapReceived).isEmpty();

@@ -20,12 +20,10 @@ import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.ProxyTlsFixture;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestLimits;
-import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.upstream.UpstreamHealth.Status;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -45,7 +43,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Upstream health is reported without client traffic and does not change the lifecycle state. */
 class UpstreamHealthMonitorTest {
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final String REACHABLE = "sluice.upstream.broker.reachable";
   private static final String LAST_RESPONSE = "sluice.upstream.broker.last.response.timestamp";
 
@@ -98,8 +95,7 @@ class UpstreamHealthMonitorTest {
               Optional.of(tls.clientConfig()));
       try (var proxy =
           ProxyFixture.start(
-              NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of(config))) {
-        proxy.awaitState(ProxyFixture.NAME, Serving.class);
+              TestLimits.NETWORK, VirtualClusterFailurePolicy.DEFAULT, List.of(config))) {
         awaitBrokers(proxy, "bootstrap down");
         assertThat(errors(proxy).getFirst()).startsWith("the TLS handshake failed: ");
       }
@@ -122,7 +118,6 @@ class UpstreamHealthMonitorTest {
               TestLimits.connectTimeout(200).network(),
               VirtualClusterFailurePolicy.DEFAULT,
               List.of(config))) {
-        proxy.awaitState(ProxyFixture.NAME, Serving.class);
         awaitBrokers(proxy, "bootstrap down");
         assertThat(errors(proxy))
             .containsExactly("no TLS connection within connectTimeout of 200ms");
@@ -226,7 +221,7 @@ class UpstreamHealthMonitorTest {
     var attempts = new AtomicInteger();
     try (var broker = new StubBroker(StubBroker::echo, _ -> attempts.incrementAndGet());
         var _ = ProxyFixture.serving(broker)) {
-      await().atMost(TIMEOUT).until(() -> broker.probeCount() >= 4);
+      await().until(() -> broker.probeCount() >= 4);
       assertThat(attempts).hasValue(1);
     }
   }
@@ -280,12 +275,12 @@ class UpstreamHealthMonitorTest {
 
   private static void awaitBrokers(ProxyFixture proxy, String... expected) {
     await()
-        .atMost(TIMEOUT)
         .untilAsserted(
             () ->
                 assertThat(proxy.status().upstream().brokers())
                     .map(UpstreamHealthMonitorTest::describe)
                     .containsExactly(expected));
+    proxy.awaitPendingTasks();
   }
 
   private static String describe(BrokerHealth broker) {

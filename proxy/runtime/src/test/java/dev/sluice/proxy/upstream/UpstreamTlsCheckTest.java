@@ -32,13 +32,12 @@ class UpstreamTlsCheckTest {
 
   @Test
   void shouldAcceptReloadWhenHandshakeIsReset() throws Exception {
-    assertThat(enableTls(new StubBroker(TestSocket::reset), NetworkConfig.DEFAULT)).isEqualTo(2);
+    assertThat(enableTls(new StubBroker(TestSocket::reset), TestLimits.NETWORK)).isEqualTo(2);
   }
 
   @Test
   void shouldAcceptReloadWhenBrokerClosesDuringHandshake() throws Exception {
-    assertThat(
-            enableTls(new StubBroker(peer -> peer.halfClose().readToEnd()), NetworkConfig.DEFAULT))
+    assertThat(enableTls(new StubBroker(peer -> peer.halfClose().readToEnd()), TestLimits.NETWORK))
         .isEqualTo(2);
   }
 
@@ -65,7 +64,7 @@ class UpstreamTlsCheckTest {
                     .readToEnd();
               }
             });
-    assertThat(enableTls(broker, NetworkConfig.DEFAULT)).isEqualTo(1);
+    assertThat(enableTls(broker, TestLimits.NETWORK)).isEqualTo(1);
   }
 
   /** Returns the generation that serves after the reload. Closes the broker. */
