@@ -2,6 +2,7 @@ package dev.sluice.integration.availability;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.audit.Audit;
 import dev.sluice.audit.client.ClientLogSource;
@@ -19,19 +20,18 @@ import dev.sluice.audit.ledger.IntervalIncidents;
 import dev.sluice.audit.ledger.LogLine;
 import dev.sluice.integration.fixture.ClientImpactAssertions;
 import dev.sluice.integration.fixture.DeliveryAudits;
-import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaVersion;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -41,6 +41,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the audits of all client libraries at once. Their errors, warnings and long pauses go to the
@@ -55,7 +56,7 @@ final class ClientLoad implements AutoCloseable {
   private static final Set<JavaClientProfile> CURRENT_ONLY =
       Set.of(JavaClientProfile.SHARE, JavaClientProfile.STREAMS);
 
-  private static final int VALUE_BYTES = 200;
+  private static final LoadProfile LOAD = new LoadProfile(5, 200);
 
   /**
    * kcat reads its input in blocks of 1 KiB and reports deliveries only between blocks, so it lags
@@ -63,83 +64,111 @@ final class ClientLoad implements AutoCloseable {
    */
   private static final LoadProfile KCAT_LOAD = new LoadProfile(20, 1_100);
 
-  private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(100);
+  private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(200);
+  private static final Duration PROGRESS_TIMEOUT = Duration.ofMinutes(3);
   private static final Duration LOGGED_PAUSE = Duration.ofSeconds(1);
   private static final Pattern VARIABLE_TEXT = Pattern.compile("audit-[\\w-]+|\\b\\d+\\b");
 
   private record Library(String name, RunningAudit audit) {}
 
+  private final String namespace = UUID.randomUUID().toString().substring(0, 8);
+  private final Pattern streamsConsumer =
+      Pattern.compile("clientId=(audit-\\w+-java-streams)-.*groupId=audit-" + namespace);
+  private final AuditConfig baseConfig;
   private final Timeline timeline;
   private final Timeline javaLog;
   private final ClientLogSource.Subscription subscription;
   private final ScheduledExecutorService sampler = Executors.newSingleThreadScheduledExecutor();
   private final List<Library> libraries = new CopyOnWriteArrayList<>();
-  private final List<String> skipped = new CopyOnWriteArrayList<>();
-  private final List<String> problems = new CopyOnWriteArrayList<>();
 
   /** Incidents during the events, by library and client. The audit's report keeps only 50 kinds. */
   private final Map<List<String>, Map<String, Long>> incidents = new HashMap<>();
 
-  /** An audit's own baseline would include the start of the other audits' clients. */
-  private final Map<List<String>, Long> baselinePausesMs = new HashMap<>();
+  private final Set<List<String>> allClients = new HashSet<>();
 
-  /** The libraries and names of the clients that {@link #awaitAllClientsResumed} waits for. */
+  /** The libraries and names of the clients that {@link #awaitProgress} waits for. */
   private final Set<List<String>> pausedClients = ConcurrentHashMap.newKeySet();
 
   private final AtomicLong streamsRebalances = new AtomicLong();
+  private volatile @Nullable String streamsClientId;
   private volatile boolean inEventPhase;
 
-  ClientLoad(Path directory, Timeline timeline) throws IOException {
-    this.timeline = timeline;
-    javaLog = new Timeline(directory.resolve("java-clients.log"));
+  ClientLoad(ProxyDeployment proxies) throws IOException {
+    baseConfig = proxies.auditConfig();
+    timeline = proxies.timeline();
+    javaLog = new Timeline(proxies.directory().resolve("java-clients.log"));
     subscription = new LogbackSource().subscribe(this::onLogLine);
   }
 
+  /** Counts the rebalances of Kafka Streams, which the audit does not. Other tests log here too. */
   private void onLogLine(LogLine line) {
     javaLog.add(line.level() + " " + line.logger() + " " + line.text());
-    // The audit does not count the rebalances of Kafka Streams.
-    if (inEventPhase && line.text().contains("State transition from RUNNING to REBALANCING")) {
+    var clientId = streamsClientId;
+    if (clientId == null) {
+      var matcher = streamsConsumer.matcher(line.text());
+      if (matcher.find()) {
+        streamsClientId = matcher.group(1);
+      }
+    } else if (inEventPhase
+        && line.text().contains(clientId)
+        && line.text().contains("State transition from RUNNING to REBALANCING")) {
       streamsRebalances.incrementAndGet();
       timeline.add("java-streams rebalances");
     }
   }
 
-  /** Starts the selected clients and returns when all of them have begun their baseline phase. */
-  void start(AuditConfig base, RunOptions options) throws InterruptedException, ExecutionException {
+  /**
+   * Starts the clients and begins the event phase when all of them have warmed up.
+   *
+   * @param selection the clients, as for {@code sluice audit --clients}
+   */
+  void start(String selection, KafkaVersion... javaVersions)
+      throws InterruptedException, ExecutionException {
+    var clients = ClientSelection.parse(selection);
+    var javaConfigs = new HashMap<>(baseConfig.clientConfigs());
+    // A busy machine can exceed the 10 seconds that Kafka Streams allows by default.
+    javaConfigs.put("transaction.timeout.ms", "120000");
     var config =
-        base.withLoad(new LoadProfile(options.recordsPerSecond(), VALUE_BYTES))
+        baseConfig
+            .withLoad(LOAD)
+            .withClientConfigs(javaConfigs)
             .withClientsDir(DeliveryAudits.CLIENTS_DIR);
-    var tasks = new ArrayList<Callable<Boolean>>();
-    for (var version : options.javaVersions()) {
+    var tasks = new ArrayList<Callable<RunningAudit>>();
+    for (var version : javaVersions) {
       boolean current = version == KafkaVersion.V4_4;
       var names =
-          options.clients().javaClients().stream()
+          clients.javaClients().stream()
               .filter(profile -> current || !CURRENT_ONLY.contains(profile))
               .map(JavaClientProfile::clientName)
               .toList();
       var loader = current ? CURRENT_CLIENTS : OLD_CLIENTS;
-      tasks.add(() -> startAudit("Java " + version.release(), loader, config, names));
+      var own = current ? config.withNamespace(namespace) : config;
+      tasks.add(() -> startAudit("Java " + version.release(), loader, own, names));
     }
     // One audit each, because an audit starts and stops its clients one at a time.
-    for (var type : options.clients().externalClients()) {
+    for (var type : clients.externalClients()) {
+      assumeTrue(
+          type.launcher(DeliveryAudits.CLIENTS_DIR).isPresent(),
+          type.clientName() + " is not installed; run tools/audit/clients/setup");
       var own = type == ExternalClientType.KCAT ? config.withLoad(KCAT_LOAD) : config;
       tasks.add(() -> startAudit("", CURRENT_CLIENTS, own, List.of(type.clientName())));
     }
     var _ = runAll(tasks);
+    if (clients.javaClients().contains(JavaClientProfile.STREAMS)) {
+      assertThat(streamsClientId).as("client ID in the log of Kafka Streams").isNotNull();
+    }
     sample();
-    baselinePausesMs.clear();
+    inEventPhase = true;
+    libraries.forEach(library -> library.audit().enterPhase(AuditPhase.EVENT));
     var _ =
         sampler.scheduleWithFixedDelay(
             this::sample, 0, SAMPLE_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
-    timeline.add("baseline begins");
+    timeline.add("events begin");
   }
 
-  private boolean startAudit(
+  private RunningAudit startAudit(
       String library, ClassLoader loader, AuditConfig config, List<String> clients)
       throws Exception {
-    if (clients.isEmpty()) {
-      return false;
-    }
     var audit =
         RunningAudit.start(
             loader, config.withClients(ClientSelection.parse(String.join(",", clients))));
@@ -147,38 +176,22 @@ final class ClientLoad implements AutoCloseable {
     var label = library.isEmpty() ? clients.getFirst() : library;
     var stalled = audit.warmUp(step -> timeline.add(label + " warm-up: " + step));
     assertThat(stalled).as("%s clients without progress", label).isEmpty();
-    return true;
-  }
-
-  void beginEvents() {
-    sample();
-    inEventPhase = true;
-    libraries.forEach(library -> library.audit().enterPhase(AuditPhase.EVENT));
-  }
-
-  /** Waits until the producers have sent more records. */
-  void awaitRecords(int count) {
-    long target = sentCount() + count;
-    await("more records").atMost(JavaClients.TIMEOUT).until(() -> sentCount() >= target);
+    return audit;
   }
 
   /**
    * Waits until every client has produced or consumed another record, except the KafkaJS consumer,
    * which can lag for minutes after a crash.
    */
-  void awaitAllClientsResumed() {
+  void awaitProgress() {
     synchronized (this) {
       sample();
-      pausedClients.addAll(baselinePausesMs.keySet());
+      pausedClients.addAll(allClients);
       pausedClients.removeIf(client -> client.contains("kafkajs-reader"));
     }
     await()
-        .atMost(JavaClients.TIMEOUT)
+        .atMost(PROGRESS_TIMEOUT)
         .untilAsserted(() -> assertThat(pausedClients).as("paused clients").isEmpty());
-  }
-
-  private long sentCount() {
-    return libraries.stream().mapToLong(library -> library.audit().sentCount()).sum();
   }
 
   /** Returns how often the Java clients have been disconnected since the events began. */
@@ -201,9 +214,7 @@ final class ClientLoad implements AutoCloseable {
 
   private void record(String library, String client, IntervalIncidents stats) {
     var title = (library + " " + client).strip();
-    if (!inEventPhase) {
-      baselinePausesMs.merge(List.of(library, client), stats.longestPause().toMillis(), Math::max);
-    }
+    allClients.add(List.of(library, client));
     if (stats.longestPause().isPositive()) {
       pausedClients.remove(List.of(library, client));
     }
@@ -238,26 +249,14 @@ final class ClientLoad implements AutoCloseable {
     var results = new ArrayList<ClientResult>();
     for (int i = 0; i < reports.size(); i++) {
       var report = reports.get(i);
-      skipped.addAll(report.skipped());
-      problems.addAll(report.verificationErrors());
+      assertThat(report.skipped()).as("skipped clients").isEmpty();
+      assertThat(report.verificationErrors()).as("verification errors").isEmpty();
       for (var client : report.clients()) {
         results.add(result(libraries.get(i).name(), client));
       }
     }
-    results.sort(
-        Comparator.comparing(ClientResult::library, Comparator.reverseOrder())
-            .thenComparing(result -> result.usesJava() ? "" : result.client()));
+    results.forEach(result -> timeline.add(result.toString()));
     return results;
-  }
-
-  /** Returns the selected clients that could not run, each with the reason. */
-  List<String> skipped() {
-    return List.copyOf(skipped);
-  }
-
-  /** Returns the reasons why the results are inconclusive. */
-  List<String> problems() {
-    return List.copyOf(problems);
   }
 
   private ClientResult result(String library, ClientReport report) {
@@ -266,13 +265,12 @@ final class ClientLoad implements AutoCloseable {
         report.role() == ClientReport.Role.PRODUCER
             ? AuditMetric.ACKNOWLEDGED
             : AuditMetric.CONSUMED;
-    if (report.count(progress, AuditPhase.EVENT) == 0) {
-      problems.add((library + " " + report.client()).strip() + ": no records during the events");
-    }
+    assertThat(report.count(progress, AuditPhase.EVENT))
+        .as("records of %s %s during the events", library, report.client())
+        .isPositive();
     return new ClientResult(
         library,
         report.client(),
-        report.total(progress),
         report.total(AuditMetric.LOST),
         report.total(AuditMetric.DUPLICATED),
         report.total(AuditMetric.REORDERED),
@@ -280,10 +278,7 @@ final class ClientLoad implements AutoCloseable {
         report.role() == ClientReport.Role.COPIER
             ? streamsRebalances.get()
             : report.count(AuditMetric.REBALANCES, AuditPhase.EVENT),
-        select(counts, AuditMetric.EXCEPTIONS),
-        select(counts, AuditMetric.CANCELLED),
-        report.longestPause(AuditPhase.EVENT).toMillis(),
-        baselinePausesMs.getOrDefault(List.of(library, report.client()), 0L));
+        select(counts, AuditMetric.EXCEPTIONS));
   }
 
   private static SortedMap<String, Long> select(Map<String, Long> counts, AuditMetric metric) {

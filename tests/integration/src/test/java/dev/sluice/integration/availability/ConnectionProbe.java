@@ -2,14 +2,14 @@ package dev.sluice.integration.availability;
 
 import dev.sluice.integration.fixture.JavaClients;
 import java.io.IOException;
-import java.net.ConnectException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Keeps opening connections and sends one request on each. Connecting alone would miss connections
@@ -23,9 +23,7 @@ final class ConnectionProbe implements AutoCloseable {
   }
 
   private final ScheduledExecutorService executor = Executors.newScheduledThreadPool(2);
-  private final AtomicLong attempts = new AtomicLong();
-  private final AtomicLong refused = new AtomicLong();
-  private final AtomicLong unanswered = new AtomicLong();
+  private final List<String> failures = new CopyOnWriteArrayList<>();
   private final Timeline timeline;
 
   ConnectionProbe(Timeline timeline) {
@@ -54,25 +52,17 @@ final class ConnectionProbe implements AutoCloseable {
   }
 
   private void run(String name, Attempt attempt) {
-    attempts.incrementAndGet();
     try {
       attempt.run();
     } catch (IOException | RuntimeException | AssertionError e) {
-      (e instanceof ConnectException ? refused : unanswered).incrementAndGet();
+      failures.add(name + ": " + e);
       timeline.add("probe of the " + name + " failed: " + e);
     }
   }
 
-  long attempts() {
-    return attempts.get();
-  }
-
-  long refused() {
-    return refused.get();
-  }
-
-  long unanswered() {
-    return unanswered.get();
+  /** Returns the attempts that were refused or got no response. */
+  List<String> failures() {
+    return List.copyOf(failures);
   }
 
   /** Waits for the current attempts. */

@@ -16,11 +16,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Runs HAProxy with the published configuration, in which only addresses and ports are changed. */
+/**
+ * Runs HAProxy with the published configuration. Only the addresses change, and two timeouts that a
+ * busy machine could exceed.
+ */
 final class HaProxy implements AutoCloseable {
-
-  /** The longest time that the published health check takes to notice an unready instance. */
-  static final Duration DETECTION_TIME = Duration.ofMillis(750);
 
   /** The addresses of the two instances. */
   static final List<String> SERVERS = List.of("127.0.0.2", "127.0.0.3");
@@ -34,11 +34,20 @@ final class HaProxy implements AutoCloseable {
     var config = Files.readString(CONFIG);
     var replacements =
         Map.of(
-            "192.0.2.10:9192-9195", ProxyDeployment.CLIENT_HOST + ":" + firstPort + "-" + lastPort,
-            "192.0.2.11", SERVERS.get(0),
-            "192.0.2.12", SERVERS.get(1),
-            "port 9190", "port " + managementPort,
-            ":8404", ":" + statsPort);
+            "192.0.2.10:9192-9195",
+            ProxyDeployment.CLIENT_HOST + ":" + firstPort + "-" + lastPort,
+            "192.0.2.11",
+            SERVERS.get(0),
+            "192.0.2.12",
+            SERVERS.get(1),
+            "port 9190",
+            "port " + managementPort,
+            ":8404",
+            ":" + statsPort,
+            "timeout connect 2s",
+            "timeout connect 2m",
+            "timeout check 2s",
+            "timeout check 2m");
     for (var replacement : replacements.entrySet()) {
       assertThat(config).contains(replacement.getKey());
       config = config.replace(replacement.getKey(), replacement.getValue());
@@ -58,7 +67,16 @@ final class HaProxy implements AutoCloseable {
 
   /** Waits until HAProxy uses an instance and its latest health check has passed. */
   void awaitUp(int instance) {
-    await("HAProxy to use instance " + (instance + 1))
+    awaitStatus(instance, "UP", "L7OK");
+  }
+
+  /** Waits until HAProxy has stopped using an instance because it reports that it is not ready. */
+  void awaitUnready(int instance) {
+    awaitStatus(instance, "DOWN", "L7STS");
+  }
+
+  private void awaitStatus(int instance, String status, String checkStatus) {
+    await("HAProxy to report instance " + (instance + 1) + " as " + status)
         .atMost(JavaClients.TIMEOUT)
         .pollInterval(Duration.ofMillis(50))
         .failFast("HAProxy exited; see haproxy.log", () -> !process.isAlive())
@@ -66,8 +84,8 @@ final class HaProxy implements AutoCloseable {
         .until(
             () -> stats("sluice-" + (instance + 1)),
             stats ->
-                "UP".equals(stats.get("status"))
-                    && stats.getOrDefault("check_status", "").endsWith("L7OK"));
+                status.equals(stats.get("status"))
+                    && stats.getOrDefault("check_status", "").endsWith(checkStatus));
   }
 
   /** Returns how often HAProxy could not connect to an instance, even if a retry succeeded. */

@@ -2,10 +2,12 @@ package dev.sluice.integration.availability;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.audit.config.AuditConfig;
 import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.RawKafkaClient;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.FreePorts;
 import java.io.IOException;
@@ -18,8 +20,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Pattern;
-import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,67 +36,43 @@ final class ProxyDeployment implements AutoCloseable {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Pattern FORCED = Pattern.compile("(?i)force\\w*=(\\d+)");
 
-  /** The figures that a process logged for its drain. */
-  record Drain(long durationMs, String outcomes, long forced, long late) {}
+  /** Shorter than the drain timeout, which must never end a drain. */
+  private static final Duration EXIT_TIMEOUT = Duration.ofMinutes(3);
 
   private final int bootstrapPort = FreePorts.allocateRange(BROKERS + 2);
   private final int managementPort = bootstrapPort + BROKERS + 1;
   private final TargetCluster target;
   private final Duration shutdownDelay;
-  private final Map<String, String> environment;
   private final Path directory;
   private final Timeline timeline;
   private final List<String> hosts;
   private final @Nullable HaProxy haProxy;
   private final List<SluiceProcess> instances = new ArrayList<>();
   private final Map<SluiceProcess, Path> logFiles = new LinkedHashMap<>();
-  private final List<Drain> drains = new ArrayList<>();
+  private final List<Long> forcedConnectionsByDrain = new ArrayList<>();
   private int processCount;
 
-  ProxyDeployment(
-      TargetCluster target,
-      boolean loadBalanced,
-      Duration shutdownDelay,
-      String jvmOptions,
-      Path directory,
-      Timeline timeline)
+  private ProxyDeployment(
+      String name, TargetCluster target, boolean loadBalanced, Duration shutdownDelay)
       throws IOException {
     this.target = target;
     this.shutdownDelay = shutdownDelay;
-    this.environment =
-        Map.of(
-            "SLUICE_CACHE",
-            "none",
-            "JAVA_OPTS",
-            System.getenv().getOrDefault("JAVA_OPTS", "") + " " + jvmOptions);
-    this.directory = directory;
-    this.timeline = timeline;
+    directory =
+        Files.createDirectories(Path.of("target", "high-availability", name).toAbsolutePath());
+    timeline = new Timeline(directory.resolve("timeline.log"));
     hosts = loadBalanced ? HaProxy.SERVERS : List.of(CLIENT_HOST);
     haProxy =
         loadBalanced ? new HaProxy(bootstrapPort, port(BROKERS), managementPort, directory) : null;
   }
 
-  /**
-   * Creates an AOT cache, as {@code bin/warm-up} does in an installation. Without one, starting
-   * processes take much of the CPU time that the brokers and clients need.
-   */
-  static Path createAotCache(TargetCluster target, Path directory)
-      throws IOException, InterruptedException {
-    var cache = directory.resolve("proxy.aot");
-    try (var timeline = new Timeline(directory.resolve("timeline.log"));
-        var proxy =
-            new ProxyDeployment(
-                target, false, Duration.ZERO, "-XX:AOTCacheOutput=" + cache, directory, timeline)) {
-      proxy.start();
-      try (var client = target.connect(proxy.port(1))) {
-        target.authenticate(client);
-        var _ = client.sendAndReceive(new ApiVersionsRequestData(), (short) 0);
-        proxy.instances.getFirst().signal("TERM");
-        proxy.instances.getFirst().awaitExit();
-      }
-    }
-    assertThat(cache).exists();
-    return cache;
+  static ProxyDeployment single(String name, TargetCluster target) throws IOException {
+    return new ProxyDeployment(name, target, false, Duration.ZERO);
+  }
+
+  static ProxyDeployment loadBalanced(String name, TargetCluster target, Duration shutdownDelay)
+      throws IOException {
+    assumeTrue(HaProxy.executable().isPresent(), "HAProxy is not installed");
+    return new ProxyDeployment(name, target, true, shutdownDelay);
   }
 
   /** Starts all instances and waits until they are ready. */
@@ -107,30 +85,50 @@ final class ProxyDeployment implements AutoCloseable {
     }
   }
 
-  String bootstrapServers() {
-    return CLIENT_HOST + ":" + bootstrapPort;
+  AuditConfig auditConfig() {
+    return target.auditConfig(CLIENT_HOST + ":" + bootstrapPort);
   }
 
-  /** Returns the port of a broker, or the bootstrap port for 0. */
-  int port(int nodeId) {
+  /** Returns the directory for logs. */
+  Path directory() {
+    return directory;
+  }
+
+  Timeline timeline() {
+    return timeline;
+  }
+
+  /** Connects to the port of a broker, or to the bootstrap port for 0. Thread-safe. */
+  RawKafkaClient connect(int nodeId) throws IOException {
+    return target.connect(port(nodeId));
+  }
+
+  private int port(int nodeId) {
     return bootstrapPort + nodeId;
   }
 
-  int managementPort() {
-    return managementPort;
+  /** Fails unless an instance's management API returns 200. Thread-safe. */
+  void managementGet(int instance, String path) throws IOException {
+    var _ = ConnectionProbe.httpGet(hosts.get(instance), managementPort, path);
   }
 
-  List<Drain> drains() {
-    return List.copyOf(drains);
+  /** Returns the number of force-closed connections in each drain that a process has logged. */
+  List<Long> forcedConnectionsByDrain() {
+    return List.copyOf(forcedConnectionsByDrain);
   }
 
   long failedLoadBalancerAttempts() throws IOException {
     return haProxy == null ? 0 : haProxy.failedConnectionAttempts();
   }
 
-  /** Stops an instance with a signal and replaces it. Successive events alternate instances. */
-  void replace(int event, String signal) throws IOException, InterruptedException {
-    int instance = event % hosts.size();
+  /** Sends SIGTERM and waits until HAProxy has noticed that the instance is not ready. */
+  void beginShutdownDelay(int instance) throws InterruptedException {
+    instances.get(instance).signal("TERM");
+    Objects.requireNonNull(haProxy).awaitUnready(instance);
+  }
+
+  /** Stops an instance with a signal and replaces it. */
+  void replace(int instance, String signal) throws IOException, InterruptedException {
     var old = instances.get(instance);
     timeline.add("sending SIG" + signal + " to " + logFiles.get(old));
     old.signal(signal);
@@ -147,7 +145,7 @@ final class ProxyDeployment implements AutoCloseable {
     var next = launch(0, config(0), "--take-over");
     var old = instances.set(0, next);
     await("either process to exit")
-        .atMost(JavaClients.TIMEOUT)
+        .atMost(EXIT_TIMEOUT)
         .until(() -> old.exitsWithin(Duration.ZERO) || next.exitsWithin(Duration.ZERO));
     assertThat(next.exitsWithin(Duration.ZERO)).as("take-over failed: %s", next.output()).isFalse();
     assertThat(awaitExit(old)).as("exit status of the old process").isZero();
@@ -175,6 +173,7 @@ final class ProxyDeployment implements AutoCloseable {
     return """
         management: { bindAddress: %s, port: %d }
         shutdown: { delay: %s }
+        network: { proxy: { shutdownTimeout: 10m } }
         virtualClusters:
         """
             .formatted(hosts.get(instance), managementPort, delay)
@@ -184,6 +183,7 @@ final class ProxyDeployment implements AutoCloseable {
   private String virtualCluster(String name, int instance, int port) {
     return """
           - name: %s
+            drainTimeout: 10m
             drain: { throttleTime: 200ms, reconnectWait: 1s }
             targetCluster: %s
             gateways:
@@ -215,7 +215,7 @@ final class ProxyDeployment implements AutoCloseable {
         new ArrayList<>(List.of("proxy", "-c", file.toString(), "--log-format", "json"));
     arguments.addAll(List.of(options));
     timeline.add("starting " + name + " " + String.join(" ", options));
-    var process = SluiceProcess.start(environment, arguments.toArray(String[]::new));
+    var process = SluiceProcess.start(arguments.toArray(String[]::new));
     logFiles.put(process, Path.of(name + ".log"));
     return process;
   }
@@ -228,8 +228,7 @@ final class ProxyDeployment implements AutoCloseable {
         .failFast(
             () -> assertThat(process.exitsWithin(Duration.ZERO)).as(process::output).isFalse())
         .ignoreExceptionsInstanceOf(IOException.class)
-        .untilAsserted(
-            () -> ConnectionProbe.httpGet(hosts.get(instance), managementPort, "/readyz"));
+        .untilAsserted(() -> managementGet(instance, "/readyz"));
     if (haProxy != null) {
       haProxy.awaitUp(instance);
     }
@@ -237,26 +236,19 @@ final class ProxyDeployment implements AutoCloseable {
   }
 
   private int awaitExit(SluiceProcess process) throws IOException, InterruptedException {
-    int status = process.awaitExit();
+    int status = process.awaitExit(EXIT_TIMEOUT);
     timeline.add(logFiles.get(process) + " exited with status " + status);
     for (var line : process.output().lines().toList()) {
       if (line.startsWith("{") && line.contains("Drained virtual cluster orders")) {
-        drains.add(parseDrain(JSON.readTree(line)));
-        timeline.add(drains.getLast().toString());
+        var report = JSON.readTree(line);
+        var outcomes = report.findPath("connections").asText();
+        timeline.add("drained in " + report.findPath("durationMs").asText() + " ms: " + outcomes);
+        var forced = FORCED.matcher(outcomes);
+        forcedConnectionsByDrain.add(forced.find() ? Long.parseLong(forced.group(1)) : 0);
       }
     }
     saveLogAndClose(process);
     return status;
-  }
-
-  private static Drain parseDrain(JsonNode line) {
-    var outcomes = line.findPath("connections").asText();
-    var forced = FORCED.matcher(outcomes);
-    return new Drain(
-        Long.parseLong(line.findPath("durationMs").asText()),
-        outcomes,
-        forced.find() ? Long.parseLong(forced.group(1)) : 0,
-        Long.parseLong(line.findPath("lateConnections").asText()));
   }
 
   private void saveLogAndClose(SluiceProcess process) throws IOException {
@@ -267,7 +259,8 @@ final class ProxyDeployment implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    try (var _ = haProxy) {
+    try (timeline;
+        var _ = haProxy) {
       for (var process : List.copyOf(logFiles.keySet())) {
         saveLogAndClose(process);
       }

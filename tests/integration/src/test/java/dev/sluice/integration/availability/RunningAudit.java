@@ -21,8 +21,6 @@ interface RunningAudit extends AutoCloseable {
 
   void enterPhase(AuditPhase phase);
 
-  long sentCount();
-
   SortedMap<String, IntervalIncidents> takeIntervalStats();
 
   AuditReport finish() throws InterruptedException;

@@ -45,9 +45,6 @@ sealed interface TargetCluster {
   /** Opens a connection to a gateway port without authenticating. */
   RawKafkaClient connect(int port) throws IOException;
 
-  /** Authenticates a new connection if the cluster requires it. */
-  void authenticate(RawKafkaClient client) throws IOException;
-
   /** A cluster without TLS or authentication. */
   record Plaintext(LocalCluster kafka) implements TargetCluster {
 
@@ -70,9 +67,6 @@ sealed interface TargetCluster {
     public RawKafkaClient connect(int port) throws IOException {
       return new RawKafkaClient(new Socket(InetAddress.getLoopbackAddress(), port));
     }
-
-    @Override
-    public void authenticate(RawKafkaClient client) {}
   }
 
   /**
@@ -165,8 +159,7 @@ sealed interface TargetCluster {
       return new RawKafkaClient(socket);
     }
 
-    @Override
-    public void authenticate(RawKafkaClient client) throws IOException {
+    void authenticate(RawKafkaClient client) throws IOException {
       var _ =
           client.sendAndReceive(new SaslHandshakeRequestData().setMechanism("PLAIN"), (short) 1);
       var token = String.join("\0", "", USER, SecuredCluster.PASSWORD);
