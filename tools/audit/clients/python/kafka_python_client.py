@@ -26,7 +26,11 @@ def common_config(task):
         "user": "sasl_plain_username",
         "password": "sasl_plain_password",
     })
-    return {"bootstrap_servers": task.bootstrap, "client_id": task.client, **security}
+    config = {"bootstrap_servers": task.bootstrap, "client_id": task.client, **security}
+    if __version__.startswith("2.0."):
+        # By default, this release fails if its first connection takes more than two seconds.
+        config["api_version_auto_timeout_ms"] = 60_000
+    return config
 
 
 def create_topic(task):

@@ -13,8 +13,7 @@ record CellResult(Cell cell, String clientVersion, Outcome outcome, String detai
     /** The client is incompatible with the broker. The earlier steps passed through the proxy. */
     FAILS_DIRECTLY("Fails directly"),
     /** A step that works directly failed through the proxy. */
-    FAILS_THROUGH_PROXY("**Fails through the proxy**"),
-    SKIPPED("Skipped");
+    FAILS_THROUGH_PROXY("**Fails through the proxy**");
 
     private final String title;
 

@@ -81,8 +81,14 @@ final class ClientProcess implements AutoCloseable {
   }
 
   /** Returns the error that ended the process, or else the last one that the client reported. */
-  Optional<String> lastError() throws IOException {
-    return last(Files.readAllLines(stderr).stream().filter(FATAL_ERROR.asPredicate()))
+  Optional<String> lastError() {
+    List<String> errorLines;
+    try {
+      errorLines = Files.readAllLines(stderr);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return last(errorLines.stream().filter(FATAL_ERROR.asPredicate()))
         .or(() -> last(events("exception").map(event -> event.path("text").asText())))
         .or(() -> last(events("log").map(event -> event.path("text").asText())));
   }

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import java.util.function.Function;
@@ -24,73 +25,120 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Verifies that every client that works with a broker also works through the proxy. See {@code
  * docs/reference/compatibility.md} for the scenario and the options.
  */
-@Tag("integration")
 class CompatibilityMatrixIT {
 
-  /** Must not overload two cores: kafka-python 2.0 allows two seconds for its first connection. */
-  private static final int CONCURRENT_CELLS = 4;
+  /** Set by {@code tools/build/compatibility-matrix}. */
+  private static final boolean FULL_MATRIX = Boolean.getBoolean("matrix.full");
+
+  /** Each cell runs up to four client processes. More of them starve the brokers of two cores. */
+  private static final int CONCURRENT_CELLS = 2;
+
+  /** Cells that work directly. They cover every client, and every security mode on each broker. */
+  private static final Map<KafkaVersion, List<Cell>> COVERING_CELLS =
+      Map.of(
+          KafkaVersion.V2_8,
+          List.of(
+              new Cell(ClientLibrary.JAVA, Security.PLAINTEXT),
+              new Cell(ClientLibrary.CONFLUENT_KAFKA_OLD, Security.SCRAM),
+              new Cell(ClientLibrary.SARAMA, Security.MTLS),
+              new Cell(ClientLibrary.KAFKAJS, Security.SCRAM)),
+          KafkaVersion.V3_9,
+          List.of(
+              new Cell(ClientLibrary.JAVA_OLD, Security.MTLS),
+              new Cell(ClientLibrary.FRANZ_GO_OLD, Security.SCRAM),
+              new Cell(ClientLibrary.KAFKA_PYTHON_OLD, Security.PLAINTEXT),
+              new Cell(ClientLibrary.SARAMA_OLD, Security.SCRAM)),
+          KafkaVersion.V4_4,
+          List.of(
+              new Cell(ClientLibrary.JAVA, Security.SCRAM),
+              new Cell(ClientLibrary.FRANZ_GO, Security.SCRAM),
+              new Cell(ClientLibrary.CONFLUENT_KAFKA, Security.MTLS),
+              new Cell(ClientLibrary.KAFKA_PYTHON, Security.PLAINTEXT)));
 
   @TempDir private Path directory;
 
   @Test
+  @Tag("integration")
   void shouldServeOldClientsOnKafka39() throws Exception {
     var cells =
         List.of(
             new Cell(ClientLibrary.KAFKA_PYTHON_OLD, Security.SCRAM),
             new Cell(ClientLibrary.SARAMA_OLD, Security.PLAINTEXT));
+    assumeInstalled(cells);
 
-    var results = run(KafkaVersion.V3_9, cells, "sample");
+    try (var cluster = MatrixCluster.start(directory, KafkaVersion.V3_9)) {
+      var results = run(cluster, cells, "sample", MatrixScenario::runProxied);
 
-    assertThat(results)
-        .filteredOn(result -> result.outcome() != Outcome.SKIPPED)
-        .allMatch(result -> result.outcome() == Outcome.PASSED);
-    assumeNoneSkipped(results);
-    assertThat(results).map(CellResult::clientVersion).containsExactly("2.0.2", "1.38.1");
+      assertThat(results).allMatch(result -> result.outcome() == Outcome.PASSED);
+      assertThat(results).map(CellResult::clientVersion).containsExactly("2.0.2", "1.38.1");
+    }
   }
 
   @ParameterizedTest
   @MethodSource("brokers")
   @Tag("acceptance")
   void shouldServeEveryClientThatWorksDirectly(KafkaVersion version) throws Exception {
+    if (FULL_MATRIX) {
+      runAllCells(version);
+    } else {
+      runCoveringCells(version);
+    }
+  }
+
+  private void runCoveringCells(KafkaVersion version) throws Exception {
+    var cells = COVERING_CELLS.getOrDefault(version, List.of());
+    assertThat(cells).map(Cell::security).contains(Security.values());
+    assertThat(COVERING_CELLS.values().stream().flatMap(List::stream).map(Cell::client))
+        .contains(ClientLibrary.values());
+    var control = new Cell(ClientLibrary.SARAMA, Security.PLAINTEXT);
+    assumeInstalled(cells);
+    assumeInstalled(List.of(control));
+
+    try (var cluster = MatrixCluster.start(directory, version)) {
+      assertThat(run(cluster, cells, version.release(), MatrixScenario::runProxied))
+          .allMatch(result -> result.outcome() == Outcome.PASSED);
+      if (version == KafkaVersion.V4_4) {
+        assertCellFailsIfClientReceivesBrokerAddresses(cluster, control);
+      }
+    }
+  }
+
+  /** Gives the proxied client the responses that a proxy would return if it rewrote no address. */
+  private void assertCellFailsIfClientReceivesBrokerAddresses(MatrixCluster cluster, Cell cell)
+      throws Exception {
+    var brokers = cluster.bootstrapServers(cell.security().upstreamListener());
+
+    var result =
+        run(cluster, List.of(cell), "broker-addresses", scenario -> scenario.compare(brokers))
+            .getFirst();
+
+    assertThat(result.outcome()).isEqualTo(Outcome.FAILS_THROUGH_PROXY);
+    assertThat(result.detail()).contains("create topic", MatrixCluster.UPSTREAM_HOST);
+  }
+
+  private void runAllCells(KafkaVersion version) throws Exception {
     var clients = select("matrix.clients", List.of(ClientLibrary.values()), ClientLibrary::id);
     // This order spreads out the Java clients, which need the most CPU time.
     var cells =
         Stream.of(Security.values())
             .flatMap(mode -> clients.stream().map(client -> new Cell(client, mode)))
             .toList();
+    assumeInstalled(cells);
 
-    var results = run(version, cells, version.release());
+    List<CellResult> results;
+    try (var cluster = MatrixCluster.start(directory, version)) {
+      results = run(cluster, cells, version.release(), MatrixScenario::compare);
+    }
 
     var section = CompatibilityPage.section(version, results);
-    System.out.println(section);
-    if (Boolean.getBoolean("generate") && clients.size() == ClientLibrary.values().length) {
-      CompatibilityPage.update(CompatibilityPage.FILE, version, section);
-    }
+    Files.writeString(logDirectory(version.release()).resolve("results.md"), section);
     assertThat(results).noneMatch(result -> result.outcome() == Outcome.FAILS_THROUGH_PROXY);
-    assumeNoneSkipped(results);
-    for (var security : Security.values()) {
-      // Otherwise a misconfigured listener would look like a set of incompatible clients.
-      assertThat(results)
-          .filteredOn(result -> result.cell().equals(new Cell(ClientLibrary.JAVA, security)))
-          .allMatch(result -> result.outcome() == Outcome.PASSED);
-    }
-  }
-
-  /** Gives the proxied client the responses that a proxy would return if it rewrote no address. */
-  @Test
-  @Tag("acceptance")
-  void shouldFailCellIfProxiedClientReceivesBrokerAddresses() throws Exception {
-    var cell = new Cell(ClientLibrary.SARAMA, Security.PLAINTEXT);
-    var logs = logDirectory("broker-addresses");
-    try (var cluster = MatrixCluster.start(directory, KafkaVersion.V4_4);
-        var proxy = new MatrixProxy(cluster, List.of(cell), directory, logs.resolve("proxy.log"))) {
-      var result =
-          new MatrixScenario(cluster, proxy, cell, logs)
-              .run(cluster.bootstrapServers(cell.security().upstreamListener()));
-
-      assumeNoneSkipped(List.of(result));
-      assertThat(result.outcome()).isEqualTo(Outcome.FAILS_THROUGH_PROXY);
-      assertThat(result.detail()).contains("create topic", MatrixCluster.UPSTREAM_HOST);
+    // Otherwise a misconfigured listener would look like a set of incompatible clients.
+    assertThat(results)
+        .filteredOn(result -> result.cell().client() == ClientLibrary.JAVA)
+        .allMatch(result -> result.outcome() == Outcome.PASSED);
+    if (clients.size() == ClientLibrary.values().length) {
+      CompatibilityPage.update(CompatibilityPage.FILE, version, section);
     }
   }
 
@@ -110,20 +158,22 @@ class CompatibilityMatrixIT {
     return values.stream().filter(value -> names.contains(name.apply(value))).toList();
   }
 
-  private List<CellResult> run(KafkaVersion version, List<Cell> cells, String logName)
+  private List<CellResult> run(
+      MatrixCluster cluster,
+      List<Cell> cells,
+      String logName,
+      Function<MatrixScenario, CellResult> runner)
       throws Exception {
     var logs = logDirectory(logName);
-    try (var cluster = MatrixCluster.start(directory, version);
-        var proxy = new MatrixProxy(cluster, cells, directory, logs.resolve("proxy.log"));
+    try (var proxy = new MatrixProxy(cluster, cells, directory, logs.resolve("proxy.log"));
         var executor = Executors.newFixedThreadPool(CONCURRENT_CELLS)) {
       var tasks = new ArrayList<Callable<CellResult>>();
       for (var cell : cells) {
         tasks.add(
             () -> {
-              var result = new MatrixScenario(cluster, proxy, cell, logs).run();
+              var result = runner.apply(new MatrixScenario(cluster, proxy, cell, logs));
               System.out.printf(
-                  "Kafka %s, %s: %s: %s%n",
-                  version.release(), cell.name(), result.outcome(), result.detail());
+                  "%s, %s: %s: %s%n", logName, cell.name(), result.outcome(), result.detail());
               return result;
             });
       }
@@ -139,9 +189,11 @@ class CompatibilityMatrixIT {
     return Files.createDirectories(Path.of("target", "compatibility-reports", name));
   }
 
-  private static void assumeNoneSkipped(List<CellResult> results) {
-    assumeTrue(
-        results.stream().noneMatch(result -> result.outcome() == Outcome.SKIPPED),
-        "some clients are not installed");
+  private static void assumeInstalled(List<Cell> cells) {
+    for (var cell : cells) {
+      assumeTrue(
+          cell.client().command().isPresent(),
+          cell.client().id() + " is not installed; run tools/audit/clients/setup --all");
+    }
   }
 }

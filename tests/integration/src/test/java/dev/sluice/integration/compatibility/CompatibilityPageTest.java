@@ -24,7 +24,7 @@ class CompatibilityPageTest {
         List.of(
             result(Security.PLAINTEXT, Outcome.PASSED, "0.2 s"),
             result(Security.SCRAM, Outcome.FAILS_DIRECTLY, "EOF from 127.0.0.1:19092"),
-            result(Security.MTLS, Outcome.SKIPPED, "Not installed"));
+            result(Security.MTLS, Outcome.FAILS_DIRECTLY, "Timed out"));
 
     CompatibilityPage.update(
         file, KafkaVersion.V3_9, CompatibilityPage.section(KafkaVersion.V3_9, results));
@@ -40,10 +40,10 @@ class CompatibilityPageTest {
 
             | Client | Plaintext | SASL/SCRAM over TLS | Mutual TLS |
             | --- | --- | --- | --- |
-            | sarama 1.0 | Passed (0.2 s) | Fails directly, note 1 | Skipped, note 2 |
+            | sarama 1.0 | Passed (0.2 s) | Fails directly, note 1 | Fails directly, note 2 |
 
             1. EOF from HOST:PORT
-            2. Not installed
+            2. Timed out
 
             ## Last
             """);

@@ -36,6 +36,9 @@ final class MatrixCluster implements AutoCloseable {
   private static final String USER = "app";
   private static final String PASSWORD = "test-password";
 
+  /** Keeps a busy machine from moving leaders, which duplicates non-idempotent records. */
+  private static final String SESSION_TIMEOUT_MS = "60000";
+
   private final Path directory;
   private final UnaryOperator<String> bootstrapServersByListener;
   private final Runnable stopBrokers;
@@ -129,6 +132,7 @@ final class MatrixCluster implements AutoCloseable {
         protocols.entrySet().stream()
             .map(listener -> listener.getKey() + ":" + listener.getValue())
             .collect(Collectors.joining(",", "PLAINTEXT:PLAINTEXT,", "")));
+    properties.put("zookeeper.session.timeout.ms", SESSION_TIMEOUT_MS);
     var kafka =
         ZooKeeperCluster.start(
             directory, version, BROKERS, List.copyOf(protocols.keySet()), properties);
@@ -141,6 +145,7 @@ final class MatrixCluster implements AutoCloseable {
       Map<String, String> protocols,
       Map<String, String> properties)
       throws InterruptedException {
+    properties.put("broker.session.timeout.ms", SESSION_TIMEOUT_MS);
     var config =
         LocalClusterConfig.combined(BROKERS).withClasspath(version.classpath()).withStaticQuorum();
     for (var listener : protocols.entrySet()) {

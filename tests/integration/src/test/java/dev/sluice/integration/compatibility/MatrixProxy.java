@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.FreePorts;
 import java.io.IOException;
@@ -29,6 +28,9 @@ import java.util.stream.Collectors;
 final class MatrixProxy implements AutoCloseable {
 
   private static final ObjectMapper JSON = new ObjectMapper();
+
+  /** Shorter than the drain timeout, so that a drain has to end because its clients have left. */
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   private final MatrixCluster cluster;
   private final Path configFile;
@@ -110,7 +112,7 @@ final class MatrixProxy implements AutoCloseable {
 
   private JsonNode awaitStatus(Cell cell, String field, String value) {
     return await(cell.name() + field + " is " + value)
-        .atMost(JavaClients.TIMEOUT)
+        .atMost(TIMEOUT)
         .ignoreExceptionsInstanceOf(IOException.class)
         .until(() -> send("GET", path(cell)), status -> status.at(field).asText().equals(value));
   }
@@ -123,7 +125,7 @@ final class MatrixProxy implements AutoCloseable {
     var request =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + managementPort + "/api/v1/" + path))
             .method(method, HttpRequest.BodyPublishers.noBody())
-            .timeout(JavaClients.TIMEOUT)
+            .timeout(TIMEOUT)
             .build();
     var response = http.send(request, HttpResponse.BodyHandlers.ofString());
     if (response.statusCode() != 200) {
@@ -138,6 +140,7 @@ final class MatrixProxy implements AutoCloseable {
         """
         management: { port: %d }
         reload: { watch: false }
+        network: { proxy: { shutdownTimeout: 10m } }
         virtualClusters:
         %s"""
             .formatted(
@@ -153,6 +156,7 @@ final class MatrixProxy implements AutoCloseable {
     var clientAuth = "trust: { storeFile: ca.crt, trustOptions: { clientAuth: REQUIRED } }";
     return """
           - name: %s
+            drainTimeout: 10m
             limits: { maxConnections: %d }
             targetCluster:
               bootstrapServers: "%s"

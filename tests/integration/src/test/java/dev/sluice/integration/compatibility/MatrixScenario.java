@@ -1,20 +1,15 @@
 package dev.sluice.integration.compatibility;
 
 import dev.sluice.integration.compatibility.CellResult.Outcome;
-import dev.sluice.integration.fixture.JavaClients;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Locale;
 
 /**
- * Runs the steps of one cell, each first directly and then through the proxy, until a step fails.
- * The direct clients have no proxy to reload or drain, and only keep working during those steps.
+ * Runs the steps of one cell until a step fails. Direct clients have no proxy to reload or drain,
+ * and only keep working during those steps.
  */
 final class MatrixScenario {
-
-  /** Lets an incompatible client fail quickly. Some retry forever. */
-  private static final Duration DIRECT_TIMEOUT_AFTER_ERROR = Duration.ofSeconds(15);
 
   private enum Step {
     CREATE_TOPIC,
@@ -39,25 +34,32 @@ final class MatrixScenario {
     this.logDirectory = logDirectory;
   }
 
-  CellResult run() throws IOException {
-    return run(proxy.bootstrapServers(cell));
+  /** Runs a cell that is known to work directly. */
+  CellResult runProxied() {
+    return run(proxy.bootstrapServers(cell), false);
   }
 
-  /** Runs the scenario with another address for the proxied clients. */
-  CellResult run(String proxyAddress) throws IOException {
-    if (cell.client().command().isEmpty()) {
-      System.err.println(
-          "SKIPPED: " + cell.client().id() + ": run tools/audit/clients/setup --all first");
-      return new CellResult(cell, "", Outcome.SKIPPED, "The client is not installed.");
-    }
+  /** Runs each step first directly and then through the proxy. */
+  CellResult compare() {
+    return compare(proxy.bootstrapServers(cell));
+  }
+
+  /** Compares with another address for the proxied clients. */
+  CellResult compare(String proxyAddress) {
+    return run(proxyAddress, true);
+  }
+
+  private CellResult run(String proxyAddress, boolean alsoDirectly) {
     var brokers = cluster.bootstrapServers(cell.security().directListener());
-    try (var direct = workload("direct", brokers, DIRECT_TIMEOUT_AFTER_ERROR);
-        var proxied = workload("proxied", proxyAddress, JavaClients.TIMEOUT)) {
+    try (var direct = workload("direct", brokers);
+        var proxied = workload("proxied", proxyAddress)) {
       for (var step : Step.values()) {
-        try {
-          runClientStep(step, direct);
-        } catch (Exception | AssertionError e) {
-          return failure(Outcome.FAILS_DIRECTLY, step, direct, e);
+        if (alsoDirectly) {
+          try {
+            runClientStep(step, direct);
+          } catch (Exception | AssertionError e) {
+            return failure(Outcome.FAILS_DIRECTLY, step, direct, e);
+          }
         }
         try {
           runProxyStep(step);
@@ -71,11 +73,9 @@ final class MatrixScenario {
     }
   }
 
-  private MatrixWorkload workload(
-      String route, String bootstrapServers, Duration timeoutAfterError) {
+  private MatrixWorkload workload(String route, String bootstrapServers) {
     var name = cell.name() + "-" + route;
-    return new MatrixWorkload(
-        cluster, cell, bootstrapServers, name, logDirectory, timeoutAfterError);
+    return new MatrixWorkload(cluster, cell, bootstrapServers, name, logDirectory);
   }
 
   private void runProxyStep(Step step) throws Exception {
@@ -97,8 +97,7 @@ final class MatrixScenario {
     }
   }
 
-  private CellResult failure(Outcome outcome, Step step, MatrixWorkload workload, Throwable cause)
-      throws IOException {
+  private CellResult failure(Outcome outcome, Step step, MatrixWorkload workload, Throwable cause) {
     var detail =
         "Step \"%s\": %s.%s"
             .formatted(

@@ -27,6 +27,7 @@ import org.awaitility.Awaitility;
  */
 final class MatrixWorkload implements AutoCloseable {
 
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final int PARTITIONS = 3;
   private static final int RECORDS_PER_SECOND = 10;
   private static final int RECORD_BYTES = 100;
@@ -36,28 +37,20 @@ final class MatrixWorkload implements AutoCloseable {
   private final String bootstrapServers;
   private final String name;
   private final Path logDirectory;
-  private final Duration timeoutAfterError;
   private final Map<String, ClientProcess> processes = new LinkedHashMap<>();
 
   /**
    * Creates a workload without starting a client.
    *
    * @param name the topic, group ID and client ID
-   * @param timeoutAfterError how long a step may take if a client has reported an error
    */
   MatrixWorkload(
-      MatrixCluster cluster,
-      Cell cell,
-      String bootstrapServers,
-      String name,
-      Path logDirectory,
-      Duration timeoutAfterError) {
+      MatrixCluster cluster, Cell cell, String bootstrapServers, String name, Path logDirectory) {
     this.cluster = cluster;
     this.cell = cell;
     this.bootstrapServers = bootstrapServers;
     this.name = name;
     this.logDirectory = logDirectory;
-    this.timeoutAfterError = timeoutAfterError;
   }
 
   void createTopic() throws Exception {
@@ -131,7 +124,7 @@ final class MatrixWorkload implements AutoCloseable {
   }
 
   /** Returns the last error of the most recently started client that reported one. */
-  Optional<String> lastError() throws IOException {
+  Optional<String> lastError() {
     for (var process : new ArrayList<>(processes.values()).reversed()) {
       var error = process.lastError();
       if (error.isPresent()) {
@@ -196,6 +189,7 @@ final class MatrixWorkload implements AutoCloseable {
     long startNanos = System.nanoTime();
     Awaitility.await()
         .forever()
+        .pollInterval(Duration.ofMillis(200))
         .pollInSameThread()
         .dontCatchUncaughtExceptions()
         .until(
@@ -209,8 +203,7 @@ final class MatrixWorkload implements AutoCloseable {
               if (condition.call()) {
                 return true;
               }
-              var timeout = lastError().isPresent() ? timeoutAfterError : JavaClients.TIMEOUT;
-              if (System.nanoTime() - startNanos > timeout.toNanos()) {
+              if (System.nanoTime() - startNanos > TIMEOUT.toNanos()) {
                 throw new AssertionError("Timed out waiting for " + description);
               }
               return false;
