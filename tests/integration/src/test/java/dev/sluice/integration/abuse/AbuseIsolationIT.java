@@ -3,28 +3,17 @@ package dev.sluice.integration.abuse;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.audit.Audit;
-import dev.sluice.audit.client.LogbackSource;
-import dev.sluice.audit.config.AuditConfig;
-import dev.sluice.audit.config.ClientSelection;
-import dev.sluice.audit.config.LoadProfile;
-import dev.sluice.audit.ledger.AuditMetric;
-import dev.sluice.audit.ledger.AuditPhase;
-import dev.sluice.audit.ledger.IntervalIncidents;
-import dev.sluice.integration.fixture.AuditPair;
-import dev.sluice.integration.fixture.ClientImpactAssertions;
-import dev.sluice.integration.fixture.DeliveryAudits;
+import dev.sluice.integration.abuse.AbuseTestHarness.VirtualCluster;
 import dev.sluice.integration.fixture.SharedClusterExtension;
+import dev.sluice.localcluster.FreePorts;
 import dev.sluice.localcluster.LocalCluster;
-import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.localcluster.LocalClusterConfig;
+import dev.sluice.localcluster.TestCertificateAuthority;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumSet;
-import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeSet;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -32,124 +21,153 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Verifies that abuse of one virtual cluster does not affect the clients of another. */
 @ExtendWith(SharedClusterExtension.class)
-@Tag("integration")
 class AbuseIsolationIT {
 
   /** A broken client, a broken broker and a slow reader. */
-  private static final Set<AbuseScenario> SMOKE_SCENARIOS =
+  private static final EnumSet<AbuseScenario> SAMPLE_SCENARIOS =
       EnumSet.of(
           AbuseScenario.GARBAGE,
           AbuseScenario.MALFORMED_RESPONSES,
           AbuseScenario.SLOW_FETCH_READERS);
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
-
-  private static final int SMOKE_RECORDS = LoadProfile.DEFAULT.recordsPerSecond() / 4;
-  private static final int ACCEPTANCE_RECORDS = LoadProfile.DEFAULT.recordsPerSecond() * 20;
-
   @TempDir Path dir;
 
   @Test
+  @Tag("integration")
   void shouldIsolateOtherVirtualClusterInSampleScenarios(LocalCluster kafka) throws Exception {
-    runScenarios(
-        kafka,
-        NetworkConfig.DEFAULT,
-        ClientSelection.parse("java-classic"),
-        SMOKE_SCENARIOS,
-        SMOKE_RECORDS);
+    runScenarios(kafka, SAMPLE_SCENARIOS);
   }
 
   @Test
   @Tag("acceptance")
-  void shouldIsolateOtherVirtualClusterInAllScenarios(LocalCluster kafka) throws Exception {
-    runScenarios(
-        kafka,
-        AbuseTestHarness.SHORT_TIMEOUT_NETWORK,
-        ClientSelection.ALL,
-        EnumSet.allOf(AbuseScenario.class),
-        ACCEPTANCE_RECORDS);
+  void shouldIsolateOtherVirtualClusterInRemainingScenarios(LocalCluster kafka) throws Exception {
+    runScenarios(kafka, EnumSet.complementOf(SAMPLE_SCENARIOS));
   }
 
-  /**
-   * Runs the scenarios in sequence.
-   *
-   * @param records the number of records per producer to send during each scenario
-   */
-  private void runScenarios(
-      LocalCluster kafka,
-      NetworkConfig network,
-      ClientSelection clients,
-      Set<AbuseScenario> scenarios,
-      int records)
+  @Test
+  @Tag("acceptance")
+  void shouldIsolateOtherVirtualClusterFromAttackOnMemoryAndCpu(LocalCluster kafka)
       throws Exception {
-    try (var leaks = BufferLeakMonitor.install();
-        var harness = new AbuseTestHarness(kafka, network, dir)) {
-      var plan =
-          AuditConfig.of(harness.proxy().bootstrapServers(AbuseTestHarness.HEALTHY))
-              .withDirectBootstrapServers(kafka.bootstrapServers())
-              .withClients(clients)
-              .withClientsDir(DeliveryAudits.CLIENTS_DIR);
-      try (var audit = Audit.start(plan, new LogbackSource())) {
-        audit.skipped().forEach(client -> System.out.println("SKIPPED: " + client));
-        assertThat(audit.warmUp(System.out::println)).as("clients without progress").isEmpty();
-        audit.enterPhase(AuditPhase.EVENT);
-        var _ = audit.takeIntervalStats();
-        for (var scenario : scenarios) {
-          runScenario(scenario, harness, audit, records);
-        }
-        ClientImpactAssertions.assertNoClientImpact(audit.finish());
+    // The attack would overload the shared cluster.
+    var config = LocalClusterConfig.combined(1).withProperty("socket.listen.backlog.size", "4096");
+    try (var attackedKafka = LocalCluster.start(config);
+        var topic = new LargeTopic(attackedKafka)) {
+      runResourceAttack(kafka, attackedKafka, topic.name(), false);
+      runResourceAttack(
+          kafka, attackedKafka, topic.name().substring(LargeTopic.PREFIX.length()), true);
+    }
+  }
+
+  private void runScenarios(LocalCluster kafka, Set<AbuseScenario> scenarios) throws Exception {
+    var certificate = TestCertificateAuthority.create("abuse").issue("gateway", "ip:127.0.0.1");
+    certificate.writeCertificateChain(dir.resolve("gateway.crt"));
+    certificate.writePrivateKey(dir.resolve("gateway.key"));
+    var tls = "tls: { key: { certificateFile: gateway.crt, privateKeyFile: gateway.key } }";
+    var limits =
+        "limits: { maxFrameSize: 40MiB, maxConnections: %d, maxInFlightRequests: 16 }"
+            .formatted(AbuseScenario.MAX_CONNECTIONS);
+    try (var broker = new FaultyBroker();
+        var topic = new LargeTopic(kafka)) {
+      var plaintext = new VirtualCluster("plaintext", kafka.bootstrapServers(), limits, "");
+      var secured = new VirtualCluster("secured", kafka.bootstrapServers(), limits, tls);
+      var faulty = new VirtualCluster("faulty", broker.endpoint().toString(), limits, "");
+      var unreachable =
+          new VirtualCluster("unreachable", "127.0.0.1:" + FreePorts.allocate(), limits, "");
+      var targets =
+          new AbuseTargets(
+              plaintext.endpoint(0),
+              secured.endpoint(0),
+              faulty.endpoint(0),
+              unreachable.endpoint(0),
+              plaintext.endpoint(topic.leaderId()),
+              topic.name());
+      try (var harness =
+          new AbuseTestHarness(
+              dir,
+              "-Dio.netty.leakDetection.level=paranoid",
+              // Ends the connections whose broker never responds.
+              "network: { proxy: { partialFrameTimeout: 5s } }\n",
+              VirtualCluster.healthy(kafka.bootstrapServers(), ""),
+              plaintext,
+              secured,
+              faulty,
+              unreachable)) {
+        harness.assertNoImpact(
+            awaitLoad -> {
+              for (var scenario : scenarios) {
+                System.out.println("Starting " + scenario);
+                try (var client = scenario.start(targets, broker)) {
+                  awaitThat(scenario + " has connected", client::hasOpenedEnoughConnections);
+                  awaitLoad.run();
+                }
+                harness.awaitAbusiveConnectionsClosed();
+              }
+            });
+        harness.assertNoBufferLeaks();
       }
-      harness.awaitAbusiveConnectionsClosed();
-      leaks.assertNoLeaks();
     }
-  }
-
-  private static void runScenario(
-      AbuseScenario scenario, AbuseTestHarness harness, Audit audit, int records) throws Exception {
-    long attempts;
-    long connections;
-    var before = harness.disconnectCounts();
-    try (var client = scenario.start(harness.targets(), harness.faultyBroker())) {
-      await().atMost(TIMEOUT).until(client::connections, count -> count > 0);
-      AuditPair.awaitLoad(audit, records);
-      attempts = client.attempts();
-      connections = client.connections();
-    }
-    harness.awaitAbusiveConnectionsClosed();
-    var incidents = incidents(audit.takeIntervalStats());
-    System.out.printf(
-        "Abuse scenario %s: %,d attempts, %,d connections; disconnects: %s; incidents in other clients: %s%n",
-        scenario.displayName(),
-        attempts,
-        connections,
-        disconnectsSince(before, harness),
-        incidents);
-    assertThat(connections).as("connections opened by %s", scenario).isPositive();
-    assertThat(incidents).as("incidents in other clients during %s", scenario).isEmpty();
-  }
-
-  private static List<String> disconnectsSince(Map<String, Long> before, AbuseTestHarness harness) {
-    return harness.disconnectCounts().entrySet().stream()
-        .map(
-            entry ->
-                Map.entry(
-                    entry.getKey(), entry.getValue() - before.getOrDefault(entry.getKey(), 0L)))
-        .filter(entry -> entry.getValue() > 0)
-        .map(entry -> entry.getKey() + " " + entry.getValue())
-        .toList();
   }
 
   /**
-   * Returns incidents other than warnings, which transactions cause routinely and which are checked
-   * at the end.
+   * Attacks a proxy that would run out of memory if it buffered what the attacker demands.
+   *
+   * @param tenants whether both virtual clusters use {@code TopicPrefix}, which checks patterns and
+   *     buffers Fetch responses; otherwise responses are streamed
    */
-  private static Set<String> incidents(SortedMap<String, IntervalIncidents> statsByClient) {
-    var incidents = new TreeSet<String>();
-    statsByClient.forEach(
-        (client, stats) ->
-            stats.incidentsByMessage().keySet().stream()
-                .filter(kind -> !kind.startsWith(AuditMetric.WARNINGS.label()))
-                .forEach(kind -> incidents.add(client + ": " + kind)));
-    return incidents;
+  private void runResourceAttack(
+      LocalCluster kafka, LocalCluster attackedKafka, String topic, boolean tenants)
+      throws Exception {
+    var settings =
+        """
+        network: { proxy: { authenticationTimeout: 10m, partialFrameTimeout: 10m, connectTimeout: 10m } }
+        filterDefinitions:
+          - { name: validation, type: ProduceValidation }
+          - { name: healthy, type: TopicPrefix, config: { prefix: "healthy-" } }
+          - { name: attacked, type: TopicPrefix, config: { prefix: "%s" } }
+        """
+            .formatted(LargeTopic.PREFIX);
+    var healthy =
+        VirtualCluster.healthy(kafka.bootstrapServers(), tenants ? "filters: [ healthy ]" : "");
+    var attacked =
+        new VirtualCluster(
+            "attacked",
+            attackedKafka.bootstrapServers(),
+            tenants ? "filters: [ validation, attacked ]" : "filters: [ validation ]",
+            "");
+    try (var attack = new ResourceAttack(attacked.endpoint(1), topic);
+        var harness = new AbuseTestHarness(dir, "-Xmx512m", settings, healthy, attacked)) {
+      harness.assertNoImpact(
+          awaitLoad -> {
+            attack.sendBombs();
+            awaitThat("a bomb of each codec is rejected", attack::isEveryCodecRejected);
+            if (tenants) {
+              attack.sendPatterns();
+              awaitThat("a pattern is answered", attack::isPatternAnswered);
+            }
+            attack.holdMemory();
+            awaitThat(
+                "every reader has sent its request",
+                () ->
+                    harness.metric("sluice_requests_total{api=\"Fetch\"", attacked)
+                        >= ResourceAttack.READERS);
+            awaitThat(
+                "the memory budget is used up",
+                () ->
+                    harness.metric("sluice_limit_reached_total{limit=\"maxMemory\"", attacked) > 0);
+            for (int i = 0; i < 10; i++) {
+              awaitLoad.run();
+            }
+
+            assertThat(harness.metric("sluice_client_connections", attacked))
+                .isGreaterThanOrEqualTo(ResourceAttack.READERS + ResourceAttack.UNFINISHED_FRAMES);
+          });
+    }
+  }
+
+  private static void awaitThat(String description, Callable<Boolean> condition) {
+    await(description)
+        .atMost(AbuseTestHarness.TIMEOUT)
+        .pollInterval(Duration.ofMillis(250))
+        .until(condition);
   }
 }

@@ -10,7 +10,6 @@ import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Locale;
 import java.util.SplittableRandom;
 import java.util.function.Function;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -56,8 +55,10 @@ enum AbuseScenario {
       Behavior.VALID_RESPONSE),
   SLOW_FETCH_READERS(targets -> (client, _) -> LargeTopic.readSlowly(client, targets), 16);
 
-  /** Exceeds the virtual cluster's connection limit. */
-  private static final int MAX_OPEN_SOCKETS = 2 * AbuseTestHarness.MAX_CONNECTIONS;
+  /** The connection limit of the abused virtual clusters. */
+  static final int MAX_CONNECTIONS = 100;
+
+  private static final int MAX_OPEN_SOCKETS = 2 * MAX_CONNECTIONS;
 
   /** APIs that cannot damage a real broker, whatever the request contains. */
   private static final List<ApiKeys> SAFE_APIS =
@@ -113,10 +114,6 @@ enum AbuseScenario {
   AbusiveClient start(AbuseTargets targets, FaultyBroker broker) {
     broker.setBehavior(brokerBehavior);
     return AbusiveClient.start(attemptFactory.apply(targets), maxOpenSockets);
-  }
-
-  String displayName() {
-    return name().toLowerCase(Locale.ROOT).replace('_', ' ');
   }
 
   private static byte[] garbage(SplittableRandom random) {

@@ -1,10 +1,6 @@
 package dev.sluice.integration.abuse;
 
-import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.protocol.Endpoint;
-import java.util.List;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The endpoints that abuse scenarios connect to.
@@ -22,27 +18,4 @@ record AbuseTargets(
     Endpoint faulty,
     Endpoint unreachable,
     Endpoint largeTopicLeader,
-    String largeTopic) {
-
-  /** Returns the fields separated by spaces. */
-  String serialize() {
-    return Stream.of(plaintext, tls, faulty, unreachable, largeTopicLeader, largeTopic)
-        .map(Object::toString)
-        .collect(Collectors.joining(" "));
-  }
-
-  static AbuseTargets parse(List<String> fields) {
-    var endpoints =
-        fields.stream()
-            .limit(5)
-            .flatMap(field -> EmbeddedProxy.parseEndpoints(field).stream())
-            .toList();
-    return new AbuseTargets(
-        endpoints.get(0),
-        endpoints.get(1),
-        endpoints.get(2),
-        endpoints.get(3),
-        endpoints.get(4),
-        fields.getLast());
-  }
-}
+    String largeTopic) {}

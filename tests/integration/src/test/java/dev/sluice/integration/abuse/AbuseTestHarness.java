@@ -1,172 +1,179 @@
 package dev.sluice.integration.abuse;
 
-import static dev.sluice.proxy.ConfigOverrides.withLimits;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.integration.fixture.EmbeddedProxy;
-import dev.sluice.integration.fixture.JavaClients;
-import dev.sluice.integration.fixture.TlsProxyConfigs;
-import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
+import dev.sluice.audit.Audit;
+import dev.sluice.audit.client.LogbackSource;
+import dev.sluice.audit.config.AuditConfig;
+import dev.sluice.audit.config.ClientSelection;
+import dev.sluice.audit.config.LoadProfile;
+import dev.sluice.audit.ledger.AuditPhase;
+import dev.sluice.integration.fixture.ClientImpactAssertions;
+import dev.sluice.integration.fixture.RawKafkaClient;
+import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.integration.fixture.Subprocess;
 import dev.sluice.localcluster.FreePorts;
-import dev.sluice.localcluster.LocalCluster;
-import dev.sluice.localcluster.TestCertificateAuthority;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.ConfigOverrides;
-import dev.sluice.proxy.config.LimitsConfig;
-import dev.sluice.proxy.config.NetworkConfig;
-import dev.sluice.proxy.config.VirtualClusterConfig;
-import dev.sluice.proxy.tls.AllowDenyList;
-import dev.sluice.proxy.tls.FileReference;
-import dev.sluice.proxy.tls.PasswordSource;
-import dev.sluice.proxy.tls.PrivateKeyConfig;
-import dev.sluice.proxy.tls.TlsConfig;
-import dev.sluice.proxy.tls.TrustConfig;
-import io.micrometer.core.instrument.Counter;
 import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.TreeMap;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
 
-/**
- * An in-process proxy with one healthy virtual cluster and four that are abused.
- *
- * <p>Two of the four target the same Kafka cluster, through a plaintext and a TLS gateway. The
- * others target a {@link FaultyBroker} and a closed port.
- */
+/** A proxy process with virtual clusters to abuse, and one whose clients must not notice. */
 final class AbuseTestHarness implements AutoCloseable {
 
-  static final String HEALTHY = "healthy";
-  static final int MAX_CONNECTIONS = 100;
+  static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-  private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(5);
+  private static final String HEALTHY = "healthy";
+  private static final int MAX_NODE_ID = 3;
+  private static final LoadProfile LOAD = new LoadProfile(20, 200);
 
-  /** Timeouts that are short enough to expire during a scenario. */
-  static final NetworkConfig SHORT_TIMEOUT_NETWORK =
-      new NetworkConfig(
-          NetworkConfig.DEFAULT_WORKER_THREADS,
-          NetworkConfig.DEFAULT_SHUTDOWN_TIMEOUT,
-          NetworkConfig.DEFAULT_IDLE_TIMEOUT,
-          SHORT_TIMEOUT,
-          SHORT_TIMEOUT,
-          SHORT_TIMEOUT,
-          SHORT_TIMEOUT,
-          NetworkConfig.DEFAULT_LOG_RATE_LIMIT_INTERVAL);
-
-  private static final String ABUSED = "abused";
-  private static final String SECURED = "secured";
-  private static final String FAULTY = "faulty";
-  private static final String UNREACHABLE = "unreachable";
-  private static final String PASSWORD = "not-secret";
-
-  private static final LimitsConfig LIMITS =
-      new LimitsConfig(LargeTopic.SIZE_BYTES + (8 << 20), MAX_CONNECTIONS, 16);
-
-  private final FaultyBroker faultyBroker = new FaultyBroker();
-  private final EmbeddedProxy proxy;
-  private final LargeTopic largeTopic;
+  private final int managementPort = FreePorts.allocate();
+  private final VirtualCluster healthy;
+  private final List<VirtualCluster> abused;
+  private final SluiceProcess proxy;
 
   /**
-   * Starts the proxy.
+   * A virtual cluster with a bootstrap port, followed by the port of each broker.
    *
-   * @param dir the directory for TLS keys
+   * @param setting a line of YAML for the virtual cluster
+   * @param gatewaySetting a line of YAML for its gateway
    */
-  AbuseTestHarness(LocalCluster kafka, NetworkConfig network, Path dir) throws Exception {
-    proxy =
-        EmbeddedProxy.start(
-            List.of(
-                EmbeddedProxy.virtualClusterConfig(HEALTHY, kafka),
-                withLimits(EmbeddedProxy.virtualClusterConfig(ABUSED, kafka), LIMITS),
-                withGatewayTls(
-                    withLimits(EmbeddedProxy.virtualClusterConfig(SECURED, kafka), LIMITS), dir),
-                withUpstream(
-                    faultyBroker.endpoint(), EmbeddedProxy.virtualClusterConfig(FAULTY, kafka)),
-                withUpstream(
-                    new Endpoint("127.0.0.1", FreePorts.allocate()),
-                    EmbeddedProxy.virtualClusterConfig(UNREACHABLE, kafka))),
-            VirtualClusterFailurePolicy.DEFAULT,
-            network);
-    proxy.awaitServing();
-    largeTopic = new LargeTopic(kafka);
-  }
+  record VirtualCluster(
+      String name, String upstream, String setting, String gatewaySetting, int port) {
 
-  private static VirtualClusterConfig withGatewayTls(VirtualClusterConfig config, Path dir) {
-    var certificate = TestCertificateAuthority.create("abuse").issue("gateway", "ip:127.0.0.1");
-    var pair =
-        new PrivateKeyConfig.PemFiles(
-            FileReference.read(certificate.writeCertificateChain(dir.resolve("gateway.crt"))),
-            FileReference.read(certificate.writePrivateKey(dir.resolve("gateway.key"), PASSWORD)),
-            Optional.of(new PasswordSource.Inline(PASSWORD)));
-    return TlsProxyConfigs.withGatewayTls(
-        config,
-        new TlsConfig(
-            Optional.of(pair),
-            new TrustConfig.Platform(),
-            AllowDenyList.DEFAULT,
-            AllowDenyList.DEFAULT));
-  }
-
-  private static VirtualClusterConfig withUpstream(Endpoint broker, VirtualClusterConfig config) {
-    return withLimits(
-        ConfigOverrides.withUpstream(config, List.of(broker), Optional.empty()), LIMITS);
-  }
-
-  EmbeddedProxy proxy() {
-    return proxy;
-  }
-
-  FaultyBroker faultyBroker() {
-    return faultyBroker;
-  }
-
-  AbuseTargets targets() {
-    return new AbuseTargets(
-        bootstrap(ABUSED),
-        bootstrap(SECURED),
-        bootstrap(FAULTY),
-        bootstrap(UNREACHABLE),
-        new Endpoint(bootstrap(ABUSED).host(), bootstrap(ABUSED).port() + largeTopic.leaderId()),
-        largeTopic.name());
-  }
-
-  private Endpoint bootstrap(String name) {
-    return EmbeddedProxy.parseEndpoints(proxy.bootstrapServers(name)).getFirst();
-  }
-
-  /** Returns client disconnect counts by virtual cluster and cause. */
-  Map<String, Long> disconnectCounts() {
-    var disconnectCounts = new TreeMap<String, Long>();
-    for (Counter counter : proxy.registry().find("sluice.disconnects").counters()) {
-      var id = counter.getId();
-      if (counter.count() > 0) {
-        disconnectCounts.merge(
-            id.getTag("virtual_cluster") + " " + id.getTag("cause"),
-            (long) counter.count(),
-            Long::sum);
-      }
+    VirtualCluster(String name, String upstream, String setting, String gatewaySetting) {
+      this(name, upstream, setting, gatewaySetting, FreePorts.allocateRange(MAX_NODE_ID + 1));
     }
-    return disconnectCounts;
+
+    static VirtualCluster healthy(String upstream, String setting) {
+      return new VirtualCluster(HEALTHY, upstream, setting, "");
+    }
+
+    /** Returns the address of a broker, or the bootstrap address for 0. */
+    Endpoint endpoint(int nodeId) {
+      return new Endpoint("127.0.0.1", port + nodeId);
+    }
+
+    private String yaml() {
+      return """
+        - name: %s
+          targetCluster: { bootstrapServers: "%s" }
+          %s
+          gateways:
+            - name: local
+              %s
+              portIdentifiesNode:
+                bootstrapAddress: "%s"
+                nodeIdRanges: [ { name: all, start: 1, end: %d } ]
+      """
+          .formatted(name, upstream, setting, gatewaySetting, endpoint(0), MAX_NODE_ID);
+    }
+  }
+
+  /** The abuse, which can call {@code awaitLoad} to let the healthy clients send more records. */
+  @FunctionalInterface
+  interface Abuse {
+    void run(Runnable awaitLoad) throws Exception;
+  }
+
+  /**
+   * Starts the proxy without waiting for it.
+   *
+   * @param settings top-level lines of YAML
+   */
+  AbuseTestHarness(
+      Path dir,
+      String javaOption,
+      String settings,
+      VirtualCluster healthy,
+      VirtualCluster... abused)
+      throws IOException {
+    this.healthy = healthy;
+    this.abused = List.of(abused);
+    var yaml = new StringBuilder("management: { port: " + managementPort + " }\n");
+    yaml.append(settings).append("virtualClusters:\n").append(healthy.yaml());
+    this.abused.forEach(cluster -> yaml.append(cluster.yaml()));
+    proxy =
+        SluiceProcess.start(
+            Map.of("JAVA_OPTS", System.getenv().getOrDefault("JAVA_OPTS", "") + " " + javaOption),
+            "proxy",
+            "-c",
+            Files.writeString(dir.resolve("proxy.yaml"), yaml).toString());
+  }
+
+  /** Audits the healthy virtual cluster during the abuse. */
+  void assertNoImpact(Abuse abuse) throws Exception {
+    await("the proxy to be ready")
+        .atMost(TIMEOUT)
+        .failFast(() -> assertThat(proxy.exitsWithin(Duration.ZERO)).as(proxy::output).isFalse())
+        .ignoreExceptionsInstanceOf(IOException.class)
+        .until(() -> get("/readyz").contains("\"ready\":true"));
+    var config =
+        AuditConfig.of(healthy.endpoint(0).toString())
+            .withClients(ClientSelection.parse("java-idempotent,java-classic"))
+            .withLoad(LOAD);
+    try (var audit = Audit.start(config, new LogbackSource())) {
+      assertThat(audit.warmUp(System.out::println)).as("clients without progress").isEmpty();
+      audit.enterPhase(AuditPhase.EVENT);
+      abuse.run(
+          () -> {
+            long target = audit.sentCount() + LOAD.recordsPerSecond();
+            await("more records").atMost(TIMEOUT).until(() -> audit.sentCount() >= target);
+          });
+      ClientImpactAssertions.assertNoClientImpact(audit.finish());
+    }
+    assertThat(proxy.output()).doesNotContain("OutOfMemoryError", "out of buffer memory");
   }
 
   void awaitAbusiveConnectionsClosed() {
-    await()
-        .atMost(JavaClients.TIMEOUT)
-        .untilAsserted(
-            () ->
-                assertThat(proxy.proxy().virtualClusters())
-                    .filteredOn(status -> !status.config().name().equals(HEALTHY))
-                    .extracting(status -> status.config().name() + " " + status.connections())
-                    .as("connections")
-                    .allMatch(remaining -> remaining.endsWith(" 0")));
+    for (var cluster : abused) {
+      await("the connections of " + cluster.name() + " to close")
+          .atMost(TIMEOUT)
+          .pollDelay(Duration.ZERO)
+          .pollInterval(Duration.ofMillis(500))
+          .until(() -> metric("sluice_client_connections", cluster), count -> count == 0);
+    }
+  }
+
+  /** Requires Netty's leak detection, which reports a collected buffer at the next allocation. */
+  void assertNoBufferLeaks() throws IOException, InterruptedException {
+    var jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
+    for (int i = 0; i < 2; i++) {
+      var gc = Subprocess.run(List.of(jcmd, Long.toString(proxy.pid()), "GC.run"), "");
+      assertThat(gc.exitStatus()).as(gc.output()).isZero();
+      try (var client = new RawKafkaClient(healthy.endpoint(0))) {
+        var _ = client.sendAndReceive(new ApiVersionsRequestData(), (short) 0);
+      }
+    }
+    assertThat(proxy.output()).doesNotContain("LEAK:");
+  }
+
+  /** Returns the sum of a virtual cluster's time series that start with the prefix. */
+  double metric(String prefix, VirtualCluster cluster) throws IOException {
+    return get("/metrics")
+        .lines()
+        .filter(line -> line.startsWith(prefix) && line.contains("\"" + cluster.name() + "\""))
+        .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
+        .sum();
+  }
+
+  private String get(String path) throws IOException {
+    try (var in = URI.create("http://127.0.0.1:" + managementPort + path).toURL().openStream()) {
+      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+    }
   }
 
   @Override
   public void close() throws IOException {
-    try (faultyBroker;
-        proxy;
-        largeTopic) {}
+    try (proxy) {
+      System.out.println(proxy.output());
+    }
   }
 }

@@ -103,12 +103,9 @@ final class AbusiveClient implements AutoCloseable {
     }
   }
 
-  long attempts() {
-    return attempts.get();
-  }
-
-  long connections() {
-    return connections.get();
+  /** Returns whether more than half of the sockets have been used, which can exceed a limit. */
+  boolean hasOpenedEnoughConnections() {
+    return connections.get() > maxOpenSockets / 2;
   }
 
   @Override

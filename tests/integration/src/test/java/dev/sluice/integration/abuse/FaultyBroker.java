@@ -68,10 +68,6 @@ final class FaultyBroker implements AutoCloseable {
     behavior = newBehavior;
   }
 
-  long requestCount() {
-    return requestCount.get();
-  }
-
   private void accept() {
     while (true) {
       try {

@@ -30,8 +30,10 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 /** A topic with enough data for a large Fetch response. Closing deletes the topic. */
 final class LargeTopic implements AutoCloseable {
 
+  static final String PREFIX = "large-";
+
   /** The size of the topic and of a single fetch. */
-  static final int SIZE_BYTES = 32 << 20;
+  private static final int SIZE_BYTES = 32 << 20;
 
   private static final int RECORD_BYTES = 1_000_000;
 
@@ -44,7 +46,7 @@ final class LargeTopic implements AutoCloseable {
   private static final long READ_INTERVAL_NANOS = 20_000_000;
 
   private final LocalCluster kafka;
-  private final String name = "large-" + UUID.randomUUID();
+  private final String name = PREFIX + UUID.randomUUID();
   private final int leaderId;
 
   LargeTopic(LocalCluster kafka) throws Exception {

@@ -8,9 +8,11 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -20,30 +22,24 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
-/**
- * A process that attacks the CPU and memory of one virtual cluster. Its arguments are the port of
- * the topic's leader, the topic, and whether to send hostile patterns.
- *
- * <p>It prints a line when it is ready, starts the attack at the first line of input, and prints
- * {@link Counts} and exits at the second.
- */
-final class ResourceAttack {
+/** Attacks the CPU and memory of one virtual cluster until it is closed. */
+final class ResourceAttack implements AutoCloseable {
 
   static final int READERS = 2_000;
   static final int UNFINISHED_FRAMES = 8;
 
   private static final int FRAME_BYTES = 90 << 20;
-  private static final int BOMB_SENDERS = 8;
+  private static final int RECEIVE_BUFFER_BYTES = 16 * 1024;
+  private static final long PAUSE_NANOS = 200_000_000;
   private static final int PATTERN_SENDERS = 4;
   private static final String HOSTILE_PATTERN = "((a{1000}){1000}){1000}";
 
-  /** What the attack achieved. */
-  record Counts(int rejectedBombs, int patterns, int unfinishedFrames, int readers) {
-    static Counts parse(String line) {
-      var values = Arrays.stream(line.split(" ", -1)).mapToInt(Integer::parseInt).toArray();
-      return new Counts(values[0], values[1], values[2], values[3]);
-    }
-  }
+  private static final List<MemoryRecords> BOMBS =
+      List.of(
+          bomb(Compression.zstd().build()),
+          bomb(Compression.gzip().build()),
+          bomb(Compression.lz4().build()),
+          bomb(Compression.snappy().build()));
 
   @FunctionalInterface
   private interface Attack {
@@ -52,34 +48,13 @@ final class ResourceAttack {
 
   private final Endpoint leader;
   private final String topic;
-  private final Queue<Socket> openSockets = new ConcurrentLinkedQueue<>();
-  private final AtomicInteger rejectedBombs = new AtomicInteger();
-  private final AtomicInteger patterns = new AtomicInteger();
-  private final AtomicInteger unfinishedFrames = new AtomicInteger();
-  private final AtomicInteger readers = new AtomicInteger();
+  private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
+  private final Set<Integer> rejectedBombs = ConcurrentHashMap.newKeySet();
+  private volatile boolean patternAnswered;
 
-  private ResourceAttack(Endpoint leader, String topic) {
+  ResourceAttack(Endpoint leader, String topic) {
     this.leader = leader;
     this.topic = topic;
-  }
-
-  static void main(String[] arguments) {
-    var attack =
-        new ResourceAttack(new Endpoint("127.0.0.1", Integer.parseInt(arguments[0])), arguments[1]);
-    var bombs =
-        List.of(
-            bomb(Compression.zstd().build()),
-            bomb(Compression.gzip().build()),
-            bomb(Compression.lz4().build()),
-            bomb(Compression.snappy().build()));
-    IO.println("ready");
-    IO.readln();
-    attack.start(bombs, Boolean.parseBoolean(arguments[2]));
-    IO.readln();
-    IO.println(
-        "%s %s %s %s"
-            .formatted(
-                attack.rejectedBombs, attack.patterns, attack.unfinishedFrames, attack.readers));
   }
 
   /** Returns a batch that decompresses to twice the default {@code maxDecompressedSize}. */
@@ -90,27 +65,39 @@ final class ResourceAttack {
     return MemoryRecords.readableRecords(ByteBuffer.allocate(batch.remaining()).put(batch).flip());
   }
 
-  private void start(List<MemoryRecords> bombs, boolean sendPatterns) {
-    for (int i = 0; i < BOMB_SENDERS; i++) {
-      var bomb = bombs.get(i % bombs.size());
-      repeat(socket -> sendBomb(socket, bomb));
-    }
-    for (int i = 0; sendPatterns && i < PATTERN_SENDERS; i++) {
-      repeat(this::sendPattern);
-    }
-    for (int i = 0; i < UNFINISHED_FRAMES; i++) {
-      holdOpen(this::sendUnfinishedFrame);
-    }
-    for (int i = 0; i < READERS; i++) {
-      holdOpen(
-          socket -> {
-            LargeTopic.sendFetch(socket, topic);
-            readers.incrementAndGet();
-          });
+  void sendBombs() {
+    for (int i = 0; i < 2 * BOMBS.size(); i++) {
+      int index = i % BOMBS.size();
+      repeat(socket -> sendBomb(socket, index));
     }
   }
 
-  private void sendBomb(Socket socket, MemoryRecords bomb) throws IOException {
+  boolean isEveryCodecRejected() {
+    return rejectedBombs.size() == BOMBS.size();
+  }
+
+  void sendPatterns() {
+    for (int i = 0; i < PATTERN_SENDERS; i++) {
+      repeat(this::sendPattern);
+    }
+  }
+
+  boolean isPatternAnswered() {
+    return patternAnswered;
+  }
+
+  /** Opens connections that never finish a large request or never read a large response. */
+  void holdMemory() {
+    for (int i = 0; i < UNFINISHED_FRAMES; i++) {
+      holdOpen(ResourceAttack::sendUnfinishedFrame);
+    }
+    for (int i = 0; i < READERS; i++) {
+      holdOpen(socket -> LargeTopic.sendFetch(socket, topic));
+    }
+  }
+
+  private void sendBomb(Socket socket, int index) throws IOException {
+    var bomb = BOMBS.get(index);
     var request = new ProduceRequestData().setAcks((short) 1);
     var partition =
         new ProduceRequestData.PartitionProduceData().setRecords(bomb.slice(0, bomb.sizeInBytes()));
@@ -124,18 +111,18 @@ final class ResourceAttack {
         (ProduceResponseData) new RawKafkaClient(socket).sendAndReceive(request, (short) 9);
     var result = response.responses().iterator().next().partitionResponses().getFirst();
     if (result.errorCode() == Errors.INVALID_RECORD.code()) {
-      rejectedBombs.incrementAndGet();
+      rejectedBombs.add(index);
     }
   }
 
   private void sendPattern(Socket socket) throws IOException {
-    patterns.incrementAndGet();
     var request = new ListTransactionsRequestData().setTransactionalIdPattern(HOSTILE_PATTERN);
     var _ = new RawKafkaClient(socket).sendAndReceive(request, (short) 2);
+    patternAnswered = true;
   }
 
   /** Sends all but the end of a Produce request, as far as the proxy reads it. */
-  private void sendUnfinishedFrame(Socket socket) throws IOException {
+  private static void sendUnfinishedFrame(Socket socket) throws IOException {
     var header =
         ByteBuffer.allocate(18)
             .putInt(FRAME_BYTES)
@@ -146,7 +133,6 @@ final class ResourceAttack {
             .putShort((short) -1) // transactional ID
             .putShort((short) 1); // acks
     socket.getOutputStream().write(header.array());
-    unfinishedFrames.incrementAndGet();
     var chunk = new byte[64 * 1024];
     for (int sent = chunk.length; sent < FRAME_BYTES; sent += chunk.length) {
       socket.getOutputStream().write(chunk);
@@ -154,34 +140,45 @@ final class ResourceAttack {
   }
 
   private void repeat(Attack attack) {
-    Thread.startVirtualThread(
+    executor.execute(
         () -> {
-          while (true) {
-            try (var socket = connect()) {
-              attack.run(socket);
+          while (!executor.isShutdown()) {
+            try (var socket = new Socket()) {
+              attack.run(connect(socket));
             } catch (IOException _) {
               // The proxy may close the connection of an attacker.
             }
+            // Leaves CPU time for other tests.
+            LockSupport.parkNanos(PAUSE_NANOS);
           }
         });
   }
 
   private void holdOpen(Attack attack) {
-    Thread.startVirtualThread(
+    executor.execute(
         () -> {
-          try {
-            var socket = connect();
-            openSockets.add(socket);
-            attack.run(socket);
-          } catch (IOException e) {
-            System.err.println("An attacker's connection failed: " + e);
+          try (var socket = new Socket()) {
+            attack.run(connect(socket));
+            Thread.sleep(Long.MAX_VALUE);
+          } catch (IOException | InterruptedException e) {
+            if (!executor.isShutdown()) {
+              System.err.println("An attacker's connection failed: " + e);
+            }
           }
         });
   }
 
-  private Socket connect() throws IOException {
-    var socket = new Socket();
+  /** A small receive buffer keeps the readers from using up the host's socket memory. */
+  private Socket connect(Socket socket) throws IOException {
+    socket.setReceiveBufferSize(RECEIVE_BUFFER_BYTES);
     socket.connect(new InetSocketAddress(leader.host(), leader.port()));
     return socket;
+  }
+
+  /** Interrupts the virtual threads, which closes their sockets. */
+  @Override
+  public void close() {
+    executor.shutdownNow();
+    executor.close();
   }
 }

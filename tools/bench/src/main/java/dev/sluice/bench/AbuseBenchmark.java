@@ -1,0 +1,172 @@
+package dev.sluice.bench;
+
+import dev.sluice.bench.load.Latencies;
+import dev.sluice.bench.load.SendSchedule;
+import dev.sluice.bench.process.OwnedProcess;
+import dev.sluice.bench.stub.StubFrames;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.LocalCluster;
+import dev.sluice.localcluster.LocalClusterConfig;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Executors;
+import java.util.concurrent.locks.LockSupport;
+
+/** Measures the request latency of one virtual cluster while another is abused. */
+public final class AbuseBenchmark {
+
+  private static final int REQUESTS_PER_SECOND = 500;
+  private static final int ATTACKERS = 4;
+  private static final int SOCKETS_PER_ATTACKER = 50;
+  private static final long ATTACK_PAUSE_NANOS = 5_000_000;
+  private static final int CONNECT_ATTEMPTS = 600;
+
+  private enum Attack {
+    NONE,
+    GARBAGE,
+    CONNECTION_RESETS,
+    PARTIAL_REQUESTS,
+    UNREAD_RESPONSES
+  }
+
+  private AbuseBenchmark() {}
+
+  /** Runs the benchmark. The arguments are the path of {@code sluice} and the seconds per phase. */
+  public static void main(String[] args) throws IOException, InterruptedException {
+    int requests = REQUESTS_PER_SECOND * Integer.parseInt(args[1]);
+    int healthyPort = FreePorts.allocateRange(2);
+    int abusedPort = FreePorts.allocateRange(2);
+    try (var kafka = LocalCluster.start(LocalClusterConfig.combined(1));
+        var abusedKafka = LocalCluster.start(LocalClusterConfig.combined(1))) {
+      var config =
+          Files.writeString(
+              kafka.dir().resolve("proxy.yaml"),
+              "management: { port: %d }\nvirtualClusters:\n".formatted(FreePorts.allocate())
+                  + virtualCluster("healthy", kafka, healthyPort)
+                  + virtualCluster("abused", abusedKafka, abusedPort));
+      var command = List.of(args[0], "proxy", "-c", config.toString());
+      try (var _ = OwnedProcess.start(command, kafka.dir().resolve("proxy.log"));
+          var probe = connectWhenListening(healthyPort)) {
+        System.out.println("| Attack | p50 (ms) | p99 (ms) |\n| --- | ---: | ---: |");
+        for (var attack : Attack.values()) {
+          var latencies = measureDuring(attack, abusedPort, probe, requests);
+          System.out.printf(
+              Locale.ROOT,
+              "| %s | %.2f | %.2f |%n",
+              attack.name().toLowerCase(Locale.ROOT).replace('_', ' '),
+              latencies.quantileMs(0.5),
+              latencies.quantileMs(0.99));
+        }
+      }
+    }
+  }
+
+  private static String virtualCluster(String name, LocalCluster kafka, int port) {
+    return """
+      - name: %s
+        targetCluster: { bootstrapServers: "%s" }
+        gateways:
+          - name: local
+            portIdentifiesNode:
+              bootstrapAddress: "127.0.0.1:%d"
+              nodeIdRanges: [ { name: all, start: 1, end: 1 } ]
+    """
+        .formatted(name, kafka.bootstrapServers(), port);
+  }
+
+  private static SocketChannel connectWhenListening(int port)
+      throws IOException, InterruptedException {
+    for (int attempt = 1; attempt < CONNECT_ATTEMPTS; attempt++) {
+      try {
+        return connect(port);
+      } catch (ConnectException _) {
+        Thread.sleep(100);
+      }
+    }
+    return connect(port);
+  }
+
+  private static SocketChannel connect(int port) throws IOException {
+    return SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+  }
+
+  private static Latencies measureDuring(Attack attack, int port, SocketChannel probe, int requests)
+      throws IOException {
+    try (var executor = Executors.newCachedThreadPool()) {
+      try {
+        for (int i = 0; attack != Attack.NONE && i < ATTACKERS; i++) {
+          executor.execute(() -> repeatUntilInterrupted(attack, port));
+        }
+        var _ = measure(probe, requests); // Warms up the JIT compiler.
+        return measure(probe, requests);
+      } finally {
+        executor.shutdownNow();
+      }
+    }
+  }
+
+  /** Measures from the scheduled send time, which avoids coordinated omission. */
+  private static Latencies measure(SocketChannel probe, int requests) throws IOException {
+    var schedule = new SendSchedule(REQUESTS_PER_SECOND);
+    var request = StubFrames.apiVersionsRequest();
+    var nanos = new long[requests];
+    long startNanos = System.nanoTime();
+    for (int i = 0; i < requests; i++) {
+      long dueNanos = startNanos + schedule.sendTimeNanos(i);
+      LockSupport.parkNanos(dueNanos - System.nanoTime());
+      probe.write(request.duplicate());
+      StubFrames.skipFrame(probe);
+      nanos[i] = System.nanoTime() - dueNanos;
+    }
+    return Latencies.of(nanos);
+  }
+
+  private static void repeatUntilInterrupted(Attack attack, int port) {
+    var request = StubFrames.apiVersionsRequest();
+    var open = new ArrayDeque<SocketChannel>();
+    while (!Thread.currentThread().isInterrupted()) {
+      try {
+        open.add(connect(port));
+        if (open.size() > SOCKETS_PER_ATTACKER) {
+          open.remove().close();
+        }
+        abuse(attack, open.getLast(), request);
+      } catch (IOException _) {
+        // The proxy may close the connection of an attacker.
+      }
+      LockSupport.parkNanos(ATTACK_PAUSE_NANOS);
+    }
+    try {
+      for (var channel : open) {
+        channel.close();
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static void abuse(Attack attack, SocketChannel channel, ByteBuffer request)
+      throws IOException {
+    switch (attack) {
+      case NONE -> {}
+      case GARBAGE -> channel.write(ByteBuffer.allocate(100).putInt(0, -1));
+      case CONNECTION_RESETS -> channel.setOption(StandardSocketOptions.SO_LINGER, 0).close();
+      case PARTIAL_REQUESTS -> channel.write(request.slice(0, request.limit() / 2));
+      case UNREAD_RESPONSES -> {
+        for (int i = 0; i < 10; i++) {
+          channel.write(request.duplicate());
+        }
+      }
+    }
+  }
+}
