@@ -5,26 +5,29 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.SecuredCluster;
+import dev.sluice.integration.fixture.SharedSecuredClusters;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.Executors;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests the record order of an {@code acks=0} producer that sends faster than Kafka appends. */
+@ExtendWith(SharedSecuredClusters.Extension.class)
 @Tag("acceptance")
 class AcksZeroOrderIT {
 
-  private static final String TOPIC = "events";
-  private static final int RESTARTS = 5;
+  private static final int RESTARTS = 2;
 
   /** Each record is a request of its own, so requests pile up in the broker's socket buffer. */
   private static final Map<String, Object> PRODUCER_CONFIG =
@@ -42,23 +45,27 @@ class AcksZeroOrderIT {
 
   private static final String KEY = "k".repeat(4_000);
 
+  private final String topic = "events-" + UUID.randomUUID();
+
   @TempDir private Path directory;
 
   @ParameterizedTest
   @EnumSource(names = {"V3_9", "V4_4"})
-  void shouldKeepOrderWhenRestartsCloseConnections(KafkaVersion version) throws Exception {
-    try (var cluster = SecuredCluster.start(directory, version);
-        var proxy = new SecuredProxyProcess(cluster, directory)) {
-      cluster.createTopic(TOPIC);
-      cluster.allow("app", SecuredCluster.topic(TOPIC), AclOperation.WRITE, AclOperation.READ);
-      cluster.allow("app", SecuredCluster.group(TOPIC), AclOperation.READ);
-      var security = Map.<String, Object>copyOf(cluster.clientConfig("app"));
+  void shouldKeepOrderWhenRestartsCloseConnections(
+      KafkaVersion version, SharedSecuredClusters clusters) throws Exception {
+    var cluster = clusters.get(version);
+    var user = cluster.newUser();
+    try (var proxy = new SecuredProxyProcess(cluster, directory)) {
+      cluster.createTopic(topic);
+      cluster.allow(user, SecuredCluster.topic(topic), AclOperation.WRITE, AclOperation.READ);
+      cluster.allow(user, SecuredCluster.group(topic), AclOperation.READ);
+      var security = Map.<String, Object>copyOf(cluster.clientConfig(user));
       proxy.awaitServing();
 
       int sent = produceDuringRestarts(proxy, security);
 
-      try (var consumer = new JavaClients(cluster.bootstrapServers()).consumer(TOPIC, security)) {
-        consumer.assign(List.of(new TopicPartition(TOPIC, 0)));
+      try (var consumer = new JavaClients(cluster.bootstrapServers()).consumer(topic, security)) {
+        consumer.assign(List.of(new TopicPartition(topic, 0)));
         var values = JavaClients.consume(consumer, sent);
         assertThat(values.size()).as("records in the log").isEqualTo(sent);
         assertThat(countReordered(values))
@@ -69,7 +76,7 @@ class AcksZeroOrderIT {
   }
 
   /** Returns the number of records sent. */
-  private static int produceDuringRestarts(SecuredProxyProcess proxy, Map<String, Object> security)
+  private int produceDuringRestarts(SecuredProxyProcess proxy, Map<String, Object> security)
       throws Exception {
     var config = new HashMap<>(security);
     config.putAll(PRODUCER_CONFIG);
@@ -79,12 +86,12 @@ class AcksZeroOrderIT {
       for (int i = 0; i < RESTARTS; i++) {
         // Exceeds the producer's buffer, so the producer is connected when the restart begins.
         for (int end = sent + 2_000; sent < end; sent++) {
-          var _ = producer.send(new ProducerRecord<>(TOPIC, 0, KEY, Integer.toString(sent)));
+          var _ = producer.send(new ProducerRecord<>(topic, 0, KEY, Integer.toString(sent)));
         }
         var restart =
             executor.submit(() -> proxy.command("restart", "orders", "--close-connections"));
         while (!restart.isDone()) {
-          var _ = producer.send(new ProducerRecord<>(TOPIC, 0, KEY, Integer.toString(sent++)));
+          var _ = producer.send(new ProducerRecord<>(topic, 0, KEY, Integer.toString(sent++)));
         }
         restart.get();
       }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.SecuredCluster;
+import dev.sluice.integration.fixture.SharedSecuredClusters;
 import dev.sluice.integration.fixture.Subprocess;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -13,11 +14,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -26,49 +29,50 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Tests an {@code acks=0} producer that reconnects with queued records to a proxy that does not
  * know the broker addresses yet.
  */
+@ExtendWith(SharedSecuredClusters.Extension.class)
 @Tag("acceptance")
 class AcksZeroReroutingIT {
 
-  /** Its leader is not the proxy's bootstrap server. */
-  private static final TopicPartition PARTITION = new TopicPartition("events", 1);
-
   private static final int RECORDS = 20;
-  private static final int OUTAGES = 4;
+  private static final int MAX_OUTAGES = 10;
 
   /** Fills one of the blocks in which kcat reads its input, so that it is sent at once. */
   private static final String LINE = "v".repeat(1023) + "\n";
+
+  /** Its leader is not the proxy's bootstrap server. */
+  private final TopicPartition partition = new TopicPartition("events-" + UUID.randomUUID(), 1);
 
   @TempDir private Path directory;
 
   @BeforeAll
   static void assumeKcatInstalled() {
-    boolean installed = Subprocess.findOnPath("kcat").isPresent();
-    if (!installed) {
-      System.err.println("SKIPPED: kcat is not installed (Debian package kcat)");
-    }
-    assumeTrue(installed, "kcat is not installed");
+    assumeTrue(Subprocess.findOnPath("kcat").isPresent(), "kcat is not installed");
   }
 
   @ParameterizedTest
   @EnumSource(names = {"V3_9", "V4_4"})
-  void shouldDeliverRecordsQueuedDuringOutage(KafkaVersion version) throws Exception {
-    var topic = PARTITION.topic();
-    try (var cluster = SecuredCluster.start(directory, version);
-        var proxy = new SecuredProxyProcess(cluster, directory);
+  void shouldDeliverRecordsQueuedDuringOutage(KafkaVersion version, SharedSecuredClusters clusters)
+      throws Exception {
+    var cluster = clusters.get(version);
+    var user = cluster.newUser();
+    var topic = partition.topic();
+    try (var proxy = new SecuredProxyProcess(cluster, directory);
         var consumer =
             new JavaClients(cluster.bootstrapServers())
-                .consumer(topic, Map.copyOf(cluster.clientConfig("app")))) {
+                .consumer(topic, Map.copyOf(cluster.clientConfig(user)))) {
       cluster.createTopic(topic);
-      cluster.allow("app", SecuredCluster.topic(topic), AclOperation.WRITE, AclOperation.READ);
-      cluster.allow("app", SecuredCluster.group(topic), AclOperation.READ);
-      consumer.assign(List.of(PARTITION));
+      cluster.allow(user, SecuredCluster.topic(topic), AclOperation.WRITE, AclOperation.READ);
+      cluster.allow(user, SecuredCluster.group(topic), AclOperation.READ);
+      consumer.assign(List.of(partition));
       proxy.awaitServing();
 
-      var kcat = startKcat(cluster, proxy);
+      var kcat = startKcat(cluster, proxy, user);
       try {
         produce(kcat);
         assertDelivered(consumer, "before the first outage");
-        for (int outage = 1; outage <= OUTAGES; outage++) {
+        // The proxy does not reroute if kcat happens to fetch metadata before it produces.
+        for (int outage = 1; outage <= 2 || !proxy.output().contains("rerouted"); outage++) {
+          assertThat(outage).as("outages without rerouting").isLessThanOrEqualTo(MAX_OUTAGES);
           proxy.command("drain", "orders");
           produce(kcat);
           if (outage == 1) {
@@ -78,7 +82,7 @@ class AcksZeroReroutingIT {
           }
           assertDelivered(consumer, "after outage " + outage);
         }
-        assertThat(proxy.output()).contains("rerouted");
+
       } finally {
         kcat.destroyForcibly();
       }
@@ -96,9 +100,10 @@ class AcksZeroReroutingIT {
         .isEqualTo(RECORDS);
   }
 
-  private Process startKcat(SecuredCluster cluster, SecuredProxyProcess proxy) throws IOException {
+  private Process startKcat(SecuredCluster cluster, SecuredProxyProcess proxy, String user)
+      throws IOException {
     var command = new ArrayList<>(List.of("kcat", "-P", "-E", "-b", proxy.bootstrapServers()));
-    command.addAll(List.of("-t", PARTITION.topic(), "-p", Integer.toString(PARTITION.partition())));
+    command.addAll(List.of("-t", partition.topic(), "-p", Integer.toString(partition.partition())));
     List.of(
             "acks=0",
             "reconnect.backoff.ms=10",
@@ -106,7 +111,7 @@ class AcksZeroReroutingIT {
             "security.protocol=SASL_SSL",
             "ssl.ca.location=" + cluster.caCertificate(),
             "sasl.mechanisms=PLAIN",
-            "sasl.username=app",
+            "sasl.username=" + user,
             "sasl.password=" + SecuredCluster.PASSWORD)
         .forEach(setting -> command.addAll(List.of("-X", setting)));
     return new ProcessBuilder(command)

@@ -9,33 +9,23 @@ import dev.sluice.audit.config.AuditConfig;
 import dev.sluice.audit.config.ClientSelection;
 import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.SecuredCluster;
+import dev.sluice.integration.fixture.SharedSecuredClusters;
 import dev.sluice.localcluster.FreePorts;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Verifies that an audit that cannot produce fails with the cause before its baseline phase. */
+@ExtendWith(SharedSecuredClusters.Extension.class)
 @Tag("acceptance")
 class AuditStartupIT {
 
-  private static final String USER = "restricted";
+  private final SecuredCluster cluster;
 
-  @TempDir private static Path dir;
-  private static SecuredCluster cluster;
-
-  @BeforeAll
-  static void startCluster() throws Exception {
-    cluster = SecuredCluster.start(dir, KafkaVersion.V4_4);
-  }
-
-  @AfterAll
-  static void stopCluster() {
-    cluster.close();
+  AuditStartupIT(SharedSecuredClusters clusters) {
+    cluster = clusters.get(KafkaVersion.V4_4);
   }
 
   @Test
@@ -55,7 +45,7 @@ class AuditStartupIT {
 
   @Test
   void shouldReportWrongPassword() {
-    var clientConfig = new HashMap<>(cluster.clientConfig(USER));
+    var clientConfig = new HashMap<>(cluster.clientConfig(cluster.newUser()));
     clientConfig.computeIfPresent(
         "sasl.jaas.config", (_, jaas) -> jaas.replace(SecuredCluster.PASSWORD, "wrong"));
 
@@ -67,11 +57,12 @@ class AuditStartupIT {
   @Test
   void shouldReportMissingAcl() {
     assertFails(
-        config(cluster.bootstrapServers()).withClientConfigs(cluster.clientConfig(USER)),
+        config(cluster.bootstrapServers())
+            .withClientConfigs(cluster.clientConfig(cluster.newUser())),
         "authorization failed");
   }
 
-  private static AuditConfig config(String address) {
+  private AuditConfig config(String address) {
     return AuditConfig.of(address)
         .withDirectBootstrapServers(cluster.kafka().bootstrapServers())
         .withClients(ClientSelection.parse("java-plain"));

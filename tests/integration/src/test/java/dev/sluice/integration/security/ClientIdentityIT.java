@@ -17,7 +17,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
@@ -33,12 +32,13 @@ import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Checks whom the audit log of a proxy process names for each way to authenticate. */
+@ExtendWith(TlsTestBroker.Extension.class)
 @Tag("acceptance")
-@Tag("tls")
 class ClientIdentityIT {
 
   private static final int MAX_CONNECTIONS = 20;
@@ -53,22 +53,29 @@ class ClientIdentityIT {
   @SuppressWarnings("NullAway.Init")
   private SluiceProcess proxy;
 
-  @ParameterizedTest
-  @EnumSource(names = {"V3_9", "V4_4"})
-  void shouldLogOnlyPrincipalsThatWereVerified(KafkaVersion version) throws Exception {
-    var config =
-        LocalClusterConfig.combined(1)
-            .withClasspath(version.classpath())
-            .withProperty("delegation.token.secret.key", "test-key");
-    try (var broker = TlsTestBroker.start(config);
-        var process = SluiceProcess.start("proxy", "-c", writeConfig(broker).toString())) {
+  @TempDir private Path dir;
+
+  @Test
+  @Tag("tls")
+  void shouldLogOnlyPrincipalsThatWereVerified(TlsTestBroker broker) throws Exception {
+    checkPrincipals(broker);
+  }
+
+  @Test
+  void shouldLogOnlyPrincipalsThatWereVerifiedOnKafka39() throws Exception {
+    var config = LocalClusterConfig.combined(1).withClasspath(KafkaVersion.V3_9.classpath());
+    try (var broker = TlsTestBroker.start(config)) {
+      checkPrincipals(broker);
+    }
+  }
+
+  private void checkPrincipals(TlsTestBroker broker) throws Exception {
+    try (var process = SluiceProcess.start("proxy", "-c", writeConfig(broker).toString())) {
       kafka = broker;
       proxy = process;
-      SaslPassthroughIT.addScramUser(kafka);
       proxy.awaitOutput("serving");
-      for (var mechanism : List.of("PLAIN", "SCRAM-SHA-256", "OAUTHBEARER")) {
-        checkLoginAndReauthentication(mechanism);
-      }
+
+      checkLoginAndReauthentication();
       checkDelegationToken();
       checkMutualTls();
       checkRejectedLogins();
@@ -78,21 +85,30 @@ class ClientIdentityIT {
     }
   }
 
-  private void checkLoginAndReauthentication(String mechanism) throws Exception {
-    var identity = "principal=\"User:alice\" mechanism=\"" + mechanism + "\"";
-    try (var admin = admin(saslPort, saslConfig(mechanism, TlsTestBroker.PASSWORD))) {
-      assertDeletionLogged(admin, "first-" + mechanism, identity);
-      await("re-authentication")
-          .atMost(JavaClients.TIMEOUT)
-          .until(
-              () -> {
-                getResult(admin.listTopics().names());
-                return admin.metrics().entrySet().stream()
-                    .filter(e -> e.getKey().name().equals("successful-reauthentication-total"))
-                    .anyMatch(e -> (double) e.getValue().metricValue() > 0);
-              });
-      assertDeletionLogged(admin, "second-" + mechanism, identity);
+  private void checkLoginAndReauthentication() throws Exception {
+    var admins = new HashMap<String, Admin>();
+    try {
+      for (var mechanism : TlsTestBroker.MECHANISMS) {
+        var admin = admin(saslPort, saslConfig(mechanism, TlsTestBroker.PASSWORD));
+        admins.put(mechanism, admin);
+        assertDeletionLogged(admin, "first-" + mechanism, identity(mechanism));
+      }
+      TlsTestBroker.awaitSessionExpiry();
+      for (var entry : admins.entrySet()) {
+        var admin = entry.getValue();
+        assertDeletionLogged(admin, "second-" + entry.getKey(), identity(entry.getKey()));
+        assertThat(admin.metrics().values())
+            .filteredOn(
+                metric -> metric.metricName().name().equals("successful-reauthentication-total"))
+            .anyMatch(metric -> (double) metric.metricValue() > 0);
+      }
+    } finally {
+      admins.values().forEach(Admin::close);
     }
+  }
+
+  private static String identity(String mechanism) {
+    return "principal=\"User:alice\" mechanism=\"" + mechanism + "\"";
   }
 
   private void checkDelegationToken() throws Exception {
@@ -133,6 +149,7 @@ class ClientIdentityIT {
       }
       assertThat(admin.deleteTopics(names).all()).failsWithin(JavaClients.TIMEOUT);
       await()
+          .atMost(JavaClients.TIMEOUT)
           .untilAsserted(
               () ->
                   assertThat(proxy.output())
@@ -206,7 +223,7 @@ class ClientIdentityIT {
     getResult(admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1))).all());
     getResult(admin.deleteTopics(List.of(topic)).all());
     await()
-        .atMost(Duration.ofSeconds(10))
+        .atMost(JavaClients.TIMEOUT)
         .untilAsserted(
             () ->
                 assertThat(proxy.output().lines())
@@ -222,7 +239,7 @@ class ClientIdentityIT {
   }
 
   private Map<String, String> saslConfig(String mechanism, String password) {
-    var config = new HashMap<>(SaslPassthroughIT.clientConfig(kafka, mechanism, password));
+    var config = new HashMap<>(kafka.saslClientConfig(mechanism, password));
     config.put("security.protocol", "SASL_PLAINTEXT");
     return config;
   }
@@ -235,7 +252,7 @@ class ClientIdentityIT {
   }
 
   private Path writeConfig(TlsTestBroker broker) throws IOException {
-    var dir = broker.dir();
+
     broker.authority().root().writeCertificateChain(dir.resolve("ca.crt"));
     var certificate = broker.authority().issue("proxy", "ip:127.0.0.1");
     certificate.writeCertificateChain(dir.resolve("proxy.crt"));
@@ -244,7 +261,7 @@ class ClientIdentityIT {
         dir.resolve("proxy.yaml"),
         """
         management: { port: %d }
-        filterDefinitions: [{ name: audit, type: AuditLog }]
+        filterDefinitions: [{ name: audit, type: AuditLog, timeout: 60s }]
         defaultFilters: [audit]
         virtualClusters:
           - name: sasl
@@ -268,7 +285,7 @@ class ClientIdentityIT {
         """
             .formatted(
                 managementPort,
-                broker.cluster().bootstrapServers(TlsTestBroker.SASL_LISTENER),
+                broker.cluster().bootstrapServers(TlsTestBroker.REAUTH_LISTENER),
                 MAX_CONNECTIONS,
                 saslPort,
                 broker.cluster().bootstrapServers(),

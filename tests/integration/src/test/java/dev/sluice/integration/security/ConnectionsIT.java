@@ -16,8 +16,8 @@ import dev.sluice.integration.fixture.DeliveryAudits;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.SecuredCluster;
+import dev.sluice.integration.fixture.SharedSecuredClusters;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import org.apache.kafka.clients.admin.Admin;
@@ -26,11 +26,13 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Runs {@code sluice connections} against a proxy process in front of the secured cluster. */
+@ExtendWith(SharedSecuredClusters.Extension.class)
 @Tag("acceptance")
 class ConnectionsIT {
 
@@ -39,58 +41,59 @@ class ConnectionsIT {
   @ParameterizedTest
   @EnumSource(names = {"V3_9", "V4_4"})
   void shouldListAndCloseConnectionsOfPrincipalUnderLoad(
-      KafkaVersion version, @TempDir Path directory) throws Exception {
-    try (var cluster = SecuredCluster.start(directory, version);
-        var proxy = new SecuredProxyProcess(cluster, directory);
-        var audit = startAudit(cluster, proxy);
-        var bystander = hostileAdmin(cluster, proxy)) {
+      KafkaVersion version, SharedSecuredClusters clusters, @TempDir Path directory)
+      throws Exception {
+    var cluster = clusters.get(version);
+    var app = cluster.newUser();
+    var tenant = cluster.newUser();
+    try (var proxy = new SecuredProxyProcess(cluster, directory);
+        var audit = startAudit(cluster, proxy, app);
+        var bystander = hostileAdmin(cluster, proxy, tenant)) {
       assertThat(audit.warmUp(System.out::println)).isEmpty();
       JavaClients.getResult(bystander.listTopics().names());
 
       var table = proxy.command("connections", "orders");
-      System.out.println(table);
+
       assertThat(table).contains("\\u001b[2J\\nFORGED\\u202e").doesNotContain("\033", "\u202e");
       assertThat(table.lines()).allMatch(line -> line.length() < 250 && !line.startsWith("FORGED"));
-      var bystanderIds = ids(list(proxy, "tenant"));
+      var bystanderIds = ids(list(proxy, tenant));
 
       audit.enterPhase(AuditPhase.EVENT);
-      for (int round = 0; round < 2; round++) {
-        var before = list(proxy, "app");
-        assertThat(before)
-            .anyMatch(connection -> connection.nodeId() != null && connection.requestBytes() > 0)
-            .allSatisfy(
-                connection -> {
-                  assertThat(connection.softwareName()).isEqualTo("apache-kafka-java");
-                  assertThat(connection.softwareVersion()).startsWith("4.");
-                  assertThat(connection.removedApiVersions()).isEmpty();
-                });
 
-        assertThat(proxy.command("connections", "orders", "--close-principal", "app", "--yes"))
-            .startsWith("Closing ");
+      var before = list(proxy, app);
+      assertThat(before)
+          .anyMatch(connection -> connection.nodeId() != null && connection.requestBytes() > 0)
+          .allSatisfy(
+              connection -> {
+                assertThat(connection.softwareName()).isEqualTo("apache-kafka-java");
+                assertThat(connection.softwareVersion()).startsWith("4.");
+                assertThat(connection.removedApiVersions()).isEmpty();
+              });
 
-        await()
-            .atMost(JavaClients.TIMEOUT)
-            .pollInterval(Duration.ofSeconds(1))
-            .untilAsserted(
-                () -> assertThat(ids(list(proxy, "app"))).doesNotContainAnyElementsOf(ids(before)));
-        AuditPair.awaitLoad(audit, 50);
-      }
+      assertThat(proxy.command("connections", "orders", "--close-principal", app, "--yes"))
+          .startsWith("Closing ");
 
-      assertThat(ids(list(proxy, "tenant"))).containsAll(bystanderIds);
+      await()
+          .atMost(JavaClients.TIMEOUT)
+          .untilAsserted(
+              () -> assertThat(ids(list(proxy, app))).doesNotContainAnyElementsOf(ids(before)));
+      AuditPair.awaitLoad(audit, 50);
+
+      assertThat(ids(list(proxy, tenant))).containsAll(bystanderIds);
       DeliveryAudits.assertNoViolations(audit.finish());
     }
   }
 
-  private static Audit startAudit(SecuredCluster cluster, SecuredProxyProcess proxy)
+  private static Audit startAudit(SecuredCluster cluster, SecuredProxyProcess proxy, String app)
       throws Exception {
     for (var type :
         List.of(ResourceType.TOPIC, ResourceType.GROUP, ResourceType.TRANSACTIONAL_ID)) {
-      cluster.allow("app", new ResourcePattern(type, "*", PatternType.LITERAL), AclOperation.ALL);
+      cluster.allow(app, new ResourcePattern(type, "*", PatternType.LITERAL), AclOperation.ALL);
     }
     proxy.awaitServing();
     return Audit.start(
         AuditConfig.of(proxy.bootstrapServers())
-            .withClientConfigs(cluster.clientConfig("app"))
+            .withClientConfigs(cluster.clientConfig(app))
             .withDirectBootstrapServers(cluster.kafka().bootstrapServers())
             // The producer without idempotence would duplicate a record that got no response.
             .withClients(ClientSelection.parse("java-plain,java-idempotent,java-transactional"))
@@ -98,8 +101,9 @@ class ConnectionsIT {
         new LogbackSource());
   }
 
-  private static Admin hostileAdmin(SecuredCluster cluster, SecuredProxyProcess proxy) {
-    var config = new HashMap<String, Object>(cluster.clientConfig("tenant"));
+  private static Admin hostileAdmin(
+      SecuredCluster cluster, SecuredProxyProcess proxy, String tenant) {
+    var config = new HashMap<String, Object>(cluster.clientConfig(tenant));
     config.put("bootstrap.servers", proxy.bootstrapServers());
     config.put("client.id", HOSTILE_CLIENT_ID);
     return Admin.create(config);

@@ -7,8 +7,10 @@ import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SecuredCluster;
+import dev.sluice.integration.fixture.SharedSecuredClusters;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.LocalClusterConfig;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;
@@ -18,22 +20,23 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs discovery against real brokers, with users that have no ACLs. */
+@ExtendWith(SharedSecuredClusters.Extension.class)
 @Tag("acceptance")
-@Tag("tls")
 class DiscoveryCredentialsIT {
 
   private static final String MODULES = "org.apache.kafka.common.security.";
@@ -47,101 +50,93 @@ class DiscoveryCredentialsIT {
   @TempDir private Path directory;
 
   @Test
-  void shouldDiscoverBrokersWithEachMechanism() throws Exception {
-    try (var cluster = startCluster()) {
-      writeConfig(cluster);
-      writeCredentials(cluster, scram(WRONG_PASSWORD));
-      try (var proxy =
-          SluiceProcess.start(
-              Map.of("SLUICE_LOG_LEVEL", "DEBUG"),
-              "proxy",
-              "-c",
-              directory.resolve("proxy.yaml").toString())) {
-        proxy.awaitOutput("Cannot discover the brokers");
-        awaitBody("/readyz", "orders cannot discover its brokers: authentication with");
-        assertThat(command("status")).contains("orders: cannot discover the brokers");
+  void shouldDiscoverBrokersWithEachMechanism(SharedSecuredClusters clusters) throws Exception {
+    var cluster = clusters.get(KafkaVersion.V4_4);
+    var user = cluster.newUser();
+    addScramUser(cluster, user);
+    writeCredentials(scram(user, WRONG_PASSWORD));
+    try (var proxy = startProxy(cluster.bootstrapServers(), cluster.caCertificate())) {
+      proxy.awaitOutput("Cannot discover the brokers");
+      awaitBody("/readyz", "orders cannot discover its brokers: authentication with");
+      assertThat(command("status")).contains("orders: cannot discover the brokers");
 
-        // Only sasl.* keys, so TLS comes from targetCluster.tls.
-        writeCredentials(cluster, scram(SecuredCluster.PASSWORD));
+      // Only sasl.* keys, so TLS comes from targetCluster.tls.
+      writeCredentials(scram(user, SecuredCluster.PASSWORD));
+      assertThat(command("reload")).contains("Reload applied");
+      awaitBody("/readyz/orders", "\"ready\":true");
+      for (int nodeId = 1; nodeId <= 3; nodeId++) {
+        var config = new HashMap<String, Object>(cluster.controllerClientConfig(user));
+        var address = "127.0.0.1:" + (managementPort + 2 + nodeId);
+        try (var admin = Admin.create(new JavaClients(address).config(config))) {
+          assertThat(JavaClients.getResult(admin.describeCluster().nodes())).hasSize(3);
+        }
+      }
+      assertThat(get("/metrics").body()).containsPattern("cause=\"rerouted\".*} 0.0");
+
+      for (var credentials :
+          List.of(
+              cluster.clientConfig(user),
+              Map.of("sasl.mechanism", "OAUTHBEARER", "sasl.jaas.config", OAUTH_MODULE))) {
+        writeCredentials(credentials);
         assertThat(command("reload")).contains("Reload applied");
+        assertThat(command("status", "orders"))
+            .contains("broker 3 at", "Configuration hash: ")
+            .doesNotContain("cannot discover");
+      }
+
+      assertThat(proxy.output()).doesNotContain(WRONG_PASSWORD, SecuredCluster.PASSWORD);
+    }
+  }
+
+  @Test
+  void shouldStayReadyWhenDiscoveryFailsLater() throws Exception {
+    try (var kafka = TlsTestBroker.start(LocalClusterConfig.combined(1))) {
+      writeCredentials(kafka.saslClientConfig("PLAIN", TlsTestBroker.PASSWORD));
+      var brokers = kafka.cluster().bootstrapServers(TlsTestBroker.SASL_LISTENER);
+      try (var proxy = startProxy(brokers, kafka.caCertificate())) {
         awaitBody("/readyz/orders", "\"ready\":true");
-        for (int nodeId = 1; nodeId <= 3; nodeId++) {
-          var config = new HashMap<String, Object>(cluster.controllerClientConfig("app"));
-          var address = "127.0.0.1:" + (managementPort + 2 + nodeId);
-          try (var admin = Admin.create(new JavaClients(address).config(config))) {
-            assertThat(JavaClients.getResult(admin.describeCluster().nodes())).hasSize(3);
-          }
-        }
-        assertThat(get("/metrics").body()).containsPattern("cause=\"rerouted\".*} 0.0");
+        assertThat(get("/api/v1/virtual-clusters/orders").body()).doesNotContain("discoveryError");
 
-        for (var credentials :
-            List.of(
-                cluster.clientConfig("restricted"),
-                Map.of("sasl.mechanism", "OAUTHBEARER", "sasl.jaas.config", OAUTH_MODULE))) {
-          writeCredentials(cluster, credentials);
-          assertThat(command("reload")).contains("Reload applied");
-          assertThat(command("status", "orders"))
-              .contains("broker 3 at", "Configuration hash: ")
-              .doesNotContain("cannot discover");
-        }
+        kafka.cluster().close();
 
-        cluster.kafka().close();
         awaitBody("/api/v1/virtual-clusters/orders", "discoveryError");
         assertThat(get("/readyz").statusCode()).isEqualTo(200);
-        assertThat(proxy.output()).doesNotContain(WRONG_PASSWORD, SecuredCluster.PASSWORD);
+        assertThat(proxy.output()).doesNotContain(TlsTestBroker.PASSWORD);
       }
     }
   }
 
-  private SecuredCluster startCluster() throws Exception {
-    var cluster =
-        SecuredCluster.start(
-            directory,
-            _ -> KafkaVersion.V4_4,
-            config ->
-                config
-                    .withProperty(
-                        "listener.name.client.sasl.enabled.mechanisms",
-                        "PLAIN,SCRAM-SHA-512,OAUTHBEARER")
-                    .withProperty(
-                        "listener.name.client.scram-sha-512.sasl.jaas.config", SCRAM_MODULE + ";")
-                    .withProperty(
-                        "listener.name.client.oauthbearer.sasl.jaas.config", OAUTH_MODULE));
-    try {
-      var user =
-          new UserScramCredentialUpsertion(
-              "discovery",
-              new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4096),
-              SecuredCluster.PASSWORD);
-      JavaClients.getResult(cluster.admin().alterUserScramCredentials(List.of(user)).all());
-      cluster.awaitMetadataPropagation();
-      return cluster;
-    } catch (Throwable t) {
-      cluster.close();
-      throw t;
-    }
+  private static void addScramUser(SecuredCluster cluster, String user) throws Exception {
+    var credential =
+        new UserScramCredentialUpsertion(
+            user,
+            new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4096),
+            SecuredCluster.PASSWORD);
+    JavaClients.getResult(cluster.admin().alterUserScramCredentials(List.of(credential)).all());
+    cluster.awaitMetadataPropagation();
   }
 
-  private static Map<String, String> scram(String password) {
+  private static Map<String, String> scram(String user, String password) {
     return Map.of(
         "sasl.mechanism",
         "SCRAM-SHA-512",
         "sasl.jaas.config",
-        SCRAM_MODULE + " username=\"discovery\" password=\"" + password + "\";");
+        SCRAM_MODULE + " username=\"%s\" password=\"%s\";".formatted(user, password));
   }
 
-  private void writeCredentials(SecuredCluster cluster, Map<String, String> properties)
-      throws IOException {
-    Files.move(
-        cluster.writeProperties(properties),
-        directory.resolve("discovery.properties"),
-        StandardCopyOption.REPLACE_EXISTING);
+  private void writeCredentials(Map<String, String> config) throws IOException {
+    var properties = new Properties();
+    properties.putAll(config);
+    try (var out = Files.newOutputStream(directory.resolve("discovery.properties"))) {
+      properties.store(out, null);
+    }
   }
 
-  private void writeConfig(SecuredCluster cluster) throws IOException {
-    Files.writeString(
-        directory.resolve("proxy.yaml"),
-        """
+  private SluiceProcess startProxy(String brokers, Path caCertificate) throws IOException {
+    var file =
+        Files.writeString(
+            directory.resolve("proxy.yaml"),
+            """
         management: { port: %d, endpoints: { prometheus: {} } }
         reload: { watch: false }
         virtualClusters:
@@ -154,11 +149,12 @@ class DiscoveryCredentialsIT {
               - name: local
                 portIdentifiesNode: { bootstrapAddress: "127.0.0.1:%d", nodePortCount: 8 }
         """
-            .formatted(
-                managementPort,
-                cluster.bootstrapServers().replace("127.0.0.1", "localhost"),
-                cluster.caCertificate(),
-                managementPort + 1));
+                .formatted(
+                    managementPort,
+                    brokers.replace("127.0.0.1", "localhost"),
+                    caCertificate,
+                    managementPort + 1));
+    return SluiceProcess.start(Map.of("SLUICE_LOG_LEVEL", "DEBUG"), "proxy", "-c", file.toString());
   }
 
   private String command(String... args) throws Exception {

@@ -27,13 +27,12 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests non-Java clients with SNI routing, mutual TLS to the gateway and SASL to the broker. */
 @ExtendWith(TlsTestBroker.Extension.class)
 @Tag("integration")
-@Tag("tls")
 class ExternalClientTlsIT {
 
   private static final int RECORDS = 200;
   private static final ClientSelection CLIENTS =
       ClientSelection.parse("confluent-kafka,kafka-python,franz-go");
-  private static final int SECONDS = 30;
+  private static final int SECONDS = 6;
 
   @TempDir private Path dir;
   private PrivateHostsFile hosts;
@@ -41,10 +40,9 @@ class ExternalClientTlsIT {
   private final String bootstrapServers = "orders.sluice.test:" + port;
 
   @BeforeEach
-  void setUp(TlsTestBroker kafka) throws Exception {
+  void setUp() throws Exception {
     hosts = PrivateHostsFile.create(dir, "orders.sluice.test", "orders-1.sluice.test");
     assumeTrue(hosts.isSupported(), "a private hosts file is not supported");
-    SaslPassthroughIT.addScramUser(kafka);
   }
 
   /**
@@ -53,9 +51,6 @@ class ExternalClientTlsIT {
    */
   @Test
   void shouldServeKcatOnlyWithClientCertificate(TlsTestBroker kafka) throws Exception {
-    if (Subprocess.findOnPath("kcat").isEmpty()) {
-      System.err.println("SKIPPED: kcat is not installed (Debian package kcat)");
-    }
     assumeTrue(Subprocess.findOnPath("kcat").isPresent(), "kcat is not installed");
     var security = security(kafka, "PLAIN");
     try (var _ =
@@ -78,10 +73,7 @@ class ExternalClientTlsIT {
   void shouldPassAuditWithExternalClientsOverMutualTlsAndScram(TlsTestBroker kafka)
       throws Exception {
     boolean available = Files.isDirectory(DeliveryAudits.CLIENTS_DIR.resolve("bin"));
-    if (!available) {
-      System.err.println("SKIPPED: non-Java clients: run tools/audit/clients/setup first");
-    }
-    assumeTrue(available, "non-Java clients are not installed");
+    assumeTrue(available, "non-Java clients are not installed; run tools/audit/clients/setup");
     try (var _ =
         TlsIT.startProxy(
             TlsProxyConfigs.withUpstreamTls(virtualClusterConfig(kafka), kafka.upstreamTls()))) {
@@ -107,7 +99,7 @@ class ExternalClientTlsIT {
   private ExternalClientCredentials security(TlsTestBroker kafka, String mechanism) {
     var client = kafka.clientCertificate();
     return new ExternalClientCredentials(
-        kafka.authority().root().writeCertificateChain(dir.resolve("ca.pem")),
+        kafka.caCertificate(),
         client.writeCertificateChain(dir.resolve("client.crt")),
         client.writePrivateKey(dir.resolve("client.key")),
         mechanism,
@@ -121,7 +113,7 @@ class ExternalClientTlsIT {
       String input,
       String... arguments)
       throws InterruptedException {
-    var command = new ArrayList<>(List.of("kcat", "-b", bootstrapServers));
+    var command = new ArrayList<>(List.of("kcat", "-m", "60", "-b", bootstrapServers));
     var settings =
         new ArrayList<>(
             List.of(

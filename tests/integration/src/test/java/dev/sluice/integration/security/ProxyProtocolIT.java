@@ -16,11 +16,9 @@ import dev.sluice.filter.Setting;
 import dev.sluice.filter.Settings;
 import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
-import dev.sluice.integration.fixture.SharedClusterExtension;
 import dev.sluice.integration.fixture.Subprocess;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.localcluster.FreePorts;
-import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.GatewayConfig;
@@ -35,7 +33,6 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -59,26 +56,22 @@ import org.junit.jupiter.params.provider.ValueSource;
  * <p>HAProxy listens on a second loopback address and connects from a third, so filters can learn
  * the client's address only from the header.
  */
-@ExtendWith(SharedClusterExtension.class)
+@ExtendWith(TlsTestBroker.Extension.class)
 @Tag("integration")
-@Tag("tls")
 class ProxyProtocolIT {
 
-  private static final int NODES = 3;
+  private static final int NODES = 1;
   private static final int RECORDS = 200;
   private static final String GATEWAY_HOST = "127.0.0.1";
   private static final String HAPROXY_HOST = "127.0.0.2";
   private static final String HAPROXY_SOURCE_HOST = "127.0.0.3";
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @TempDir private Path dir;
   private final int port = FreePorts.allocateRange(NODES + 1);
 
   @BeforeEach
-  void assumeHaproxyInstalled() {
-    if (findHaproxy().isEmpty()) {
-      System.err.println("SKIPPED: haproxy is not installed (Debian package haproxy)");
-    }
+  void assumeToolsInstalled() {
+    assumeTrue(Subprocess.findOnPath("kcat").isPresent(), "kcat is not installed");
     assumeTrue(findHaproxy().isPresent(), "haproxy is not installed");
   }
 
@@ -90,7 +83,7 @@ class ProxyProtocolIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"send-proxy", "send-proxy-v2"})
-  void shouldExposeClientAddressFromProxyHeader(String header, LocalCluster kafka)
+  void shouldExposeClientAddressFromProxyHeader(String header, TlsTestBroker kafka)
       throws Exception {
     var recorder = new ClientAddressRecorder();
     var config = recorder.addTo(virtualClusterConfig(kafka, ProxyProtocol.REQUIRED));
@@ -113,7 +106,7 @@ class ProxyProtocolIT {
   @ParameterizedTest
   @ValueSource(strings = {"", "send-proxy-v2"})
   @Tag("acceptance")
-  void shouldServeWithOrWithoutHeaderWhenHeaderIsOptional(String header, LocalCluster kafka)
+  void shouldServeWithOrWithoutHeaderWhenHeaderIsOptional(String header, TlsTestBroker kafka)
       throws Exception {
     var recorder = new ClientAddressRecorder();
     var config = recorder.addTo(virtualClusterConfig(kafka, ProxyProtocol.ALLOWED));
@@ -126,25 +119,22 @@ class ProxyProtocolIT {
     }
   }
 
-  /**
-   * Produces and consumes through HAProxy with the Java client and, if it is installed, with kcat.
-   */
+  /** Produces and consumes through HAProxy with the Java client and kcat. */
   private void assertProduceAndConsume() throws Exception {
     var bootstrapServers = HAPROXY_HOST + ":" + port;
     TlsIT.assertProduceAndConsume(bootstrapServers, Map.of());
-    if (Subprocess.findOnPath("kcat").isPresent()) {
-      var topic = TlsIT.createTopic(bootstrapServers, Map.of());
-      var lines = IntStream.range(0, RECORDS).mapToObj(i -> "v" + i).toList();
-      var produced =
-          Subprocess.run(
-              List.of("kcat", "-b", bootstrapServers, "-P", "-t", topic),
-              String.join("\n", lines) + "\n");
-      assertThat(produced.exitStatus()).as(produced.output()).isZero();
-      var consumed =
-          Subprocess.run(
-              List.of("kcat", "-b", bootstrapServers, "-C", "-e", "-q", "-t", topic), "");
-      assertThat(consumed.output().lines()).containsExactlyInAnyOrderElementsOf(lines);
-    }
+
+    var topic = TlsIT.createTopic(bootstrapServers, Map.of());
+    var lines = IntStream.range(0, RECORDS).mapToObj(i -> "v" + i).toList();
+    var produced =
+        Subprocess.run(
+            List.of("kcat", "-m", "60", "-b", bootstrapServers, "-P", "-t", topic),
+            String.join("\n", lines) + "\n");
+    assertThat(produced.exitStatus()).as(produced.output()).isZero();
+    var consumed =
+        Subprocess.run(
+            List.of("kcat", "-m", "60", "-b", bootstrapServers, "-C", "-e", "-q", "-t", topic), "");
+    assertThat(consumed.output().lines()).containsExactlyInAnyOrderElementsOf(lines);
   }
 
   private static EmbeddedProxy startProxy(VirtualClusterConfig config) {
@@ -153,9 +143,9 @@ class ProxyProtocolIT {
     return proxy;
   }
 
-  private VirtualClusterConfig virtualClusterConfig(LocalCluster kafka, ProxyProtocol mode) {
+  private VirtualClusterConfig virtualClusterConfig(TlsTestBroker kafka, ProxyProtocol mode) {
     return withGateways(
-        EmbeddedProxy.virtualClusterConfig("orders", kafka),
+        EmbeddedProxy.virtualClusterConfig("orders", kafka.cluster()),
         List.of(
             new GatewayConfig(
                 "balanced",
@@ -180,7 +170,7 @@ class ProxyProtocolIT {
     lines.add("defaults");
     lines.addAll(
         List.of(
-            "  mode tcp", "  timeout connect 5s", "  timeout client 1m", "  timeout server 1m"));
+            "  mode tcp", "  timeout connect 1m", "  timeout client 1m", "  timeout server 1m"));
     for (int listenPort = port; listenPort <= port + NODES; listenPort++) {
       lines.add("listen at-" + listenPort);
       lines.add("  bind " + HAPROXY_HOST + ":" + listenPort);
@@ -198,7 +188,7 @@ class ProxyProtocolIT {
     var haproxy = new HaproxyProcess(process);
     try {
       await("HAProxy is listening; see " + output)
-          .atMost(TIMEOUT)
+          .atMost(JavaClients.TIMEOUT)
           .until(() -> isListening(port + NODES));
     } catch (RuntimeException e) {
       haproxy.close();
@@ -223,8 +213,7 @@ class ProxyProtocolIT {
     VirtualClusterConfig addTo(VirtualClusterConfig config) {
       var settings = Settings.of(settings(), Map.of());
       return withFilters(
-          config,
-          List.of(new FilterConfig("sources", this, settings, FilterConfig.DEFAULT_TIMEOUT)));
+          config, List.of(new FilterConfig("sources", this, settings, JavaClients.TIMEOUT)));
     }
 
     @Override

@@ -1,7 +1,6 @@
 package dev.sluice.integration.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.integration.fixture.JavaClients;
@@ -11,6 +10,7 @@ import dev.sluice.localcluster.IssuedCertificate;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -19,7 +19,6 @@ import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.SslAuthenticationException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -27,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Revokes certificates of a running {@code sluice proxy} by replacing its CRL files. */
 @ExtendWith(TlsTestBroker.Extension.class)
-@Tag("integration")
 @Tag("acceptance")
 @Tag("tls")
 class RevocationIT {
@@ -55,7 +53,7 @@ class RevocationIT {
         send(revoked, topic, "alice before");
         send(trusted, topic, "bob before");
 
-        var crl = authority.derCrl(Instant.now(), Instant.now().plusSeconds(600), alice);
+        var crl = authority.derCrl(Instant.now(), Instant.now().plusSeconds(3600), alice);
         Files.move(
             Files.write(dir.resolve("next.crl"), crl),
             dir.resolve("clients.crl"),
@@ -68,20 +66,15 @@ class RevocationIT {
                   return proxy.output().contains("Retired the previous configuration");
                 });
 
-        assertThatThrownBy(() -> send(revoked, topic, "alice after"))
-            .cause()
-            .isInstanceOfAny(
-                SslAuthenticationException.class,
-                org.apache.kafka.common.errors.TimeoutException.class);
+        assertLockedOut(revoked, topic, "alice after");
         send(trusted, topic, "bob after");
-        assertThat(closedConnections(revoked)).isPositive();
+
         assertThat(closedConnections(trusted)).isZero();
         assertThat(proxy.output()).contains("the client is not trusted", "is revoked by the CRL");
 
         Files.writeString(dir.resolve("brokers.crl"), authority.crl(kafka.brokerCertificate()));
-        await().atMost(JavaClients.TIMEOUT).until(() -> closedConnections(trusted) > 0);
-        assertThatThrownBy(() -> send(trusted, topic, "bob to revoked broker"))
-            .isInstanceOf(ExecutionException.class);
+
+        assertLockedOut(trusted, topic, "bob to revoked broker");
       }
     }
     try (var consumer = new JavaClients(direct).consumer(topic, Map.of())) {
@@ -102,15 +95,28 @@ class RevocationIT {
     var config = new HashMap<String, Object>(kafka.tlsClientConfig());
     config.put("ssl.keystore.location", keyStore.toString());
     config.put("ssl.keystore.password", TlsTestBroker.PASSWORD);
-    config.put("request.timeout.ms", 7_000);
-    config.put("delivery.timeout.ms", 8_000);
-    config.put("max.block.ms", 15_000);
     return new JavaClients("127.0.0.1:" + port).producer(config);
   }
 
   private static void send(KafkaProducer<String, String> producer, String topic, String value)
       throws Exception {
     producer.send(new ProducerRecord<>(topic, value)).get();
+  }
+
+  /** Expects the producer to be disconnected, and to get nowhere with new connections. */
+  private static void assertLockedOut(
+      KafkaProducer<String, String> producer, String topic, String value) {
+    await("a disconnect").atMost(JavaClients.TIMEOUT).until(() -> closedConnections(producer) > 0);
+    // More than the two connections that the producer had.
+    double closed = closedConnections(producer) + 3;
+    var result = producer.send(new ProducerRecord<>(topic, value));
+    await("failed connections")
+        .atMost(JavaClients.TIMEOUT)
+        .until(() -> result.isDone() || closedConnections(producer) >= closed);
+    producer.close(Duration.ZERO);
+    assertThat(result)
+        .failsWithin(JavaClients.TIMEOUT)
+        .withThrowableOfType(ExecutionException.class);
   }
 
   private static double closedConnections(KafkaProducer<String, String> producer) {

@@ -2,137 +2,90 @@ package dev.sluice.integration.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.TlsProxyConfigs;
-import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ExecutionException;
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.ScramCredentialInfo;
-import org.apache.kafka.clients.admin.ScramMechanism;
-import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.FieldSource;
 
 /** Verifies that SASL authentication and re-authentication pass through to the broker. */
 @ExtendWith(TlsTestBroker.Extension.class)
 @Tag("integration")
-@Tag("tls")
 class SaslPassthroughIT {
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
-
   @ParameterizedTest
-  @ValueSource(strings = {"PLAIN", "SCRAM-SHA-256", "OAUTHBEARER"})
-  void shouldAuthenticateAndReauthenticateOnSameConnection(String mechanism, TlsTestBroker kafka)
-      throws Exception {
-    if (mechanism.startsWith("SCRAM")) {
-      addScramUser(kafka);
+  @FieldSource("dev.sluice.integration.security.TlsTestBroker#MECHANISMS")
+  void shouldProduceAndConsume(String mechanism, TlsTestBroker kafka) throws Exception {
+    try (var proxy = startProxy(kafka, TlsTestBroker.SASL_LISTENER)) {
+      TlsIT.assertProduceAndConsume(
+          proxy.bootstrapServers("orders"),
+          kafka.saslClientConfig(mechanism, TlsTestBroker.PASSWORD));
     }
-    var config = clientConfig(kafka, mechanism, TlsTestBroker.PASSWORD);
-    try (var proxy = startProxy(kafka)) {
-      var bootstrapServers = proxy.bootstrapServers("orders");
-      TlsIT.assertProduceAndConsume(bootstrapServers, config);
-      var topic = TlsIT.createTopic(bootstrapServers, config);
-      try (var producer = new JavaClients(bootstrapServers).producer(new HashMap<>(config))) {
+  }
+
+  @Test
+  void shouldReauthenticateOnSameConnection(TlsTestBroker kafka) throws Exception {
+    var topic = new JavaClients(kafka.cluster().bootstrapServers()).createTopic(1, 1);
+    try (var proxy = startProxy(kafka, TlsTestBroker.REAUTH_LISTENER);
+        var plain = producer(kafka, proxy, "PLAIN");
+        var scram = producer(kafka, proxy, "SCRAM-SHA-256");
+        var bearer = producer(kafka, proxy, "OAUTHBEARER")) {
+      var producers = List.of(plain, scram, bearer);
+      for (var producer : producers) {
         JavaClients.produce(producer, topic, 1);
-        double connectionsBefore = producerMetric(producer, "connection-creation-total");
-        await("the producer has re-authenticated")
-            .atMost(TIMEOUT)
-            .until(
-                () -> {
-                  producer.send(new ProducerRecord<>(topic, "v")).get();
-                  return producerMetric(producer, "successful-reauthentication-total");
-                },
-                count -> count >= 1);
-        JavaClients.produce(producer, topic, 10);
-        assertThat(producerMetric(producer, "connection-creation-total"))
-            .as("connections created")
-            .isEqualTo(connectionsBefore);
       }
+      var connections = metric(producers, "connection-creation-total");
+
+      TlsTestBroker.awaitSessionExpiry();
+      for (var producer : producers) {
+        JavaClients.produce(producer, topic, 10);
+      }
+
+      assertThat(metric(producers, "successful-reauthentication-total"))
+          .allMatch(count -> count > 0);
+      assertThat(metric(producers, "connection-creation-total")).isEqualTo(connections);
     }
   }
 
   @Test
   void shouldForwardBrokerErrorWhenPasswordIsWrong(TlsTestBroker kafka) {
-    try (var proxy = startProxy(kafka)) {
+    try (var proxy = startProxy(kafka, TlsTestBroker.SASL_LISTENER)) {
       assertThatThrownBy(
               () ->
                   TlsIT.createTopic(
                       proxy.bootstrapServers("orders"),
-                      clientConfig(kafka, "PLAIN", "a-wrong-one")))
+                      kafka.saslClientConfig("PLAIN", "a-wrong-one")))
           .rootCause()
           .isInstanceOf(SaslAuthenticationException.class)
           .hasMessageContaining("Invalid username or password");
     }
   }
 
-  private static EmbeddedProxy startProxy(TlsTestBroker kafka) {
+  private static EmbeddedProxy startProxy(TlsTestBroker kafka, String listener) {
     return TlsIT.startProxy(
         TlsProxyConfigs.withUpstreamTls(
             TlsProxyConfigs.withGatewayTls(
-                TlsProxyConfigs.portRouted("orders", kafka.endpoints(TlsTestBroker.SASL_LISTENER)),
+                TlsProxyConfigs.portRouted("orders", kafka.endpoints(listener)),
                 kafka.gatewayTls()),
             kafka.upstreamTls()));
   }
 
-  static void addScramUser(TlsTestBroker kafka) throws Exception {
-    var adminConfig =
-        Map.<String, Object>of("bootstrap.servers", kafka.cluster().bootstrapServers());
-    try (var admin = Admin.create(adminConfig)) {
-      JavaClients.getResult(
-          admin
-              .alterUserScramCredentials(
-                  List.of(
-                      new UserScramCredentialUpsertion(
-                          "alice",
-                          new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4096),
-                          TlsTestBroker.PASSWORD)))
-              .all());
-    }
-    await("the SCRAM user can authenticate")
-        .atMost(TIMEOUT)
-        .ignoreExceptionsInstanceOf(ExecutionException.class)
-        .until(() -> canAuthenticate(kafka));
+  private static KafkaProducer<String, String> producer(
+      TlsTestBroker kafka, EmbeddedProxy proxy, String mechanism) {
+    return new JavaClients(proxy.bootstrapServers("orders"))
+        .producer(Map.copyOf(kafka.saslClientConfig(mechanism, TlsTestBroker.PASSWORD)));
   }
 
-  private static boolean canAuthenticate(TlsTestBroker kafka) throws Exception {
-    var clients = new JavaClients(kafka.cluster().bootstrapServers(TlsTestBroker.SASL_LISTENER));
-    var config = clientConfig(kafka, "SCRAM-SHA-256", TlsTestBroker.PASSWORD);
-    try (var admin = Admin.create(clients.config(new HashMap<>(config)))) {
-      return !JavaClients.getResult(admin.describeCluster().nodes()).isEmpty();
-    }
-  }
-
-  static Map<String, String> clientConfig(TlsTestBroker kafka, String mechanism, String password) {
-    var config = new HashMap<>(kafka.tlsClientConfig());
-    config.put("security.protocol", "SASL_SSL");
-    config.put("sasl.mechanism", mechanism);
-    config.put(
-        "sasl.jaas.config",
-        switch (mechanism) {
-          case "PLAIN" ->
-              "org.apache.kafka.common.security.plain.PlainLoginModule required username=alice"
-                  + " password=\"%s\";".formatted(password);
-          case "OAUTHBEARER" ->
-              "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required"
-                  + " unsecuredLoginStringClaim_sub=alice;";
-          default ->
-              "org.apache.kafka.common.security.scram.ScramLoginModule required username=alice"
-                  + " password=\"%s\";".formatted(password);
-        });
-    return config;
+  private static List<Double> metric(List<KafkaProducer<String, String>> producers, String name) {
+    return producers.stream().map(producer -> producerMetric(producer, name)).toList();
   }
 
   private static double producerMetric(KafkaProducer<String, String> producer, String name) {

@@ -6,43 +6,40 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.SecuredCluster;
-import java.nio.file.Path;
+import dev.sluice.integration.fixture.SharedSecuredClusters;
 import java.util.HashMap;
 import java.util.List;
-import java.util.function.UnaryOperator;
+import java.util.UUID;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Verifies that the secured cluster enforces what other tests rely on. */
+@ExtendWith(SharedSecuredClusters.Extension.class)
 @Tag("acceptance")
 class SecuredClusterIT {
 
-  @Test
-  void shouldEnforceAclsOnMixedVersionCluster(@TempDir Path directory) throws Exception {
-    try (var cluster =
-            SecuredCluster.start(
-                directory,
-                id -> id == 2 ? KafkaVersion.V3_9 : KafkaVersion.V4_4,
-                UnaryOperator.identity());
-        var app =
-            Admin.create(
-                new JavaClients(cluster.bootstrapServers())
-                    .config(new HashMap<>(cluster.clientConfig("app"))))) {
-      assertThat(cluster.kafka().node(1).logFile()).content().contains("Kafka version: 4.4");
-      assertThat(cluster.kafka().node(2).logFile()).content().contains("Kafka version: 3.9");
+  @ParameterizedTest
+  @EnumSource(names = {"V3_9", "V4_4"})
+  void shouldEnforceAcls(KafkaVersion version, SharedSecuredClusters clusters) throws Exception {
+    var cluster = clusters.get(version);
+    var user = cluster.newUser();
+    var topic = "orders-" + UUID.randomUUID();
+    var config = new HashMap<String, Object>(cluster.clientConfig(user));
+    try (var app = Admin.create(new JavaClients(cluster.bootstrapServers()).config(config))) {
       assertThat(cluster.dynamicConfigs().get("")).containsEntry("log.retention.ms", "2592000000");
-      cluster.createTopic("orders");
+      cluster.createTopic(topic);
       assertThatThrownBy(
-              () -> JavaClients.getResult(app.describeTopics(List.of("orders")).allTopicNames()))
+              () -> JavaClients.getResult(app.describeTopics(List.of(topic)).allTopicNames()))
           .hasRootCauseInstanceOf(TopicAuthorizationException.class);
 
-      cluster.allow("app", SecuredCluster.topic("orders"), AclOperation.DESCRIBE);
+      cluster.allow(user, SecuredCluster.topic(topic), AclOperation.DESCRIBE);
 
-      assertThat(JavaClients.getResult(app.listTopics().names())).containsExactly("orders");
+      assertThat(JavaClients.getResult(app.listTopics().names())).containsExactly(topic);
     }
   }
 }

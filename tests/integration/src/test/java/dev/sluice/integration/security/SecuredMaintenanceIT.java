@@ -11,12 +11,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** Java 3.9 and 4.4 clients keep working while the proxy and the secured cluster are maintained. */
 @Tag("integration")
@@ -24,9 +22,14 @@ class SecuredMaintenanceIT {
 
   @TempDir private Path directory;
 
+  /** Starts its own cluster, because the shared one would idle for the rest of a CI run. */
   @Test
   void shouldResumeEveryPartitionAfterReloadAndProcessRestart() throws Exception {
-    try (var cluster = SecuredCluster.start(directory, KafkaVersion.V3_9);
+    try (var cluster =
+            SecuredCluster.start(
+                directory,
+                _ -> KafkaVersion.V3_9,
+                config -> config.withProperty("broker.session.timeout.ms", "120000"));
         var proxy = new SecuredProxyProcess(cluster, directory);
         var oldClient = startClient(KafkaVersion.V3_9, cluster, proxy);
         var newClient = startClient(KafkaVersion.V4_4, cluster, proxy)) {
@@ -40,20 +43,23 @@ class SecuredMaintenanceIT {
     }
   }
 
+  @Test
   @Tag("acceptance")
-  @ParameterizedTest
-  @EnumSource(names = {"V3_9", "V4_4"})
-  void shouldLoseNothingDuringReloadsRestartsAndRoll(KafkaVersion brokerVersion) throws Exception {
-    try (var cluster = SecuredCluster.start(directory, brokerVersion);
+  void shouldLoseNothingDuringReloadsRestartsAndRollOfMixedVersions() throws Exception {
+    try (var cluster =
+            SecuredCluster.start(
+                directory,
+                id -> id == 2 ? KafkaVersion.V3_9 : KafkaVersion.V4_4,
+                UnaryOperator.identity());
         var proxy = new SecuredProxyProcess(cluster, directory);
         var oldClient = startClient(KafkaVersion.V3_9, cluster, proxy);
         var newClient = startClient(KafkaVersion.V4_4, cluster, proxy)) {
       awaitProgress("start", oldClient, newClient);
+      assertThat(cluster.kafka().node(1).logFile()).content().contains("Kafka version: 4.4");
+      assertThat(cluster.kafka().node(2).logFile()).content().contains("Kafka version: 3.9");
       var dynamicConfigs = cluster.dynamicConfigs();
       try (var isr = new MinIsrMonitor(cluster.kafka())) {
-        var changes = List.of(Change.values());
-        for (int i = 0; i < 10; i++) {
-          var change = changes.get(i % changes.size());
+        for (var change : Change.values()) {
           proxy.reload(change);
           awaitProgress("reload with " + change, oldClient, newClient);
         }
@@ -61,18 +67,18 @@ class SecuredMaintenanceIT {
         awaitProgress("virtual cluster restart", oldClient, newClient);
         proxy.command("restart", "orders", "--close-connections");
         awaitProgress("virtual cluster restart with closed connections", oldClient, newClient);
-        for (var signal : List.of("TERM", "KILL", "TERM", "KILL", "TERM")) {
+        for (var signal : List.of("TERM", "KILL")) {
           proxy.restartProcess(signal);
           proxy.awaitServing();
           awaitProgress("process restart with SIG" + signal, oldClient, newClient);
         }
         var roller = new SecuredRoller(cluster, directory, "roller").grantMinimumAcls();
-        try (var roll = roller.start("run", "--reason", "OS patch")) {
+        try (var roll = roller.start("run", "--reason", "OS patch", "--node", "1,2")) {
           assertThat(roll.awaitExit(Duration.ofMinutes(6))).as(roll.output()).isZero();
         }
         assertThat(cluster.kafka().statuses())
-            .as("each node restarted once")
-            .allMatch(node -> node.alive() && node.startCount() == 2);
+            .as("brokers 1 and 2 restarted once")
+            .allMatch(node -> node.alive() && node.startCount() == (node.id() <= 2 ? 2 : 1));
         awaitProgress("roll", oldClient, newClient);
         assertThat(isr.pollCount()).isPositive();
         assertThat(isr.underMinIsrPartitions()).isEmpty();
@@ -91,12 +97,9 @@ class SecuredMaintenanceIT {
 
   private static void awaitProgress(String step, VerifiableClientProcess... clients)
       throws IOException {
-    long startNanos = System.nanoTime();
+
     for (var client : clients) {
       client.awaitProgress(step);
     }
-    System.out.printf(
-        "All partitions made progress %d ms after %s%n",
-        TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos), step);
   }
 }

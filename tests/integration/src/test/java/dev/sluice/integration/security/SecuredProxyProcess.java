@@ -133,13 +133,15 @@ final class SecuredProxyProcess implements AutoCloseable {
         """
         management: { port: %d }
         reload: { watch: false, strategy: %s }
+        network: { proxy: { shutdownTimeout: 60s } }
         filterDefinitions:
-          - { name: audit, type: AuditLog }
+          - { name: audit, type: AuditLog, timeout: 60s }
         virtualClusters:
           - name: orders
             targetCluster:
               bootstrapServers: "%s"
               tls: { trust: { storeFile: '%s' } }
+            drainTimeout: 60s
             limits: { maxConnections: %d }
             filters: [%s]
             gateways:

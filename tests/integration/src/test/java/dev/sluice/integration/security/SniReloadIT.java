@@ -14,6 +14,7 @@ import dev.sluice.audit.ledger.AuditMetric;
 import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.AuditThresholds;
 import dev.sluice.audit.report.ReportTable;
+import dev.sluice.integration.fixture.ClientImpactAssertions;
 import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.ReloadFixtures;
 import dev.sluice.integration.fixture.TlsProxyConfigs;
@@ -34,19 +35,13 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Reloads one of two virtual clusters that share an SNI port while both are under load. */
 @ExtendWith(TlsTestBroker.Extension.class)
 @Tag("integration")
-@Tag("tls")
 class SniReloadIT {
 
   private static final ClientSelection CLIENTS =
       ClientSelection.parse("java-idempotent,java-consumer");
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  private static final AuditThresholds NO_DISRUPTION =
-      AuditThresholds.DEFAULT
-          .withMaxCount(AuditMetric.REBOOTSTRAPS, 0)
-          .withMaxCount(AuditMetric.CANCELLED, 0)
-          .withMaxCount(AuditMetric.DISCONNECTS, 0)
-          .withMaxCount(AuditMetric.WARNINGS, 0);
+  private static final LoadProfile LOAD = new LoadProfile(50, 200);
 
   /** Allows the side effects of reconnecting, but no lost, duplicated or reordered records. */
   private static final AuditThresholds RECONNECTS_ALLOWED =
@@ -87,8 +82,8 @@ class SniReloadIT {
         assertSwitched(proxy, current, payments, SwitchMode.DRAIN, drainPolicy);
         awaitLoad(ordersAudit);
 
-        assertNoViolations(ordersAudit, RECONNECTS_ALLOWED);
-        assertNoViolations(paymentsAudit, NO_DISRUPTION);
+        assertNoViolations(ordersAudit);
+        ClientImpactAssertions.assertNoClientImpact(paymentsAudit.finish());
       }
     }
   }
@@ -122,6 +117,7 @@ class SniReloadIT {
         AuditConfig.of(name + ".sluice.test:" + port)
             .withDirectBootstrapServers(kafka.cluster().bootstrapServers())
             .withClients(CLIENTS)
+            .withLoad(LOAD)
             .withClientConfigs(kafka.tlsClientConfig());
     var audit = Audit.start(plan, new LogbackSource());
     assertThat(audit.warmUp(System.out::println)).as("clients of %s", name).isEmpty();
@@ -129,14 +125,13 @@ class SniReloadIT {
   }
 
   private static void awaitLoad(Audit audit) {
-    long target = audit.sentCount() + LoadProfile.DEFAULT.recordsPerSecond();
+    long target = audit.sentCount() + LOAD.recordsPerSecond();
     await().atMost(TIMEOUT).until(audit::sentCount, sent -> sent >= target);
   }
 
-  private static void assertNoViolations(Audit audit, AuditThresholds thresholds)
-      throws InterruptedException {
+  private static void assertNoViolations(Audit audit) throws InterruptedException {
     var report = audit.finish();
-    var verdict = thresholds.evaluate(report);
+    var verdict = RECONNECTS_ALLOWED.evaluate(report);
     var table = String.join("\n", ReportTable.format(report, verdict));
     System.out.println(table);
     assertThat(verdict.violations()).as(table).isEmpty();

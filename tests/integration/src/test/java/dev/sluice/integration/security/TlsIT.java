@@ -6,11 +6,14 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.RawKafkaClient;
 import dev.sluice.integration.fixture.Subprocess;
 import dev.sluice.integration.fixture.TlsProxyConfigs;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import java.io.EOFException;
+import java.net.SocketException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -21,6 +24,7 @@ import javax.net.ssl.SSLException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.errors.SslAuthenticationException;
+import org.apache.kafka.common.message.MetadataRequestData;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -28,7 +32,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Tests TLS between real clients, the proxy and a real broker. */
 @ExtendWith(TlsTestBroker.Extension.class)
 @Tag("integration")
-@Tag("tls")
 class TlsIT {
 
   private static final int RECORDS = 300;
@@ -47,6 +50,8 @@ class TlsIT {
   }
 
   @Test
+  @Tag("acceptance")
+  @Tag("tls")
   void shouldUseMutualTlsAndRejectClientWithoutCertificate(TlsTestBroker kafka) throws Exception {
     var config =
         TlsProxyConfigs.withUpstreamTls(
@@ -96,17 +101,17 @@ class TlsIT {
   }
 
   @Test
+  @Tag("acceptance")
+  @Tag("tls")
   void shouldRejectBrokerHostNameMismatchUnlessInsecure(TlsTestBroker kafka) throws Exception {
     var broker = kafka.endpoints(TlsTestBroker.TLS_LISTENER).getFirst();
     var mismatchedHost = List.of(new Endpoint("kafka.sluice.test", broker.port()));
     var config = TlsProxyConfigs.portRouted("orders", mismatchedHost);
-    try (var proxy = startProxy(TlsProxyConfigs.withUpstreamTls(config, kafka.upstreamTls()))) {
-      assertThatThrownBy(
-              () ->
-                  createTopic(
-                      proxy.bootstrapServers("orders"),
-                      Map.of("request.timeout.ms", "1000", "default.api.timeout.ms", "2000")))
-          .hasStackTraceContaining("TimeoutException");
+    try (var _ = startProxy(TlsProxyConfigs.withUpstreamTls(config, kafka.upstreamTls()));
+        var client = new RawKafkaClient(config.gateways().getFirst().bootstrapAddress())) {
+      assertThatThrownBy(() -> client.sendAndReceive(new MetadataRequestData(), (short) 12))
+          .as("the proxy closes the connection")
+          .isInstanceOfAny(EOFException.class, SocketException.class);
     }
     try (var proxy =
         startProxy(TlsProxyConfigs.withUpstreamTls(config, kafka.insecureUpstreamTls()))) {
@@ -115,10 +120,9 @@ class TlsIT {
   }
 
   @Test
+  @Tag("acceptance")
+  @Tag("tls")
   void shouldServeKcatOverTls(TlsTestBroker kafka) throws Exception {
-    if (Subprocess.findOnPath("kcat").isEmpty()) {
-      System.err.println("SKIPPED: kcat is not installed (Debian package kcat)");
-    }
     assumeTrue(Subprocess.findOnPath("kcat").isPresent(), "kcat is not installed");
     var config =
         TlsProxyConfigs.withUpstreamTls(
@@ -129,13 +133,13 @@ class TlsIT {
     try (var proxy = startProxy(config)) {
       var bootstrapServers = proxy.bootstrapServers("orders");
       var topic = createTopic(bootstrapServers, kafka.tlsClientConfig());
-      var ca = kafka.authority().root().writeCertificateChain(kafka.dir().resolve("ca.pem"));
+
       var tlsOptions =
           List.of(
               "-X",
               "security.protocol=SSL",
               "-X",
-              "ssl.ca.location=" + ca,
+              "ssl.ca.location=" + kafka.caCertificate(),
               "-b",
               bootstrapServers,
               "-t",
@@ -156,7 +160,7 @@ class TlsIT {
 
   private static Subprocess kcat(List<String> tlsOptions, String input, String... options)
       throws InterruptedException {
-    var command = new ArrayList<>(List.of("kcat"));
+    var command = new ArrayList<>(List.of("kcat", "-m", "60"));
     command.addAll(tlsOptions);
     command.addAll(List.of(options));
     return Subprocess.run(command, input);

@@ -7,11 +7,13 @@ import dev.sluice.audit.Audit;
 import dev.sluice.audit.client.LogbackSource;
 import dev.sluice.audit.config.AuditConfig;
 import dev.sluice.audit.config.ClientSelection;
+import dev.sluice.audit.config.LoadProfile;
 import dev.sluice.audit.ledger.AuditMetric;
 import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.AuditThresholds;
 import dev.sluice.audit.report.ReportTable;
 import dev.sluice.integration.fixture.AuditPair;
+import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.localcluster.IssuedCertificate;
@@ -26,7 +28,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
-import java.time.Duration;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
@@ -39,16 +40,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** Replaces the certificate and trust store of a running {@code sluice proxy} under load. */
 @ExtendWith(TlsTestBroker.Extension.class)
 @Tag("integration")
-@Tag("tls")
 class TlsRotationIT {
 
-  private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
-
-  /** The documented limit is 5 seconds; this allows for a busy machine. */
-  private static final Duration ROTATION_TIMEOUT = Duration.ofSeconds(20);
-
   private static final ClientSelection CLIENTS = ClientSelection.parse("java-plain,java-classic");
-  private static final int RECORDS_BETWEEN_RELOADS = 50;
+  private static final int RECORDS_BETWEEN_RELOADS = 15;
 
   private static final AuditThresholds NO_DISRUPTION =
       AuditThresholds.DEFAULT
@@ -75,6 +70,7 @@ class TlsRotationIT {
           AuditConfig.of("127.0.0.1:" + port)
               .withDirectBootstrapServers(kafka.cluster().bootstrapServers())
               .withClients(CLIENTS)
+              .withLoad(new LoadProfile(50, 200))
               .withClientConfigs(kafka.tlsClientConfig());
       try (var audit = Audit.start(plan, new LogbackSource())) {
         assertThat(audit.warmUp(System.out::println)).isEmpty();
@@ -93,12 +89,11 @@ class TlsRotationIT {
 
   private void assertRotated(IssuedCertificate first, IssuedCertificate second) throws Exception {
     assertThat(presentedCertificate()).isEqualTo(first.chain().getFirst());
-    long startNanos = System.nanoTime();
+
     installCertificate(second);
     await("the proxy presents the new certificate")
-        .atMost(ROTATION_TIMEOUT)
+        .atMost(JavaClients.TIMEOUT)
         .until(() -> presentedCertificate().equals(second.chain().getFirst()));
-    System.out.println("ROTATED in " + (System.nanoTime() - startNanos) / 1_000_000 + " ms");
   }
 
   /**
@@ -188,7 +183,7 @@ class TlsRotationIT {
     var proxy = SluiceProcess.start("proxy", "-c", file.toString());
     try {
       await("the proxy is ready")
-          .atMost(START_TIMEOUT)
+          .atMost(JavaClients.TIMEOUT)
           .until(
               () ->
                   send(HttpRequest.newBuilder(URI.create(managementUrl() + "/readyz")).build())

@@ -1,5 +1,9 @@
 package dev.sluice.integration.security;
 
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.integration.fixture.EmbeddedProxy;
+import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.localcluster.IssuedCertificate;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.LocalClusterConfig;
@@ -14,14 +18,19 @@ import dev.sluice.proxy.tls.TlsConfig;
 import dev.sluice.proxy.tls.TrustConfig;
 import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ScramCredentialInfo;
+import org.apache.kafka.clients.admin.ScramMechanism;
+import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
+import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 import org.junit.jupiter.api.extension.ParameterContext;
@@ -29,16 +38,21 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
  * A single-node Kafka cluster with TLS, mutual TLS and SASL listeners, and its CA. Shared by all
- * tests of a run.
+ * tests of a run. It has an authorizer, and every user is a super user.
  */
-final class TlsTestBroker implements AutoCloseable {
+public final class TlsTestBroker implements AutoCloseable {
 
   static final String TLS_LISTENER = "TLS";
   static final String MTLS_LISTENER = "MUTUAL";
   static final String SASL_LISTENER = "SASL";
-  static final String PASSWORD = "not-secret";
 
-  static final int MAX_REAUTH_MS = 3_000;
+  /** Like {@link #SASL_LISTENER}, but its sessions expire. */
+  static final String REAUTH_LISTENER = "REAUTH";
+
+  static final String PASSWORD = "not-secret";
+  static final List<String> MECHANISMS = List.of("PLAIN", "SCRAM-SHA-256", "OAUTHBEARER");
+
+  private static final Duration SESSION_LIFETIME = Duration.ofSeconds(10);
 
   private static final String PLAIN_LOGIN =
       "org.apache.kafka.common.security.plain.PlainLoginModule required user_alice=\"%s\";"
@@ -50,7 +64,7 @@ final class TlsTestBroker implements AutoCloseable {
           + " unsecuredLoginStringClaim_sub=\"broker\";";
 
   /** Injects the shared broker into tests. */
-  static final class Extension implements ParameterResolver {
+  public static final class Extension implements ParameterResolver {
 
     @Override
     public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
@@ -71,7 +85,7 @@ final class TlsTestBroker implements AutoCloseable {
   private final TestCertificateAuthority authority;
   private final LocalCluster cluster;
   private final IssuedCertificate brokerCertificate;
-  private final IssuedCertificate gatewayCertificate;
+  private final PrivateKeyConfig gatewayKey;
   private final IssuedCertificate clientCertificate;
 
   private TlsTestBroker(
@@ -83,9 +97,19 @@ final class TlsTestBroker implements AutoCloseable {
     this.dir = dir;
     this.authority = authority;
     this.cluster = cluster;
-    this.gatewayCertificate =
-        authority.issue("gateway", "ip:127.0.0.1", "dns:localhost", "dns:*.sluice.test");
+
     this.clientCertificate = authority.issue("client", "dns:client.sluice.test");
+
+    // Tests run concurrently, so each file is written only once.
+    authority.root().writeCertificateChain(dir.resolve("ca.crt"));
+    clientCertificate.writeKeyStore(dir.resolve("client.p12"), "PKCS12", PASSWORD);
+    clientCertificate.writeKeyStore(dir.resolve("client.jks"), "JKS", PASSWORD);
+    var gateway = authority.issue("gateway", "ip:127.0.0.1", "dns:localhost", "dns:*.sluice.test");
+    this.gatewayKey =
+        new PrivateKeyConfig.PemFiles(
+            FileReference.read(gateway.writeCertificateChain(dir.resolve("gateway.crt"))),
+            FileReference.read(gateway.writePrivateKey(dir.resolve("gateway.key"), PASSWORD)),
+            Optional.of(new PasswordSource.Inline(PASSWORD)));
   }
 
   /** Starts a broker that the caller closes. */
@@ -99,7 +123,8 @@ final class TlsTestBroker implements AutoCloseable {
           singleNode
               .withListener(TLS_LISTENER, "SSL")
               .withListener(MTLS_LISTENER, "SSL")
-              .withListener(SASL_LISTENER, "SASL_SSL");
+              .withListener(SASL_LISTENER, "SASL_SSL")
+              .withListener(REAUTH_LISTENER, "SASL_SSL");
       for (var property :
           brokerProperties(
                   brokerCertificate.writeKeyStore(dir.resolve("server.p12"), "PKCS12", PASSWORD),
@@ -107,18 +132,46 @@ final class TlsTestBroker implements AutoCloseable {
               .entrySet()) {
         clusterConfig = clusterConfig.withProperty(property.getKey(), property.getValue());
       }
-      return new TlsTestBroker(
-          dir, authority, brokerCertificate, LocalCluster.start(clusterConfig));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("Interrupted while starting the cluster", e);
+      var broker =
+          new TlsTestBroker(dir, authority, brokerCertificate, LocalCluster.start(clusterConfig));
+      broker.addScramUser();
+      return broker;
+    } catch (Exception e) {
+      throw new IllegalStateException("Cannot start the TLS broker", e);
     }
   }
 
+  private void addScramUser() throws Exception {
+    var credential =
+        new UserScramCredentialUpsertion(
+            "alice", new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4096), PASSWORD);
+    try (var admin = new JavaClients(cluster.bootstrapServers()).admin()) {
+      JavaClients.getResult(admin.alterUserScramCredentials(List.of(credential)).all());
+    }
+    var config =
+        new JavaClients(cluster.bootstrapServers(SASL_LISTENER))
+            .config(Map.copyOf(saslClientConfig("SCRAM-SHA-256", PASSWORD)));
+    await("the SCRAM user can authenticate")
+        .atMost(JavaClients.TIMEOUT)
+        .ignoreExceptionsInstanceOf(ExecutionException.class)
+        .untilAsserted(
+            () -> {
+              try (var admin = Admin.create(config)) {
+                JavaClients.getResult(admin.describeCluster().nodes());
+              }
+            });
+  }
+
+  /**
+   * Waits until the current sessions on {@link #REAUTH_LISTENER} have expired. Clients must be idle
+   * meanwhile, because the broker disconnects one whose request arrives just after the expiry.
+   */
+  static void awaitSessionExpiry() throws InterruptedException {
+    Thread.sleep(SESSION_LIFETIME);
+  }
+
   private static Map<String, String> brokerProperties(Path keyStore, Path trust) {
-    var sasl = "listener.name.sasl.";
+
     var properties = new HashMap<String, String>();
     properties.put("ssl.keystore.location", keyStore.toString());
     properties.put("ssl.keystore.password", PASSWORD);
@@ -126,15 +179,24 @@ final class TlsTestBroker implements AutoCloseable {
     properties.put("ssl.truststore.location", trust.toString());
     properties.put("ssl.truststore.password", PASSWORD);
     properties.put("listener.name.mutual.ssl.client.auth", "required");
-    properties.put(sasl + "sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,OAUTHBEARER");
-    properties.put(sasl + "connections.max.reauth.ms", Integer.toString(MAX_REAUTH_MS));
-    properties.put(sasl + "plain.sasl.jaas.config", PLAIN_LOGIN);
-    properties.put(sasl + "scram-sha-256.sasl.jaas.config", SCRAM_LOGIN);
-    properties.put(sasl + "oauthbearer.sasl.jaas.config", BEARER_LOGIN);
+    for (var sasl : List.of("listener.name.sasl.", "listener.name.reauth.")) {
+      properties.put(sasl + "sasl.enabled.mechanisms", String.join(",", MECHANISMS));
+      properties.put(sasl + "plain.sasl.jaas.config", PLAIN_LOGIN);
+      properties.put(sasl + "scram-sha-256.sasl.jaas.config", SCRAM_LOGIN);
+      properties.put(sasl + "oauthbearer.sasl.jaas.config", BEARER_LOGIN);
+    }
+    properties.put(
+        "listener.name.reauth.connections.max.reauth.ms",
+        Long.toString(SESSION_LIFETIME.toMillis()));
+    properties.put("delegation.token.secret.key", "test-key");
+    properties.put(
+        "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
+    properties.put("super.users", "User:ANONYMOUS;User:alice;User:CN=client");
+    properties.put("broker.session.timeout.ms", "120000");
     return properties;
   }
 
-  LocalCluster cluster() {
+  public LocalCluster cluster() {
     return cluster;
   }
 
@@ -142,16 +204,13 @@ final class TlsTestBroker implements AutoCloseable {
     return authority;
   }
 
-  /** Returns a temporary directory that tests may write files to. */
-  Path dir() {
-    return dir;
+  /** Returns the CA certificate in PEM format. */
+  Path caCertificate() {
+    return dir.resolve("ca.crt");
   }
 
   List<Endpoint> endpoints(String listener) {
-    return Arrays.stream(cluster.bootstrapServers(listener).split(",", -1))
-        .map(address -> address.split(":", 2))
-        .map(parts -> new Endpoint(parts[0], Integer.parseInt(parts[1])))
-        .toList();
+    return EmbeddedProxy.parseEndpoints(cluster.bootstrapServers(listener));
   }
 
   /** Returns gateway settings with a PEM certificate and an encrypted private key. */
@@ -173,14 +232,8 @@ final class TlsTestBroker implements AutoCloseable {
   }
 
   private TlsConfig gatewayTls(TrustConfig trust) {
-    var pair =
-        new PrivateKeyConfig.PemFiles(
-            FileReference.read(
-                gatewayCertificate.writeCertificateChain(dir.resolve("gateway.crt"))),
-            FileReference.read(
-                gatewayCertificate.writePrivateKey(dir.resolve("gateway.key"), PASSWORD)),
-            Optional.of(new PasswordSource.Inline(PASSWORD)));
-    return new TlsConfig(Optional.of(pair), trust, AllowDenyList.DEFAULT, AllowDenyList.DEFAULT);
+    return new TlsConfig(
+        Optional.of(gatewayKey), trust, AllowDenyList.DEFAULT, AllowDenyList.DEFAULT);
   }
 
   /** Returns upstream settings that trust the test CA and present no certificate. */
@@ -203,10 +256,10 @@ final class TlsTestBroker implements AutoCloseable {
    * store.
    */
   TlsConfig upstreamMutualTls() {
-    var keyStore = clientCertificate.writeKeyStore(dir.resolve("proxy.jks"), "JKS", PASSWORD);
+
     var store =
         new KeyStoreConfig(
-            FileReference.read(keyStore),
+            FileReference.read(dir.resolve("client.jks")),
             KeyStoreConfig.Type.JKS,
             Optional.of(new PasswordSource.Inline(PASSWORD)));
     return new TlsConfig(
@@ -249,22 +302,36 @@ final class TlsTestBroker implements AutoCloseable {
   /** Returns Java client settings that trust the test CA and present a certificate. */
   Map<String, String> mutualTlsClientConfig() {
     var config = new HashMap<>(tlsClientConfig());
-    config.put(
-        "ssl.keystore.location",
-        clientCertificate.writeKeyStore(dir.resolve("client.p12"), "PKCS12", PASSWORD).toString());
+    config.put("ssl.keystore.location", dir.resolve("client.p12").toString());
     config.put("ssl.keystore.password", PASSWORD);
     config.put("ssl.key.password", PASSWORD);
+    return config;
+  }
+
+  /** Returns Java client settings that trust the test CA and log in as alice. */
+  Map<String, String> saslClientConfig(String mechanism, String password) {
+    var config = new HashMap<>(tlsClientConfig());
+    config.put("security.protocol", "SASL_SSL");
+    config.put("sasl.mechanism", mechanism);
+    config.put(
+        "sasl.jaas.config",
+        switch (mechanism) {
+          case "PLAIN" ->
+              "org.apache.kafka.common.security.plain.PlainLoginModule required username=alice"
+                  + " password=\"%s\";".formatted(password);
+          case "OAUTHBEARER" ->
+              "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required"
+                  + " unsecuredLoginStringClaim_sub=alice;";
+          default ->
+              "org.apache.kafka.common.security.scram.ScramLoginModule required username=alice"
+                  + " password=\"%s\";".formatted(password);
+        });
     return config;
   }
 
   @Override
   public void close() throws IOException {
     cluster.close();
-    try (var files = Files.list(dir)) {
-      for (var file : files.toList()) {
-        Files.delete(file);
-      }
-    }
-    Files.delete(dir);
+    Utils.delete(dir.toFile());
   }
 }
