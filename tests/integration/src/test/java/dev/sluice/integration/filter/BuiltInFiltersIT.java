@@ -36,6 +36,7 @@ import org.apache.kafka.common.header.internals.RecordHeader;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -44,6 +45,7 @@ import org.slf4j.LoggerFactory;
 /** Tests the produce validation and audit log filters with the Java client and kcat. */
 @ExtendWith(SharedClusterExtension.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("integration")
 class BuiltInFiltersIT {
 
   private static final String CLUSTER = "ruled";
@@ -54,17 +56,20 @@ class BuiltInFiltersIT {
   private EmbeddedProxy proxy;
   private JavaClients clients;
 
-  /** Records log messages with their key-value pairs. */
+  /** Records the log messages of this virtual cluster with their key-value pairs. */
   private static final class RecordingAppender extends AppenderBase<ILoggingEvent> {
     private final Queue<String> messages = new ConcurrentLinkedQueue<>();
 
     @Override
     protected void append(ILoggingEvent event) {
-      messages.add(
+      var message =
           event.getMessage()
               + event.getKeyValuePairs().stream()
                   .map(pair -> " " + pair.key + "=" + pair.value)
-                  .collect(Collectors.joining()));
+                  .collect(Collectors.joining());
+      if (message.contains("virtualCluster=" + CLUSTER)) {
+        messages.add(message);
+      }
     }
 
     List<String> messagesContaining(String topic) {
@@ -94,7 +99,7 @@ class BuiltInFiltersIT {
 
   private static FilterConfig filter(String name, FilterFactory factory, Map<String, ?> values) {
     var settings = Settings.of(factory.settings(), values);
-    return new FilterConfig(name, factory, settings, FilterConfig.DEFAULT_TIMEOUT);
+    return new FilterConfig(name, factory, settings, JavaClients.TIMEOUT);
   }
 
   @AfterAll
@@ -219,7 +224,8 @@ class BuiltInFiltersIT {
   }
 
   private Subprocess kcat(String input, String... arguments) throws InterruptedException {
-    var command = new ArrayList<>(List.of("kcat", "-b", proxy.bootstrapServers(CLUSTER)));
+    var command =
+        new ArrayList<>(List.of("kcat", "-m", "60", "-b", proxy.bootstrapServers(CLUSTER)));
     command.addAll(List.of(arguments));
     return Subprocess.run(command, input);
   }

@@ -122,8 +122,8 @@ class ExampleFilterIT {
     var yaml =
         """
         filterDefinitions:
-          - { name: few, type: TopicLimit, config: { maxTopics: 0 } }
-          - { name: many, type: TopicLimit, config: { maxTopics: 1000000 } }
+          - { name: few, type: TopicLimit, timeout: 60s, config: { maxTopics: 0 } }
+          - { name: many, type: TopicLimit, timeout: 60s, config: { maxTopics: 1000000 } }
         management: { port: 0 }
         virtualClusters:
         """

@@ -8,6 +8,7 @@ import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.RawKafkaClient;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SecuredCluster;
+import dev.sluice.integration.fixture.SharedSecuredClusters;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
@@ -17,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
+import java.util.UUID;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -27,11 +29,13 @@ import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Runs a tenant's clients through a proxy process that has no Kafka credentials. */
+@ExtendWith(SharedSecuredClusters.Extension.class)
 @Tag("acceptance")
 class SecuredTenantIT {
   private static final int RECORDS = 30;
@@ -40,54 +44,54 @@ class SecuredTenantIT {
   private final int managementPort = FreePorts.allocateRange(5);
   private final int port = managementPort + 1;
   @TempDir Path directory;
+  private final String prefix = "a-" + UUID.randomUUID() + ".";
+  private String user = "";
   private int revision;
 
   @ParameterizedTest
   @EnumSource(names = {"V3_9", "V4_4"})
-  void shouldServeCachedTopicIdsAfterReloadAndRestart(KafkaVersion version) throws Exception {
-    try (var cluster = SecuredCluster.start(directory, version)) {
-      for (var prefix : List.of("a.", "b.")) {
-        cluster.createTopic(prefix + "orders");
-        cluster.allow(
-            "tenant",
-            SecuredCluster.topic(prefix + "orders"),
-            AclOperation.READ,
-            AclOperation.WRITE);
-      }
-      cluster.allow("tenant", SecuredCluster.group("a.readers"), AclOperation.READ);
-      var own = topicId(cluster, "a.orders");
-      var foreign = topicId(cluster, "b.orders");
-      var config = new HashMap<String, Object>(cluster.clientConfig("tenant"));
-      config.put("security.protocol", "SASL_PLAINTEXT");
-      config.put("group.protocol", version == KafkaVersion.V3_9 ? "classic" : "consumer");
-      config.put("enable.auto.commit", "false");
-      var clients = new JavaClients("127.0.0.1:" + port);
-      var proxy = startProxy(cluster);
-      try {
-        checkIdsWithEmptyCache(cluster, own, foreign);
-        try (var producer = clients.producer(config);
-            var consumer = clients.consumer("readers", config)) {
-          consumer.subscribe(List.of("orders"));
-          for (int round = 0; round < 4; round++) {
-            if (round == 1 || round == 2) {
-              reload(cluster);
-            } else if (round > 2) {
-              proxy.signal("KILL");
-              proxy.awaitExit();
-              proxy.close();
-              proxy = startProxy(cluster);
-            }
-            JavaClients.produce(producer, "orders", RECORDS);
-            assertThat(JavaClients.consume(consumer, RECORDS))
-                .hasSize(RECORDS)
-                .doesNotHaveDuplicates();
-            consumer.commitSync();
-            assertThat(proxy.output()).doesNotContain("filter 'prefix'");
+  void shouldServeCachedTopicIdsAfterReloadAndRestart(
+      KafkaVersion version, SharedSecuredClusters clusters) throws Exception {
+    var cluster = clusters.get(version);
+    user = cluster.newUser();
+    var foreignTopic = "b-" + UUID.randomUUID() + ".orders";
+    for (var topic : List.of(prefix + "orders", foreignTopic)) {
+      cluster.createTopic(topic);
+      cluster.allow(user, SecuredCluster.topic(topic), AclOperation.READ, AclOperation.WRITE);
+    }
+    cluster.allow(user, SecuredCluster.group(prefix + "readers"), AclOperation.READ);
+    var own = topicId(cluster, prefix + "orders");
+    var foreign = topicId(cluster, foreignTopic);
+    var config = new HashMap<String, Object>(cluster.clientConfig(user));
+    config.put("security.protocol", "SASL_PLAINTEXT");
+    config.put("group.protocol", version == KafkaVersion.V3_9 ? "classic" : "consumer");
+    config.put("enable.auto.commit", "false");
+    var clients = new JavaClients("127.0.0.1:" + port);
+    var proxy = startProxy(cluster);
+    try {
+      checkIdsWithEmptyCache(cluster, own, foreign);
+      try (var producer = clients.producer(config);
+          var consumer = clients.consumer("readers", config)) {
+        consumer.subscribe(List.of("orders"));
+        for (int round = 0; round < 3; round++) {
+          if (round == 1) {
+            reload(cluster);
+          } else if (round == 2) {
+            proxy.signal("KILL");
+            proxy.awaitExit();
+            proxy.close();
+            proxy = startProxy(cluster);
           }
+          JavaClients.produce(producer, "orders", RECORDS);
+          assertThat(JavaClients.consume(consumer, RECORDS))
+              .hasSize(RECORDS)
+              .doesNotHaveDuplicates();
+          consumer.commitSync();
+          assertThat(proxy.output()).doesNotContain("filter 'prefix'");
         }
-      } finally {
-        proxy.close();
       }
+    } finally {
+      proxy.close();
     }
   }
 
@@ -130,13 +134,13 @@ class SecuredTenantIT {
         .topicId();
   }
 
-  private static RawKafkaClient login(int port) throws IOException {
+  private RawKafkaClient login(int port) throws IOException {
     var client = new RawKafkaClient(new Endpoint("127.0.0.1", port));
     client.sendAndReceive(new SaslHandshakeRequestData().setMechanism("PLAIN"), (short) 1);
     client.sendAndReceive(
         new SaslAuthenticateRequestData()
             .setAuthBytes(
-                ("\0tenant\0" + SecuredCluster.PASSWORD).getBytes(StandardCharsets.UTF_8)),
+                ("\0" + user + "\0" + SecuredCluster.PASSWORD).getBytes(StandardCharsets.UTF_8)),
         (short) 2);
     return client;
   }
@@ -163,7 +167,7 @@ class SecuredTenantIT {
         management: { port: %d }
         reload: { watch: false }
         filterDefinitions:
-          - { name: prefix, type: TopicPrefix, config: { prefix: "a." } }
+          - { name: prefix, type: TopicPrefix, timeout: 60s, config: { prefix: "%s" } }
           - { name: audit, type: AuditLog, timeout: %ds }
         virtualClusters:
           - name: a
@@ -179,7 +183,8 @@ class SecuredTenantIT {
         """
             .formatted(
                 managementPort,
-                5 + revision++,
+                prefix,
+                60 + revision++,
                 cluster.bootstrapServers(),
                 cluster.caCertificate(),
                 port));

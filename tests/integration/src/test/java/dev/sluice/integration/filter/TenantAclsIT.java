@@ -7,9 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.security.TlsTestBroker;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
-import dev.sluice.localcluster.LocalCluster;
-import dev.sluice.localcluster.LocalClusterConfig;
 import java.util.Collection;
 import java.util.List;
 import org.apache.kafka.clients.admin.Admin;
@@ -25,8 +24,10 @@ import org.apache.kafka.common.resource.ResourcePatternFilter;
 import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests ACL operations through the topic prefix filter on a cluster with an authorizer. */
+@ExtendWith(TlsTestBroker.Extension.class)
 @Tag("integration")
 class TenantAclsIT {
 
@@ -36,15 +37,15 @@ class TenantAclsIT {
       readAcl(ResourceType.GROUP, "*", PatternType.LITERAL);
 
   @Test
-  void shouldConfineAclOperationsToTenantPrefix() throws Exception {
-    try (var kafka = LocalCluster.start(clusterWithAuthorizer());
-        var proxy =
-            EmbeddedProxy.start(
-                List.of(
-                    TopicPrefixIT.withPrefix("a.", EmbeddedProxy.virtualClusterConfig("a", kafka)),
-                    TopicPrefixIT.withPrefix("b.", EmbeddedProxy.virtualClusterConfig("b", kafka)),
-                    EmbeddedProxy.virtualClusterConfig("all", kafka)),
-                VirtualClusterFailurePolicy.DEFAULT)) {
+  void shouldConfineAclOperationsToTenantPrefix(TlsTestBroker broker) throws Exception {
+    var kafka = broker.cluster(); // No other test creates ACLs on it.
+    try (var proxy =
+        EmbeddedProxy.start(
+            List.of(
+                TopicPrefixIT.withPrefix("a.", EmbeddedProxy.virtualClusterConfig("a", kafka)),
+                TopicPrefixIT.withPrefix("b.", EmbeddedProxy.virtualClusterConfig("b", kafka)),
+                EmbeddedProxy.virtualClusterConfig("all", kafka)),
+            VirtualClusterFailurePolicy.DEFAULT)) {
       proxy.awaitServing();
       try (var adminA = new JavaClients(proxy.bootstrapServers("a")).admin();
           var adminB = new JavaClients(proxy.bootstrapServers("b")).admin();
@@ -99,13 +100,6 @@ class TenantAclsIT {
     assertThat(getResult(requireNonNull(deleted.get(ORDERS.toFilter()))).values()).hasSize(1);
     awaitAcls(tenant);
     assertThat(describeAcls(clusterAdmin)).contains(cluster, user);
-  }
-
-  private static LocalClusterConfig clusterWithAuthorizer() {
-    return LocalClusterConfig.combined(1)
-        .withProperty(
-            "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
-        .withProperty("super.users", "User:ANONYMOUS");
   }
 
   /** ACL changes reach the broker asynchronously. */

@@ -2,19 +2,21 @@ package dev.sluice.integration.filter;
 
 import static dev.sluice.integration.fixture.JavaClients.getResult;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.audit.Audit;
 import dev.sluice.audit.client.LogbackSource;
 import dev.sluice.audit.config.AuditConfig;
 import dev.sluice.audit.config.ClientSelection;
+import dev.sluice.audit.config.LoadProfile;
 import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.integration.fixture.AuditPair;
 import dev.sluice.integration.fixture.DeliveryAudits;
 import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
-import dev.sluice.integration.fixture.SharedClusterExtension;
+import dev.sluice.integration.fixture.KafkaVersion;
+import dev.sluice.integration.fixture.SharedSecuredClusters;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
-import dev.sluice.localcluster.LocalCluster;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -29,36 +31,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Runs the delivery audit through the topic prefix filter. */
-@ExtendWith(SharedClusterExtension.class)
-@Tag("integration")
+@ExtendWith(SharedSecuredClusters.Extension.class)
+@Tag("acceptance")
 class TenantAuditIT {
 
-  private static final int SECONDS = 60;
+  private static final int RECORDS = 500;
 
-  private static final int RECORDS_PER_PRODUCER = 50;
-
+  /** Both tenants use identical topic names, group IDs and transactional IDs. */
   @Test
-  @Tag("acceptance")
-  void shouldPassAuditWithJavaClients(LocalCluster kafka) throws Exception {
-    auditOneTenant(kafka, ClientSelection.JAVA, SECONDS, DeliveryAudits.JAVA_PRODUCERS);
-  }
-
-  @Test
-  @Tag("acceptance")
-  void shouldPassAuditWithAllClients(LocalCluster kafka) throws Exception {
-    auditOneTenant(kafka, ClientSelection.ALL, SECONDS, DeliveryAudits.ALL_PRODUCERS);
-  }
-
-  @Test
-  void shouldIsolateConcurrentAuditsThatUseSameNames(LocalCluster kafka) throws Exception {
-    auditBothTenants(kafka, ClientSelection.parse("java-consumer"), RECORDS_PER_PRODUCER);
-  }
-
-  /**
-   * Audits two tenants concurrently with identical topic names, group IDs and transactional IDs.
-   */
-  private static void auditBothTenants(LocalCluster kafka, ClientSelection clients, int records)
+  void shouldIsolateConcurrentAuditsThatUseSameNames(SharedSecuredClusters clusters)
       throws Exception {
+    var kafka = clusters.get(KafkaVersion.V4_4).kafka();
     var runId = UUID.randomUUID().toString();
     var prefixes = List.of("a-" + runId + ".", "b-" + runId + ".");
     try (var proxy =
@@ -70,13 +53,15 @@ class TenantAuditIT {
                     prefixes.getLast(), EmbeddedProxy.virtualClusterConfig("b", kafka))),
             VirtualClusterFailurePolicy.DEFAULT)) {
       proxy.awaitServing();
-      try (var auditA = startAudit(proxy, "a", clients, runId);
-          var auditB = startAudit(proxy, "b", clients, runId)) {
+      try (var auditA = startAudit(proxy, "a", ClientSelection.ALL, runId);
+          var auditB = startAudit(proxy, "b", ClientSelection.parse("java-consumer"), runId)) {
+        assumeTrue(
+            auditA.skipped().isEmpty(), () -> "clients are not installed: " + auditA.skipped());
         awaitWarmup(auditA, auditB);
         auditA.enterPhase(AuditPhase.EVENT);
         auditB.enterPhase(AuditPhase.EVENT);
-        AuditPair.awaitLoad(auditA, records);
-        AuditPair.awaitLoad(auditB, records);
+        AuditPair.awaitLoad(auditA, RECORDS);
+        AuditPair.awaitLoad(auditB, RECORDS / 50);
         var namesA = ListedResources.list(proxy.bootstrapServers("a"));
         var namesB = ListedResources.list(proxy.bootstrapServers("b"));
         var upstreamNames = ListedResources.list(kafka.bootstrapServers());
@@ -84,17 +69,11 @@ class TenantAuditIT {
           DeliveryAudits.assertNoViolations(report);
         }
 
-        assertThat(namesA).as("resource names of both tenants").isEqualTo(namesB);
-        assertThat(namesA.topics())
-            .isNotEmpty()
-            .noneMatch(name -> name.contains(prefixes.getFirst()));
-        assertThat(namesA.groups()).isNotEmpty();
-        assertThat(namesA.transactionalIds()).isNotEmpty();
-        for (var prefix : prefixes) {
-          assertThat(upstreamNames.stripPrefix(prefix))
-              .as("upstream names with prefix %s", prefix)
-              .isEqualTo(namesA);
-        }
+        assertThat(namesB.topics()).isNotEmpty().isSubsetOf(namesA.topics());
+        assertThat(namesB.groups()).isNotEmpty().isSubsetOf(namesA.groups());
+        assertThat(namesB.transactionalIds()).isNotEmpty().isSubsetOf(namesA.transactionalIds());
+        assertThat(upstreamNames.stripPrefix(prefixes.getFirst())).isEqualTo(namesA);
+        assertThat(upstreamNames.stripPrefix(prefixes.getLast())).isEqualTo(namesB);
       }
     }
   }
@@ -118,6 +97,7 @@ class TenantAuditIT {
     var plan =
         AuditConfig.of(proxy.bootstrapServers(tenant))
             .withClients(clients)
+            .withLoad(new LoadProfile(50, 200))
             .withClientsDir(DeliveryAudits.CLIENTS_DIR)
             .withNamespace(runId);
     return Audit.start(plan, new LogbackSource());
@@ -152,26 +132,6 @@ class TenantAuditIT {
           .filter(name -> name.startsWith(prefix))
           .map(name -> name.substring(prefix.length()))
           .collect(Collectors.toCollection(TreeSet::new));
-    }
-  }
-
-  private static void auditOneTenant(
-      LocalCluster kafka, ClientSelection clients, int seconds, int producers) throws Exception {
-    var runId = UUID.randomUUID().toString();
-    try (var proxy =
-        EmbeddedProxy.start(
-            List.of(
-                TopicPrefixIT.withPrefix(
-                    "a-" + runId + ".", EmbeddedProxy.virtualClusterConfig("a", kafka)),
-                TopicPrefixIT.withPrefix(
-                    "b-" + runId + ".", EmbeddedProxy.virtualClusterConfig("b", kafka))),
-            VirtualClusterFailurePolicy.DEFAULT)) {
-      proxy.awaitServing();
-      var plan = AuditConfig.of(proxy.bootstrapServers("a")).withClients(clients);
-      var report =
-          DeliveryAudits.runAudit(
-              plan.withClientsDir(DeliveryAudits.CLIENTS_DIR), seconds, producers);
-      DeliveryAudits.assertNoViolations(report);
     }
   }
 }

@@ -9,6 +9,7 @@ import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.RawKafkaClient;
 import dev.sluice.integration.fixture.SecuredCluster;
+import dev.sluice.integration.fixture.SharedSecuredClusters;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.TransactionDescription;
 import org.apache.kafka.clients.consumer.CommitFailedException;
@@ -44,16 +46,21 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Commits offsets in transactions on Kafka 3.9. Clients reach each broker through a different proxy
  * process, so the one that gets TxnOffsetCommit has not seen the transaction begin.
  */
+@ExtendWith(SharedSecuredClusters.Extension.class)
 @Tag("acceptance")
 class TenantProducerIdIT {
+  private static final String A = "a-" + UUID.randomUUID() + ".";
+  private static final String B = "b-" + UUID.randomUUID() + ".";
+  private static final String C = "c-" + UUID.randomUUID() + ".";
   private static final ResourcePattern TRANSACTIONAL_IDS =
-      new ResourcePattern(ResourceType.TRANSACTIONAL_ID, "a.", PatternType.PREFIXED);
+      new ResourcePattern(ResourceType.TRANSACTIONAL_ID, A, PatternType.PREFIXED);
 
   private final int saslPort = FreePorts.allocateRange(11);
   private final int plaintextPort = saslPort + 4;
@@ -68,68 +75,62 @@ class TenantProducerIdIT {
   }
 
   @Test
-  void shouldCommitOffsetsOnlyWithOwnProducerId() throws Exception {
-    try (var cluster =
-        SecuredCluster.start(
-            directory,
-            _ -> KafkaVersion.V3_9,
-            config ->
-                config
-                    .withProperty("offsets.topic.num.partitions", "1")
-                    .withProperty("transaction.state.log.num.partitions", "3"))) {
-      for (int broker = 1; broker <= 3; broker++) {
-        proxies.add(startProxy(cluster, broker));
-      }
-      for (var prefix : List.of("a.", "b.", "c.x.")) {
-        cluster.createTopic(prefix + "orders");
-      }
-      cluster.allow("tenant", SecuredCluster.topic("a.orders"), AclOperation.READ);
-      cluster.allow("tenant", SecuredCluster.group("a.readers"), AclOperation.READ);
-      cluster.allow("tenant", TRANSACTIONAL_IDS, AclOperation.WRITE);
-      proxies.forEach(proxy -> proxy.awaitOutput("Discovered brokers"));
-
-      int groupCoordinator = findCoordinator(cluster, CoordinatorType.GROUP, "a.readers");
-      var saslId = idWithOtherCoordinator(cluster, "a.", groupCoordinator);
-      var plaintextId = idWithOtherCoordinator(cluster, "c.x.", groupCoordinator);
-      var saslConfig = new HashMap<String, Object>(cluster.controllerClientConfig("tenant"));
-      saslConfig.put("transactional.id", saslId);
-      try (var victim =
-              new JavaClients(cluster.kafka().bootstrapServers())
-                  .producer(
-                      Map.of("transactional.id", "b.payments", "transaction.timeout.ms", 600_000));
-          var sasl = new JavaClients("127.0.0.1:" + saslPort).producer(saslConfig);
-          var plaintext =
-              new JavaClients("127.0.0.1:" + plaintextPort)
-                  .producer(Map.of("transactional.id", plaintextId));
-          var attacker = login(groupCoordinator)) {
-        List.of(victim, sasl, plaintext).forEach(KafkaProducer::initTransactions);
-        sendOffset(victim, "b.", 1);
-        var target =
-            JavaClients.getResult(
-                cluster
-                    .admin()
-                    .describeTransactions(List.of("b.payments"))
-                    .description("b.payments"));
-
-        // The discovery user may not describe transactions yet, so nothing can be verified.
-        assertThat(attack(attacker, saslId, target)).isEqualTo(Errors.ILLEGAL_GENERATION);
-        assertThatThrownBy(() -> sendOffset(sasl, "", 2)).isInstanceOf(CommitFailedException.class);
-        sasl.abortTransaction();
-        proxies.get(groupCoordinator - 1).awaitOutput("Describe on the tenant's transactional IDs");
-
-        cluster.allow("restricted", TRANSACTIONAL_IDS, AclOperation.DESCRIBE);
-        sendOffset(sasl, "", 3);
-        sasl.commitTransaction();
-        assertThat(attack(attacker, saslId, target)).isEqualTo(Errors.INVALID_PRODUCER_ID_MAPPING);
-
-        sendOffset(plaintext, "", 4);
-        plaintext.commitTransaction();
-        victim.commitTransaction();
-      }
-      assertThat(stableOffset(cluster, "b.")).isEqualTo(1);
-      assertThat(stableOffset(cluster, "a.")).isEqualTo(3);
-      assertThat(stableOffset(cluster, "c.x.")).isEqualTo(4);
+  void shouldCommitOffsetsOnlyWithOwnProducerId(SharedSecuredClusters clusters) throws Exception {
+    var cluster = clusters.get(KafkaVersion.V3_9);
+    var tenant = cluster.newUser();
+    var discoveryUser = cluster.newUser();
+    for (int broker = 1; broker <= 3; broker++) {
+      proxies.add(startProxy(cluster, broker, discoveryUser));
     }
+    for (var prefix : List.of(A, B, C + "x.")) {
+      cluster.createTopic(prefix + "orders");
+    }
+    cluster.allow(tenant, SecuredCluster.topic(A + "orders"), AclOperation.READ);
+    cluster.allow(tenant, SecuredCluster.group(A + "readers"), AclOperation.READ);
+    cluster.allow(tenant, TRANSACTIONAL_IDS, AclOperation.WRITE);
+    proxies.forEach(proxy -> proxy.awaitOutput("Discovered brokers"));
+
+    int groupCoordinator = findCoordinator(cluster, CoordinatorType.GROUP, A + "readers");
+    var saslId = idWithOtherCoordinator(cluster, A, groupCoordinator);
+    var plaintextId = idWithOtherCoordinator(cluster, C + "x.", groupCoordinator);
+    var saslConfig = new HashMap<String, Object>(cluster.controllerClientConfig(tenant));
+    saslConfig.put("transactional.id", saslId);
+    try (var victim =
+            new JavaClients(cluster.kafka().bootstrapServers())
+                .producer(
+                    Map.of("transactional.id", B + "payments", "transaction.timeout.ms", 600_000));
+        var sasl = new JavaClients("127.0.0.1:" + saslPort).producer(saslConfig);
+        var plaintext =
+            new JavaClients("127.0.0.1:" + plaintextPort)
+                .producer(Map.of("transactional.id", plaintextId));
+        var attacker = login(groupCoordinator, tenant)) {
+      List.of(victim, sasl, plaintext).forEach(KafkaProducer::initTransactions);
+      sendOffset(victim, B, 1);
+      var target =
+          JavaClients.getResult(
+              cluster
+                  .admin()
+                  .describeTransactions(List.of(B + "payments"))
+                  .description(B + "payments"));
+
+      // The discovery user may not describe transactions yet, so nothing can be verified.
+      assertThat(attack(attacker, saslId, target)).isEqualTo(Errors.ILLEGAL_GENERATION);
+      assertThatThrownBy(() -> sendOffset(sasl, "", 2)).isInstanceOf(CommitFailedException.class);
+      sasl.abortTransaction();
+      proxies.get(groupCoordinator - 1).awaitOutput("Describe on the tenant's transactional IDs");
+
+      cluster.allow(discoveryUser, TRANSACTIONAL_IDS, AclOperation.DESCRIBE);
+      sendOffset(sasl, "", 3);
+      sasl.commitTransaction();
+      assertThat(attack(attacker, saslId, target)).isEqualTo(Errors.INVALID_PRODUCER_ID_MAPPING);
+
+      sendOffset(plaintext, "", 4);
+      plaintext.commitTransaction();
+      victim.commitTransaction();
+    }
+    assertThat(stableOffset(cluster, B)).isEqualTo(1);
+    assertThat(stableOffset(cluster, A)).isEqualTo(3);
+    assertThat(stableOffset(cluster, C + "x.")).isEqualTo(4);
   }
 
   @SuppressWarnings("removal") // The group has no consumer that could provide the metadata.
@@ -202,16 +203,17 @@ class TenantProducerIdIT {
     }
   }
 
-  private RawKafkaClient login(int broker) throws IOException {
+  private RawKafkaClient login(int broker, String user) throws IOException {
     var client = new RawKafkaClient(new Endpoint("127.0.0." + broker, saslPort + broker));
     client.sendAndReceive(new SaslHandshakeRequestData().setMechanism("PLAIN"), (short) 1);
-    var token = ("\0tenant\0" + SecuredCluster.PASSWORD).getBytes(StandardCharsets.UTF_8);
+    var token = ("\0" + user + "\0" + SecuredCluster.PASSWORD).getBytes(StandardCharsets.UTF_8);
     client.sendAndReceive(new SaslAuthenticateRequestData().setAuthBytes(token), (short) 2);
     return client;
   }
 
   /** Starts the process that listens on the address that all of them advertise for a broker. */
-  private SluiceProcess startProxy(SecuredCluster cluster, int broker) throws IOException {
+  private SluiceProcess startProxy(SecuredCluster cluster, int broker, String discoveryUser)
+      throws IOException {
     var gateway =
         """
         { name: plain, portIdentifiesNode: { bootstrapAddress: "127.0.0.%d:%d", \
@@ -221,9 +223,9 @@ class TenantProducerIdIT {
         """
         management: { port: %d }
         filterDefinitions:
-          - { name: a, type: TopicPrefix, config: { prefix: "a." } }
-          - { name: c, type: TopicPrefix, config: { prefix: "c." } }
-          - { name: x, type: TopicPrefix, config: { prefix: "x." } }
+          - { name: a, type: TopicPrefix, timeout: 60s, config: { prefix: "%s" } }
+          - { name: c, type: TopicPrefix, timeout: 60s, config: { prefix: "%s" } }
+          - { name: x, type: TopicPrefix, timeout: 60s, config: { prefix: "x." } }
         virtualClusters:
           - name: a
             targetCluster:
@@ -239,9 +241,11 @@ class TenantProducerIdIT {
         """
             .formatted(
                 saslPort + 7 + broker,
+                A,
+                C,
                 cluster.bootstrapServers(),
                 cluster.caCertificate(),
-                cluster.writeProperties(cluster.clientConfig("restricted")),
+                cluster.writeProperties(cluster.clientConfig(discoveryUser)),
                 gateway.formatted(broker, saslPort),
                 cluster.kafka().bootstrapServers(),
                 gateway.formatted(broker, plaintextPort));

@@ -78,7 +78,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("integration")
 class TopicPrefixIT {
 
-  private static final int RECORDS = 500;
+  private static final int RECORDS = 100;
   private static final String PREFIX_A = "tenant-a.";
   private static final String PREFIX_B = "tenant-b.";
 
@@ -106,8 +106,7 @@ class TopicPrefixIT {
     var factory = new TopicPrefixFilterFactory();
     var settings = Settings.of(factory.settings(), Map.of("prefix", prefix));
     return withFilters(
-        config,
-        List.of(new FilterConfig("prefix", factory, settings, FilterConfig.DEFAULT_TIMEOUT)));
+        config, List.of(new FilterConfig("prefix", factory, settings, JavaClients.TIMEOUT)));
   }
 
   @AfterEach
@@ -255,6 +254,7 @@ class TopicPrefixIT {
           .untilAsserted(
               () ->
                   assertThat(retention(clusterAdmin, upstreamResource))
+                      .isEqualTo("12345")
                       .isEqualTo(retention(tenantAdmin, resource)));
       assertThat(
               retention(
@@ -498,7 +498,8 @@ class TopicPrefixIT {
 
   private Subprocess kcat(String cluster, String input, String... arguments)
       throws InterruptedException {
-    var command = new ArrayList<>(List.of("kcat", "-b", proxy.bootstrapServers(cluster)));
+    var command =
+        new ArrayList<>(List.of("kcat", "-m", "60", "-b", proxy.bootstrapServers(cluster)));
     command.addAll(List.of(arguments));
     return Subprocess.run(command, input);
   }

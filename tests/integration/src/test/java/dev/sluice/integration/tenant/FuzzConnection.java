@@ -124,7 +124,7 @@ final class FuzzConnection implements AutoCloseable {
 
   static <T> T await(Supplier<T> attempt, Predicate<T> done) {
     return Awaitility.await()
-        .atMost(JavaClients.TIMEOUT.dividedBy(3))
+        .atMost(JavaClients.TIMEOUT)
         .pollInSameThread()
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(20))

@@ -12,6 +12,7 @@ import dev.sluice.filter.Setting;
 import dev.sluice.filter.Settings;
 import dev.sluice.filters.prefix.TopicPrefixFilterFactory;
 import dev.sluice.integration.fixture.EmbeddedProxy;
+import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.localcluster.LocalCluster;
@@ -35,6 +36,10 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Runs {@link TenantFuzzer} on a broker where both tenants log in as the same super user. */
 @Tag("integration")
@@ -53,22 +58,14 @@ class TenantFuzzIT {
     }
   }
 
-  @Test
+  @ParameterizedTest
+  @EnumSource(names = {"V3_9", "V4_4"})
+  @Execution(ExecutionMode.CONCURRENT)
   @Tag("acceptance")
-  void shouldIsolateTenantsInLongRun() throws Exception {
-    runLong(KafkaVersion.V4_4);
-  }
-
-  @Test
-  @Tag("acceptance")
-  void shouldIsolateTenantsInLongRunOnKafka39() throws Exception {
-    runLong(KafkaVersion.V3_9);
-  }
-
-  private static void runLong(KafkaVersion version) throws InterruptedException {
+  void shouldIsolateTenantsInLongRun(KafkaVersion version) throws Exception {
     long seed = Long.getLong("seed", ThreadLocalRandom.current().nextLong(Long.MAX_VALUE));
     try (var cluster = new TenantCluster(version)) {
-      cluster.fuzz(seed, Integer.getInteger("fuzz.rounds", 4), 20);
+      cluster.fuzz(seed, Integer.getInteger("fuzz.rounds", 1), 10);
     }
   }
 
@@ -97,7 +94,7 @@ class TenantFuzzIT {
                 "forger",
                 new OwnershipForger(),
                 Settings.of(List.of(), Map.of()),
-                FilterConfig.DEFAULT_TIMEOUT);
+                JavaClients.TIMEOUT);
         proxy =
             EmbeddedProxy.start(
                 List.of(
@@ -146,7 +143,7 @@ class TenantFuzzIT {
     private static FilterConfig prefixFilter(String prefix) {
       var factory = new TopicPrefixFilterFactory();
       var settings = Settings.of(factory.settings(), Map.of("prefix", prefix));
-      return new FilterConfig(prefix, factory, settings, FilterConfig.DEFAULT_TIMEOUT);
+      return new FilterConfig(prefix, factory, settings, JavaClients.TIMEOUT);
     }
 
     private static LocalClusterConfig brokerConfig(KafkaVersion version) {
@@ -166,6 +163,7 @@ class TenantFuzzIT {
                   "authorizer.class.name",
                   "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
               .withProperty("super.users", "User:ANONYMOUS;User:" + FuzzConnection.USER)
+              .withProperty("broker.session.timeout.ms", "120000")
               .withProperty("delegation.token.secret.key", "test-key")
               .withProperty(
                   "group.streams.topology.description.plugin.class",

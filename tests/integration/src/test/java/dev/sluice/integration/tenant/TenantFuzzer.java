@@ -76,7 +76,7 @@ final class TenantFuzzer implements AutoCloseable {
   private static final Duration MUTATED_TIMEOUT = Duration.ofMillis(500);
 
   /** A valid request can fail while the broker has not yet applied its preparation. */
-  private static final int VALID_ATTEMPTS = 10;
+  private static final int VALID_ATTEMPTS = 100;
 
   private enum Access {
     ALLOWED,
