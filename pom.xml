@@ -423,7 +423,10 @@
           <skip>${tests.skipUnit}</skip>
           <forkCount>${tests.forks}</forkCount>
           <redirectTestOutputToFile>true</redirectTestOutputToFile>
-          <printSummary>false</printSummary>
+          <!-- Print the failures and a total, instead of two lines for each class. -->
+          <statelessTestsetInfoReporter>
+            <disable>true</disable>
+          </statelessTestsetInfoReporter>
           <trimStackTrace>false</trimStackTrace>
         </configuration>
       </plugin>
