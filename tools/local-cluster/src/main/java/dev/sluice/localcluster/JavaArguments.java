@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Builds the command lines of the node and supervisor JVMs. */
-final class JavaArguments {
+public final class JavaArguments {
 
   /** Disables the C2 compiler in nodes, which saves CPU time in short tests. Not for benchmarks. */
   private static final String FAST_STARTUP_PROPERTY = "sluice.localcluster.fastStartup";
@@ -71,7 +71,8 @@ final class JavaArguments {
     return updated;
   }
 
-  static List<String> classpathArguments(KafkaClasspath classpath) {
+  /** Returns the JVM options that select a classpath and, if enabled, its class data archive. */
+  public static List<String> classpathArguments(KafkaClasspath classpath) {
     var archiveDir = System.getProperty(CLASS_DATA_DIR_PROPERTY);
     boolean archived = archiveDir != null && !Files.isDirectory(moduleLocation());
     // The JVM writes no archive if it has loaded a class from a directory, such as a test's.

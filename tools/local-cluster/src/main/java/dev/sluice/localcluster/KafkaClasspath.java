@@ -53,11 +53,6 @@ public record KafkaClasspath(List<Path> entries) {
     }
   }
 
-  /** Returns the JVM options that select this classpath and, if enabled, its class data archive. */
-  public List<String> javaOptions() {
-    return JavaArguments.classpathArguments(this);
-  }
-
   /** Checks that the Kafka server JAR is present and returns this classpath. */
   KafkaClasspath validate() {
     boolean hasServerJar =
