@@ -15,8 +15,10 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.ApiVersionsRequest;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.ResponseHeader;
+import org.apache.kafka.common.utils.Utils;
 
 /**
  * The two sockets of a relayed connection. Replaces broker addresses in responses with the relay's
@@ -35,6 +37,7 @@ final class FaultRelayConnection {
   private final DataOutputStream toClient;
   private final DataOutputStream toBroker;
   private final Map<Integer, RequestHeader> pendingRewrites = new ConcurrentHashMap<>();
+  private final Map<Integer, byte[]> replacementResponses = new ConcurrentHashMap<>();
   private final Map<Integer, Boolean> responsesToDiscard = new ConcurrentHashMap<>();
 
   FaultRelayConnection(Socket client, Socket broker, int port) throws IOException {
@@ -68,8 +71,16 @@ final class FaultRelayConnection {
     FaultInjectingRelay.writeFrame(toBroker, frame);
   }
 
+  /**
+   * Responds in place of the broker. An ApiVersions request takes the place of the original one, so
+   * that the response does not overtake those of earlier requests.
+   */
   void respond(byte[] frame) throws IOException {
-    FaultInjectingRelay.writeFrame(toClient, frame);
+    int correlationId = ByteBuffer.wrap(frame).getInt();
+    replacementResponses.put(correlationId, frame);
+    var header = new RequestHeader(ApiKeys.API_VERSIONS, (short) 0, "relay", correlationId);
+    var request = new ApiVersionsRequest.Builder().build(header.apiVersion());
+    FaultInjectingRelay.writeFrame(toBroker, Utils.toArray(request.serializeWithHeader(header)));
   }
 
   void relayResponses() throws IOException {
@@ -77,7 +88,9 @@ final class FaultRelayConnection {
       int correlationId = ByteBuffer.wrap(frame).getInt();
       if (responsesToDiscard.remove(correlationId) == null) {
         RequestHeader header = pendingRewrites.remove(correlationId);
-        respond(header == null ? frame : rewriteAddresses(frame, header));
+        byte[] replacement = replacementResponses.remove(correlationId);
+        byte[] response = header == null ? frame : rewriteAddresses(frame, header);
+        FaultInjectingRelay.writeFrame(toClient, replacement == null ? response : replacement);
       }
       frame = FaultInjectingRelay.readFrame(fromBroker);
     }
