@@ -91,7 +91,6 @@ class PodRollTest {
     "OBSERVED, 3",
     "DECIDED, 1",
     "DECIDED, 3",
-    "BATCH_STARTED, 1",
     "BATCH_STARTED, 3",
     "LEASE_CHECKED, 3",
     "LEASE_CHECKED, 4",

@@ -42,7 +42,6 @@ class PartitionProbeTest {
           new ProcessBuilder(
                   Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                   "-Xmx64m",
-                  "-XX:TieredStopAtLevel=1",
                   "-XX:+ExitOnOutOfMemoryError",
                   "-cp",
                   System.getProperty("java.class.path"),
