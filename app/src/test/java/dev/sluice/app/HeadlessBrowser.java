@@ -67,21 +67,10 @@ public final class HeadlessBrowser implements AutoCloseable {
    *
    * @param dir the directory for the profile and log
    */
-  public static HeadlessBrowser startFor(Class<?> test, Path dir) throws Exception {
-    var browser = startIfInstalled(test, dir);
-    assumeTrue(browser.isPresent(), "chromium is not installed");
-    return browser.orElseThrow();
-  }
-
-  /** Like {@link #startFor}, for a test that is also useful without a browser. */
-  public static Optional<HeadlessBrowser> startIfInstalled(Class<?> test, Path dir)
-      throws Exception {
+  public static HeadlessBrowser start(Path dir) throws Exception {
     var executable = findExecutable();
-    if (executable.isEmpty()) {
-
-      return Optional.empty();
-    }
-    return Optional.of(start(executable.orElseThrow(), dir));
+    assumeTrue(executable.isPresent(), "chromium is not installed");
+    return start(executable.orElseThrow(), dir);
   }
 
   private static Optional<Path> findExecutable() {

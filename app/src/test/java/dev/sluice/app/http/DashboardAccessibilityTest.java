@@ -59,7 +59,7 @@ class DashboardAccessibilityTest {
 
   @BeforeEach
   void setUp() throws Exception {
-    fixture = DashboardFixture.startFor(DashboardAccessibilityTest.class, dir);
+    fixture = DashboardFixture.start(dir);
     browser = fixture.browser();
   }
 

@@ -53,8 +53,8 @@ final class DashboardFixture {
             () -> "");
   }
 
-  static DashboardFixture startFor(Class<?> test, Path dir) throws Exception {
-    var browser = HeadlessBrowser.startFor(test, dir);
+  static DashboardFixture start(Path dir) throws Exception {
+    var browser = HeadlessBrowser.start(dir);
     DashboardFixture fixture;
     try {
       fixture = new DashboardFixture(browser, dir);

@@ -23,7 +23,7 @@ class DashboardReloadTest {
 
   @BeforeEach
   void setUp() throws Exception {
-    fixture = DashboardFixture.startFor(DashboardReloadTest.class, directory);
+    fixture = DashboardFixture.start(directory);
     browser = fixture.browser();
   }
 

@@ -67,7 +67,7 @@ class DashboardRollTest {
 
   @Test
   void shouldShowRunningBlockedAndHaltedRoll() throws Exception {
-    try (var browser = HeadlessBrowser.startFor(DashboardRollTest.class, directory);
+    try (var browser = HeadlessBrowser.start(directory);
         var server = RollStatusServer.start(0, Optional.empty(), tracker, () -> "")) {
       browser.open("http://127.0.0.1:" + server.port() + "/");
       browser.awaitText("#roll-body", "Waiting for the first check of the cluster.");
@@ -131,7 +131,7 @@ class DashboardRollTest {
   @Test
   void shouldShowHundredNodesAndKeepTimelineWhenIdle() throws Exception {
     brokerCount = 97;
-    try (var browser = HeadlessBrowser.startFor(DashboardRollTest.class, directory);
+    try (var browser = HeadlessBrowser.start(directory);
         var server = RollStatusServer.start(0, Optional.empty(), tracker, () -> "")) {
       for (int batch = 0; batch < 12; batch++) {
         runNextBatch(server);

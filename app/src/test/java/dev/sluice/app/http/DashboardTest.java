@@ -53,7 +53,7 @@ class DashboardTest {
 
   @BeforeAll
   static void startBrowser(@TempDir Path directory) throws Exception {
-    browser = HeadlessBrowser.startFor(DashboardTest.class, directory);
+    browser = HeadlessBrowser.start(directory);
   }
 
   @AfterEach

@@ -106,7 +106,7 @@ class ManagementAuthorizerTest {
   @Test
   @Tag("integration")
   void shouldKeepDashboardLiveWithToken() throws Exception {
-    try (var browser = HeadlessBrowser.startFor(getClass(), directory)) {
+    try (var browser = HeadlessBrowser.start(directory)) {
       browser.open(url() + "/");
       for (var token : List.of("wrong", "test-token")) {
         browser.awaitText("#prompt[open]", "Enter the token");

@@ -51,7 +51,7 @@ class DashboardIT {
 
   @BeforeEach
   void setUp() throws Exception {
-    browser = HeadlessBrowser.startFor(DashboardIT.class, dir);
+    browser = HeadlessBrowser.start(dir);
   }
 
   @AfterEach

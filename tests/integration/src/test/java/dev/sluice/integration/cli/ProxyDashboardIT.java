@@ -63,7 +63,7 @@ class ProxyDashboardIT {
   @BeforeAll
   void start(LocalCluster kafka, @TempDir Path dir) throws Exception {
     this.kafka = kafka;
-    browser = register(HeadlessBrowser.startFor(ProxyDashboardIT.class, dir));
+    browser = register(HeadlessBrowser.start(dir));
     basePort = FreePorts.allocateRange(4 * PORTS_PER_GATEWAY + 1);
     register(new ServerSocket(gatewayPort(3), 1, InetAddress.getLoopbackAddress()));
     var authority = TestCertificateAuthority.create("ca");

@@ -43,7 +43,7 @@ class RollDashboardIT {
             .withNodeProperty(1, "broker.rack", "east")
             .withNodeProperty(2, "broker.rack", "west")
             .withNodeProperty(3, "broker.rack", "west");
-    try (var browser = HeadlessBrowser.startFor(RollDashboardIT.class, dir);
+    try (var browser = HeadlessBrowser.start(dir);
         var harness = RollTestHarness.start(cluster, dir);
         var admin = new JavaClients(harness.kafka().bootstrapServers()).admin()) {
       int activeController = harness.activeController();
