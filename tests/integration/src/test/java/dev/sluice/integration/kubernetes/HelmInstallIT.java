@@ -25,7 +25,6 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -155,7 +154,7 @@ class HelmInstallIT {
                       certificateFile: /etc/sluice/secrets/tls/tls.crt
                       privateKeyFile: /etc/sluice/secrets/tls/tls.key
         """;
-    helm("install", values.formatted(2, kafka.bootstrapServers()), "--wait");
+    helm("install", values.formatted(2, kafka.bootstrapServers()));
     var pods = awaitProxyPods();
     assertRequiresToken(pods.getFirst(), 9190);
     var topic = new JavaClients(kafka.bootstrapServers()).createTopic(3, 1);
@@ -170,7 +169,11 @@ class HelmInstallIT {
     try (var producer = clients.producer(tls);
         var consumer = clients.consumer(topic, tls)) {
       JavaClients.produce(producer, topic, 30);
-      helm("upgrade", values.formatted(1, kafka.bootstrapServers()), "--wait");
+      helm("upgrade", values.formatted(1, kafka.bootstrapServers()));
+      // The chart pauses the rollout for the whole shutdown timeout after each pod.
+      String name = PROXY.chartName();
+      kubernetes.kubectl("patch", "deployment", name, "-p", "spec: { minReadySeconds: 0 }");
+      kubernetes.kubectl("rollout", "status", "deployment", name);
 
       assertThat(names(awaitProxyPods())).doesNotContainAnyElementsOf(names(pods));
       assertThat(names(pods))
@@ -257,13 +260,9 @@ class HelmInstallIT {
     return pod.getMetadata().getName();
   }
 
-  private String helm(String command, String values, String... options) throws Exception {
+  private String helm(String command, String values) throws Exception {
     var file = Files.writeString(dir.resolve("values.yaml"), values);
-    var arguments =
-        new ArrayList<>(
-            List.of(command, PROXY.chartName(), PROXY.dir().toString(), "--values=" + file));
-    arguments.addAll(List.of(options));
-    return kubernetes.helm(arguments.toArray(String[]::new));
+    return kubernetes.helm(command, PROXY.chartName(), PROXY.dir().toString(), "--values=" + file);
   }
 
   private void enforcePodSecurity() {
