@@ -21,6 +21,7 @@ class UpCommandIT {
   private static final int PORTS = 104;
 
   @Test
+  @Tag("acceptance")
   void shouldServeClientsAndStopAllProcessesOnSigint() throws Exception {
     var port = FreePorts.allocateRange(PORTS);
     try (var up = SluiceProcess.start("up", "--base-port", "" + port, "--management-port", "0")) {

@@ -123,7 +123,8 @@ class BitnamiRollIT {
     listener.name.internal.plain.sasl.jaas.config=%7$s
     listener.name.controller.plain.sasl.jaas.config=%7$s
     broker.heartbeat.interval.ms=500
-    broker.session.timeout.ms=5000
+    broker.session.timeout.ms=8000
+    controller.quorum.fetch.timeout.ms=4000
     log.cleaner.dedupe.buffer.size=8388608
     """
         .formatted(

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.integration.fixture.PodRollTestHarness;
+import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.kubernetes.cluster.RequiresKubernetes;
 import dev.sluice.localcluster.LocalClusterConfig;
 import java.nio.file.Files;
@@ -55,6 +56,10 @@ class KubernetesGuideIT {
   @Test
   void shouldRunEveryCommandInKubernetesGuide() throws Exception {
     try (var harness = PodRollTestHarness.start(LocalClusterConfig.combined(3), dir)) {
+      var config = dir.resolve("roll.yaml");
+      Files.writeString(
+          config,
+          Files.readString(config).replace(RollTestHarness.POLICY, RollTestHarness.PLAN_POLICY));
       var shell = createShell(harness);
       harness.pods().updateRevision("two");
       Set<String> verifiedPrefixes = new HashSet<>();

@@ -39,6 +39,7 @@ class RollGuideIT {
     try (var sshd = LoopbackSshServer.start(dir);
         var harness = RollTestHarness.start(LocalClusterConfig.of(nodes), dir)) {
       sshd.manage(harness.kafka());
+      harness.configure(RollTestHarness.PLAN_POLICY);
       Files.writeString(dir.resolve("client.properties"), "");
       var shell =
           GuideShell.create(dir)
