@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
  * other is under load.
  */
 @ExtendWith(SharedClusterExtension.class)
-@Tag("integration")
+@Tag("acceptance")
 class GracefulShutdownIT {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);

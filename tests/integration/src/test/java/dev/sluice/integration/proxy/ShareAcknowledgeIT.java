@@ -41,7 +41,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * include the endpoint.
  */
 @ExtendWith(SharedClusterExtension.class)
-@Tag("integration")
+@Tag("acceptance")
 class ShareAcknowledgeIT {
 
   private static final byte ACCEPT = 1;

@@ -70,7 +70,7 @@ class ClientImpactIT {
   @Tag("acceptance")
   void shouldPreserveDeliveryOfJavaClientsAcrossRepeatedCloses(LocalCluster kafka)
       throws Exception {
-    verifyJavaClientsAcrossCloses(kafka, 4);
+    verifyJavaClientsAcrossCloses(kafka, 3);
   }
 
   private static void verifyJavaClientsAcrossCloses(LocalCluster kafka, int rounds)

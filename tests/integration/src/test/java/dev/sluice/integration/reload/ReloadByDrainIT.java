@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * Moves a virtual cluster back and forth between two Kafka clusters while a producer is running.
  */
 @ExtendWith(SharedClusterExtension.class)
-@Tag("integration")
+@Tag("acceptance")
 class ReloadByDrainIT {
 
   @Test
