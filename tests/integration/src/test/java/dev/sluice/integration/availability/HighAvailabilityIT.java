@@ -95,7 +95,7 @@ class HighAvailabilityIT {
     try (var proxies = ProxyDeployment.loadBalanced("crash", target, Duration.ofHours(1));
         var load = new ClientLoad(proxies)) {
       proxies.start();
-      load.start("all", KafkaVersion.V4_4, KafkaVersion.V3_9);
+      load.start("all", KafkaVersion.V4_4);
 
       proxies.beginShutdownDelay(0);
       load.awaitProgress();
@@ -171,7 +171,8 @@ class HighAvailabilityIT {
           var load = new ClientLoad(proxies)) {
         proxies.start();
         assertPortLeadsToBroker(proxies, 3, topic);
-        load.start("java-idempotent,java-classic,java-consumer", KafkaVersion.V4_4);
+        load.start(
+            "java-idempotent,java-classic,java-consumer", KafkaVersion.V4_4, KafkaVersion.V3_9);
 
         proxies.replace(0, "KILL");
         load.awaitProgress();

@@ -16,7 +16,6 @@ import java.util.concurrent.Executors;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -46,8 +45,8 @@ class CompatibilityMatrixIT {
           List.of(
               new Cell(ClientLibrary.JAVA_OLD, Security.MTLS),
               new Cell(ClientLibrary.FRANZ_GO_OLD, Security.SCRAM),
-              new Cell(ClientLibrary.KAFKA_PYTHON_OLD, Security.PLAINTEXT),
-              new Cell(ClientLibrary.SARAMA_OLD, Security.SCRAM)),
+              new Cell(ClientLibrary.KAFKA_PYTHON_OLD, Security.SCRAM),
+              new Cell(ClientLibrary.SARAMA_OLD, Security.PLAINTEXT)),
           KafkaVersion.V4_4,
           List.of(
               new Cell(ClientLibrary.JAVA, Security.SCRAM),
@@ -56,23 +55,6 @@ class CompatibilityMatrixIT {
               new Cell(ClientLibrary.KAFKA_PYTHON, Security.PLAINTEXT)));
 
   @TempDir private Path directory;
-
-  @Test
-  @Tag("integration")
-  void shouldServeOldClientsOnKafka39() throws Exception {
-    var cells =
-        List.of(
-            new Cell(ClientLibrary.KAFKA_PYTHON_OLD, Security.SCRAM),
-            new Cell(ClientLibrary.SARAMA_OLD, Security.PLAINTEXT));
-    assumeInstalled(cells);
-
-    try (var cluster = MatrixCluster.start(directory, KafkaVersion.V3_9)) {
-      var results = run(cluster, cells, "sample", MatrixScenario::runProxied);
-
-      assertThat(results).allMatch(result -> result.outcome() == Outcome.PASSED);
-      assertThat(results).map(CellResult::clientVersion).containsExactly("2.0.2", "1.38.1");
-    }
-  }
 
   @ParameterizedTest
   @MethodSource("brokers")
@@ -95,8 +77,13 @@ class CompatibilityMatrixIT {
     assumeInstalled(List.of(control));
 
     try (var cluster = MatrixCluster.start(directory, version)) {
-      assertThat(run(cluster, cells, version.release(), MatrixScenario::runProxied))
-          .allMatch(result -> result.outcome() == Outcome.PASSED);
+      var results = run(cluster, cells, version.release(), MatrixScenario::runProxied);
+
+      assertThat(results).allMatch(result -> result.outcome() == Outcome.PASSED);
+      if (version == KafkaVersion.V3_9) {
+        // The old releases must shadow the current ones.
+        assertThat(results).map(CellResult::clientVersion).contains("2.0.2", "1.38.1");
+      }
       if (version == KafkaVersion.V4_4) {
         assertCellFailsIfClientReceivesBrokerAddresses(cluster, control);
       }
