@@ -95,6 +95,8 @@ class RevocationIT {
     var config = new HashMap<String, Object>(kafka.tlsClientConfig());
     config.put("ssl.keystore.location", keyStore.toString());
     config.put("ssl.keystore.password", TlsTestBroker.PASSWORD);
+    // Keeps the metadata after a disconnect, so that a send does not block.
+    config.put("metadata.recovery.strategy", "none");
     return new JavaClients("127.0.0.1:" + port).producer(config);
   }
 
