@@ -59,7 +59,7 @@ class KubernetesGuideIT {
       var config = dir.resolve("roll.yaml");
       Files.writeString(
           config,
-          Files.readString(config).replace(RollTestHarness.POLICY, RollTestHarness.PLAN_POLICY));
+          Files.readString(config).replace(PodRollTestHarness.POLICY, RollTestHarness.PLAN_POLICY));
       var shell = createShell(harness);
       harness.pods().updateRevision("two");
       Set<String> verifiedPrefixes = new HashSet<>();
