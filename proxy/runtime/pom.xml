@@ -182,8 +182,9 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- Tracks every buffer for leaks. Raise targetRecords to see where a leaked buffer was last used. -->
-          <argLine>${tests.jvm} -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dio.netty.leakDetection.trackClose=false -Dio.netty.customResourceLeakDetector=dev.sluice.proxy.LeakRecorder</argLine>
+          <!-- Tracks every buffer for leaks. Raise targetRecords to see where a leaked buffer was last used.
+               Key stores use one iteration, because key derivation is slow without the C2 compiler. -->
+          <argLine>${tests.jvm} -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dio.netty.leakDetection.trackClose=false -Dio.netty.customResourceLeakDetector=dev.sluice.proxy.LeakRecorder -Dkeystore.pkcs12.keyPbeIterationCount=1 -Dkeystore.pkcs12.certPbeIterationCount=1 -Dkeystore.pkcs12.macIterationCount=1</argLine>
         </configuration>
         <executions>
           <execution>

@@ -77,7 +77,8 @@ class BrokerAddressRewriterTest {
 
   @Test
   void shouldRejectOversizedBrokerList() {
-    var original = metadata((short) 12, IntStream.range(0, 20_000).toArray());
+    var original = metadata((short) 12, IntStream.range(0, 1_100).toArray());
+    original.brokers().forEach(broker -> broker.setHost("h".repeat(250)));
     assertThatThrownBy(() -> rewrite(ApiKeys.METADATA, (short) 12, original))
         .isInstanceOf(MalformedFrameException.class)
         .hasMessageContaining("cannot parse the broker list in the first 262144 bytes");

@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.HeartbeatResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Test;
@@ -63,7 +64,7 @@ class DrainQuiesceTest {
     }
   }
 
-  /** The fetch is the only in-flight request, and reads on the connection are suspended. */
+  /** A second fetch shows that the client ignores the throttle, so reads are suspended. */
   @Test
   void shouldRespondToFetchSentWhileThrottled() throws Exception {
     await().until(DrainQuiesceTest::tryFetchWhileThrottled);
@@ -71,17 +72,23 @@ class DrainQuiesceTest {
 
   /** Returns false if the fetch got no response but may have arrived after the throttle time. */
   private static boolean tryFetchWhileThrottled() throws Exception {
-    var fetch =
-        KafkaFrames.request(
-            ApiKeys.FETCH, FETCH_VERSION, 2, new FetchRequestData().setMaxWaitMs(500));
+    var body = new FetchRequestData().setMaxWaitMs(500);
+    var fetch = KafkaFrames.request(ApiKeys.FETCH, FETCH_VERSION, 2, body);
     var mayRespond = new CountDownLatch(1);
-    try (var broker = new StubBroker(client -> respondWhenAllowed(mayRespond, client));
-        var proxy =
-            ProxyFixture.servingWithDrain(
-                broker,
-                new DrainConfig(TestLimits.NEVER, QuiesceLimits.MAX_THROTTLE_TIME, Duration.ZERO));
+    StubBroker.Script answerFirstFetch =
+        peer -> {
+          peer.readFrame();
+          mayRespond.await();
+          peer.write(KafkaFrames.response(ApiKeys.FETCH, FETCH_VERSION, 1, new FetchResponseData()))
+              .readToEnd();
+        };
+    // A fetch that the proxy reads after the throttle time is answered shortly before this timeout.
+    var drain =
+        new DrainConfig(Duration.ofSeconds(30), QuiesceLimits.MAX_THROTTLE_TIME, Duration.ZERO);
+    try (var broker = new StubBroker(answerFirstFetch);
+        var proxy = ProxyFixture.servingWithDrain(broker, drain);
         var client = proxy.connect()) {
-      client.write(KafkaFrames.heartbeat(1));
+      client.write(KafkaFrames.request(ApiKeys.FETCH, FETCH_VERSION, 1, body));
       await().until(broker::connectionCount, count -> count == 1);
       ProxyOperations.awaitResult(proxy.proxy().drain(ProxyFixture.NAME));
       proxy.awaitQuiescing();
