@@ -3,13 +3,12 @@ package dev.sluice.integration.abuse;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.audit.Audit;
-import dev.sluice.audit.client.LogbackSource;
 import dev.sluice.audit.config.AuditConfig;
 import dev.sluice.audit.config.ClientSelection;
 import dev.sluice.audit.config.LoadProfile;
 import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.integration.fixture.ClientImpactAssertions;
+import dev.sluice.integration.fixture.DeliveryAudits;
 import dev.sluice.integration.fixture.RawKafkaClient;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.integration.fixture.Subprocess;
@@ -119,8 +118,7 @@ final class AbuseTestHarness implements AutoCloseable {
         AuditConfig.of(healthy.endpoint(0).toString())
             .withClients(ClientSelection.parse("java-idempotent,java-classic"))
             .withLoad(LOAD);
-    try (var audit = Audit.start(config, new LogbackSource())) {
-      assertThat(audit.warmUp(System.out::println)).as("clients without progress").isEmpty();
+    try (var audit = DeliveryAudits.start(config)) {
       audit.enterPhase(AuditPhase.EVENT);
       abuse.run(
           () -> {

@@ -100,6 +100,7 @@ class HighAvailabilityIT {
       proxies.beginShutdownDelay(0);
       load.awaitProgress();
       assertThat(load.disconnects()).as("disconnects during the shutdown delay").isZero();
+      // The first crash moves all clients to the second instance.
       for (int instance = 0; instance < 2; instance++) {
         proxies.replace(instance, "KILL");
         load.awaitProgress();

@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Verifies that every client that works with a broker also works through the proxy. See {@code
  * docs/reference/compatibility.md} for the scenario and the options.
  */
+@Tag("acceptance")
 class CompatibilityMatrixIT {
 
   /** Set by {@code tools/build/compatibility-matrix}. */
@@ -58,7 +59,6 @@ class CompatibilityMatrixIT {
 
   @ParameterizedTest
   @MethodSource("brokers")
-  @Tag("acceptance")
   void shouldServeEveryClientThatWorksDirectly(KafkaVersion version) throws Exception {
     if (FULL_MATRIX) {
       runAllCells(version);
