@@ -485,6 +485,11 @@ public final class ClientConnection {
   }
 
   // Visible for testing.
+  ConnectionQuiescer quiescer() {
+    return quiescer;
+  }
+
+  // Visible for testing.
   SocketChannel clientChannel() {
     return state.clientChannel();
   }

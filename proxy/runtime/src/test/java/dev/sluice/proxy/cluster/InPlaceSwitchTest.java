@@ -13,6 +13,7 @@ import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.connection.ConnectionChannels;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import java.io.IOException;
 import java.util.List;
@@ -365,8 +366,9 @@ class InPlaceSwitchTest {
     StubBroker.echo(client);
   }
 
-  /** Waits until the previous generation is blocked on in-flight requests. */
+  /** Waits until the switch has connected to the new broker and is blocked on the old one. */
   private static void awaitSwitchPending(ProxyFixture proxy) {
+    await().until(() -> ConnectionChannels.isQuiescing(proxy.onlyConnection()));
     proxy.awaitPendingTasks();
     assertThat(proxy.status().drain()).isPresent();
   }

@@ -14,4 +14,9 @@ public final class ConnectionChannels {
   public static SocketChannel broker(ClientConnection connection) {
     return connection.brokerChannel();
   }
+
+  /** Asks the connection's event loop whether it has begun to switch or close. */
+  public static boolean isQuiescing(ClientConnection connection) throws Exception {
+    return client(connection).eventLoop().submit(connection.quiescer()::isQuiescing).get();
+  }
 }
