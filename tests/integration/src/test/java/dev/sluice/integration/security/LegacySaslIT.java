@@ -73,7 +73,7 @@ class LegacySaslIT {
                 : "n,,\1auth=Bearer %s.%s.\1\1"
                     .formatted(
                         base64("{\"alg\":\"none\"}"),
-                        base64("{\"sub\":\"alice\",\"exp\":99999999999}")))
+                        base64("{\"sub\":\"alice\",\"exp\":4000000000}")))
             .getBytes(UTF_8);
     client.write(ByteBuffer.allocate(4 + token.length).putInt(token.length).put(token).array());
   }
