@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>Only the ports are replaced.
  */
-@Tag("integration")
+@Tag("acceptance")
 class GuideCommandsIT {
 
   private static final int UP_PORTS = 104;
@@ -119,7 +119,6 @@ class GuideCommandsIT {
 
   /** The guide previews a file with a higher connection limit and then applies it. */
   @Test
-  @Tag("acceptance")
   @ExtendWith(SharedClusterExtension.class)
   void shouldMatchDocumentedOutputInReloadGuide(LocalCluster kafka) throws Exception {
     port = FreePorts.allocateRange(2 * RELOAD_GATEWAY_PORTS);

@@ -94,6 +94,7 @@ class SecuredRollIT {
   }
 
   @Test
+  @Tag("acceptance")
   void shouldStopWaitingOnConnectionErrors() throws Exception {
     assertExit(check(Map.of(), "--node=1", "--wait"), 1, "requires TLS");
     var config = new HashMap<>(cluster.clientConfig(USER));
