@@ -21,9 +21,12 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Rolls older Kafka versions. The roller guide lists each case in its table of versions. */
 @Tag("acceptance")
+@Execution(ExecutionMode.CONCURRENT)
 class KafkaVersionsRollIT {
   @TempDir private Path directory;
 

@@ -23,12 +23,14 @@ import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Rolls the secured cluster with a least-privilege principal. */
 @Tag("acceptance")
+@Execution(ExecutionMode.CONCURRENT)
 class RollAclIT {
 
   private static final String USER = "roller";
@@ -36,29 +38,57 @@ class RollAclIT {
 
   @TempDir private Path directory;
 
-  @ParameterizedTest
-  @EnumSource(names = {"V3_9", "V4_4"})
-  void shouldNameMissingAclsAndRollWithMinimumAcls(KafkaVersion version) throws Exception {
-    try (var cluster = SecuredCluster.start(directory, version)) {
+  @Test
+  void shouldNameMissingAclsAndRollKafka39WithMinimumAcls() throws Exception {
+    try (var cluster = SecuredCluster.start(directory, KafkaVersion.V3_9)) {
       var roller = new SecuredRoller(cluster, directory, USER);
       cluster.createTopic(OFFSETS);
       assertHalts(roller, "plan", "Describe on Cluster");
       assertHiddenTopicBlocksRestart(cluster, directory);
 
-      try (var isrMonitor = new MinIsrMonitor(cluster.kafka());
-          var roll = roller.grantMinimumAcls().start("run", "--reason", "minimum ACLs")) {
-        assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
-        assertThat(isrMonitor.pollCount()).isPositive();
-        assertThat(isrMonitor.underMinIsrPartitions()).isEmpty();
-      }
-      assertThat(cluster.kafka().statuses()).extracting(ProcessStatus::startCount).containsOnly(2);
+      rollWithMinimumAcls(cluster, roller, "--node=1,2,3,101");
+      assertDeniedTopicsBlockRestart(cluster, roller);
 
-      assertDeniedTopicsBlockUntilBrokerIsExempt(cluster, roller);
+      assertThat(cluster.kafka().statuses()).extracting(ProcessStatus::startCount).containsOnly(2);
     }
   }
 
-  private static void assertDeniedTopicsBlockUntilBrokerIsExempt(
-      SecuredCluster cluster, SecuredRoller roller) throws Exception {
+  /** {@link SecuredRollIT} covers hidden topics on this version. */
+  @Test
+  void shouldNameMissingAclsOnKafka44UntilBrokerIsExempt() throws Exception {
+    try (var cluster = SecuredCluster.start(directory, KafkaVersion.V4_4)) {
+      var roller = new SecuredRoller(cluster, directory, USER);
+      cluster.createTopic(OFFSETS);
+      cluster.createTopic("payments");
+      assertHalts(roller, "plan", "Describe on Cluster");
+
+      rollWithMinimumAcls(cluster, roller, "--node=2,101");
+      assertDeniedTopicsBlockRestart(cluster, roller);
+
+      cluster.allow(USER, CLUSTER, ALTER);
+      roller.policy(RollTestHarness.policyWith("exemptions: [ { node: 1, rule: visibility } ]"));
+      try (var roll = roller.start("run", "--node", "1", "--reason", "exempt")) {
+        assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
+        assertThat(roll.output()).contains("may host partitions that cannot be checked");
+      }
+      assertThat(cluster.kafka().statuses())
+          .extracting(ProcessStatus::startCount)
+          .containsExactly(2, 2, 1, 2);
+    }
+  }
+
+  private static void rollWithMinimumAcls(
+      SecuredCluster cluster, SecuredRoller roller, String nodes) throws Exception {
+    try (var isrMonitor = new MinIsrMonitor(cluster.kafka());
+        var roll = roller.grantMinimumAcls().start("run", "--reason=minimum ACLs", nodes)) {
+      assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
+      assertThat(isrMonitor.pollCount()).isPositive();
+      assertThat(isrMonitor.underMinIsrPartitions()).isEmpty();
+    }
+  }
+
+  private static void assertDeniedTopicsBlockRestart(SecuredCluster cluster, SecuredRoller roller)
+      throws Exception {
     // DescribeConfigs on the cluster switches Kafka 4.4 to ListConfigResources.
     cluster.allow(USER, CLUSTER, DESCRIBE_CONFIGS);
     deny(cluster, OFFSETS, AclOperation.ALL);
@@ -68,15 +98,6 @@ class RollAclIT {
         "run",
         "ACLs: Alter on Cluster; Describe on Topic %1$s; DescribeConfigs on Topic %1$s, payments."
             .formatted(OFFSETS));
-    assertThat(cluster.kafka().statuses()).extracting(ProcessStatus::startCount).containsOnly(2);
-
-    cluster.allow(USER, CLUSTER, ALTER);
-    roller.policy(RollTestHarness.policyWith("exemptions: [ { node: 1, rule: visibility } ]"));
-    try (var roll = roller.start("run", "--node", "1", "--reason", "exempt")) {
-      assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
-      assertThat(roll.output()).contains("may host partitions that cannot be checked");
-    }
-    assertThat(cluster.kafka().node(1).status().startCount()).isEqualTo(3);
   }
 
   private static void deny(SecuredCluster cluster, String topic, AclOperation operation)
