@@ -59,12 +59,13 @@ class ExternalClientTest {
   }
 
   @Test
-  void shouldWaitForStderrWrittenAfterExit() throws Exception {
+  void shouldReadStderrBacklogBeforeReportingExit() throws Exception {
     run(
         """
         read command
         echo '{"event":"sent","seq":0}'
-        (exec >&-; sleep 0.5; echo 'fatal error' >&2) &
+        yes warning | head -n 50000 >&2
+        echo 'fatal error' >&2
         exit 7
         """);
 
