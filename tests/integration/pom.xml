@@ -298,7 +298,7 @@
                   <goal>verify</goal>
                 </goals>
                 <configuration>
-                  <groups>tls &amp; (${tests.tags})</groups>
+                  <groups>tls</groups>
                   <failIfNoTests>false</failIfNoTests>
                   <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
                   <reportNameSuffix>jdk-tls-engine</reportNameSuffix>

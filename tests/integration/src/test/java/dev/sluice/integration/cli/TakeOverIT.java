@@ -33,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code sluice proxy --take-over} with real processes and continuous new connections. */
 @Tag("integration")
+@Tag("tls")
 class TakeOverIT {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(2);

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>The example host names resolve to loopback; only the ports are replaced.
  */
 @Tag("acceptance")
+@Tag("tls")
 class TlsGuideIT {
 
   private static final String PAGE = "docs/proxy/tls.md";

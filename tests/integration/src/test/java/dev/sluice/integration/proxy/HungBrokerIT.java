@@ -41,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Stops the first of three bootstrap brokers with SIGSTOP, in plaintext and with SASL over TLS. */
 @Tag("acceptance")
+@Tag("tls")
 class HungBrokerIT {
 
   private static final String PLAINTEXT = "plaintext";

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code sluice proxy --bootstrap-server} in front of a SASL_SSL listener. */
 @Tag("acceptance")
+@Tag("tls")
 class BootstrapServerOptionIT {
 
   private static final int FIRST_BROKER = 1001;

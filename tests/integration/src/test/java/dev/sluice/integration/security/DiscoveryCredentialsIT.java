@@ -37,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs discovery against real brokers, with users that have no ACLs. */
 @ExtendWith(SharedSecuredClusters.Extension.class)
 @Tag("acceptance")
+@Tag("tls")
 class DiscoveryCredentialsIT {
 
   private static final String MODULES = "org.apache.kafka.common.security.";

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests non-Java clients with SNI routing, mutual TLS to the gateway and SASL to the broker. */
 @ExtendWith(TlsTestBroker.Extension.class)
 @Tag("integration")
+@Tag("tls")
 class ExternalClientTlsIT {
 
   private static final int RECORDS = 200;

@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Authenticates with a real broker after SaslHandshake version 0. */
 @ExtendWith(TlsTestBroker.Extension.class)
 @Tag("integration")
+@Tag("tls")
 class LegacySaslIT {
 
   @ParameterizedTest

@@ -58,6 +58,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @ExtendWith(TlsTestBroker.Extension.class)
 @Tag("integration")
+@Tag("tls")
 class ProxyProtocolIT {
 
   private static final int NODES = 1;

@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.FieldSource;
 /** Verifies that SASL authentication and re-authentication pass through to the broker. */
 @ExtendWith(TlsTestBroker.Extension.class)
 @Tag("integration")
+@Tag("tls")
 class SaslPassthroughIT {
 
   @ParameterizedTest

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Reloads one of two virtual clusters that share an SNI port while both are under load. */
 @ExtendWith(TlsTestBroker.Extension.class)
 @Tag("integration")
+@Tag("tls")
 class SniReloadIT {
 
   private static final ClientSelection CLIENTS =

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Tests TLS between real clients, the proxy and a real broker. */
 @ExtendWith(TlsTestBroker.Extension.class)
 @Tag("integration")
+@Tag("tls")
 class TlsIT {
 
   private static final int RECORDS = 300;
@@ -51,7 +52,6 @@ class TlsIT {
 
   @Test
   @Tag("acceptance")
-  @Tag("tls")
   void shouldUseMutualTlsAndRejectClientWithoutCertificate(TlsTestBroker kafka) throws Exception {
     var config =
         TlsProxyConfigs.withUpstreamTls(
@@ -102,7 +102,6 @@ class TlsIT {
 
   @Test
   @Tag("acceptance")
-  @Tag("tls")
   void shouldRejectBrokerHostNameMismatchUnlessInsecure(TlsTestBroker kafka) throws Exception {
     var broker = kafka.endpoints(TlsTestBroker.TLS_LISTENER).getFirst();
     var mismatchedHost = List.of(new Endpoint("kafka.sluice.test", broker.port()));
@@ -121,7 +120,6 @@ class TlsIT {
 
   @Test
   @Tag("acceptance")
-  @Tag("tls")
   void shouldServeKcatOverTls(TlsTestBroker kafka) throws Exception {
     assumeTrue(Subprocess.findOnPath("kcat").isPresent(), "kcat is not installed");
     var config =

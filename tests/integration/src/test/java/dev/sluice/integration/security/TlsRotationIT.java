@@ -40,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Replaces the certificate and trust store of a running {@code sluice proxy} under load. */
 @ExtendWith(TlsTestBroker.Extension.class)
 @Tag("integration")
+@Tag("tls")
 class TlsRotationIT {
 
   private static final ClientSelection CLIENTS = ClientSelection.parse("java-plain,java-classic");
