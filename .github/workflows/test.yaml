@@ -30,7 +30,11 @@ jobs:
       - name: Build and test
         env:
           SHARD: ${{ inputs.shard }}
-        run: sudo --preserve-env env "PATH=$PATH" .ci/run ${SHARD:+"$SHARD"}
+        shell: bash
+        run: sudo --preserve-env env "PATH=$PATH" .ci/run ${SHARD:+"$SHARD"} | tee "$RUNNER_TEMP/log"
+      - name: Fail if a test was skipped
+        run: |
+          ! grep '^SKIPPED: ' "$RUNNER_TEMP/log"
       - name: Upload test reports
         if: failure()
         uses: actions/upload-artifact@v6
