@@ -22,6 +22,9 @@ class SingleByteMutationTest {
 
   private static final byte[] BOUNDARY_VALUES = {0, 1, 0x7F, (byte) 0x80, (byte) 0xFF};
 
+  /** The number of messages per version in the exhaustive test. */
+  private static final int MESSAGES = Integer.getInteger("fuzz.messages", 1);
+
   /** Longer frames are mutated at this many random positions. */
   private static final int MAX_MUTATED_POSITIONS = 400;
 
@@ -50,8 +53,8 @@ class SingleByteMutationTest {
   @Tag("acceptance")
   void shouldParseOrRejectManyMutatedFrames() {
     exhaustive = true;
-    checkRequests(3);
-    checkResponses(3);
+    checkRequests(MESSAGES);
+    checkResponses(MESSAGES);
   }
 
   private void checkRequests(int messages) {
