@@ -37,6 +37,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("integration")
 class ClientImpactIT {
 
+  private static final String NEIGHBOR_CLIENTS = "java-plain,java-classic";
+
   @ParameterizedTest
   @ValueSource(strings = {"java", "others"})
   void shouldNotAffectClientsWhenConnectionsAreKept(String clients, LocalCluster kafka)
@@ -63,38 +65,32 @@ class ClientImpactIT {
   @Test
   void shouldPreserveDeliveryOfJavaClientsWhenConnectionsAreClosed(LocalCluster kafka)
       throws Exception {
-    verifyJavaClientsAcrossCloses(kafka, 1);
-  }
-
-  @Test
-  @Tag("acceptance")
-  void shouldPreserveDeliveryOfJavaClientsAcrossRepeatedCloses(LocalCluster kafka)
-      throws Exception {
-    verifyJavaClientsAcrossCloses(kafka, 3);
-  }
-
-  private static void verifyJavaClientsAcrossCloses(LocalCluster kafka, int rounds)
-      throws Exception {
     try (var harness = new ReloadTestHarness(kafka);
-        var neighbor = startAudit(harness, NEIGHBOR, kafka, "java-plain,java-classic");
+        var neighbor = startAudit(harness, NEIGHBOR, kafka, NEIGHBOR_CLIENTS);
         var audit = startAudit(harness, ORDERS, kafka, "java")) {
       harness.assertRejectedWhilePortIsInUse();
-      var incidents = new TreeSet<String>();
-      try (var bootstrapProbe = new NewConnectionProbe(harness.bootstrap());
-          var oldPortProbe = new NewConnectionProbe(harness.originalNodeEndpoint())) {
-        for (int round = 0; round < rounds; round++) {
-          incidents.addAll(assertClosed(harness.reloadByHandover(), audit));
-          harness.reloadInPlace();
-          incidents.addAll(assertClosed(harness.restart(RestartMode.CLOSE_CONNECTIONS), audit));
-        }
-        bootstrapProbe.stopAndVerify();
-        oldPortProbe.stopAndVerify();
-      }
-      assertThat(incidents)
-          .anyMatch(incident -> incident.contains(" is throttled for "))
-          .noneMatch(incident -> incident.contains("could not be established"))
-          .noneMatch(incident -> incident.startsWith("java-consumer: rebalances"));
+      handOverAndRestart(harness, audit);
 
+      assertNoWorseThanBrokerRestart(audit.finish());
+      assertNoClientImpact(neighbor.finish());
+    }
+  }
+
+  /**
+   * Leaves out the share consumer. Without records to read, it can keep several long polls in
+   * flight, and so hold up the drain until its timeout.
+   */
+  @Test
+  @Tag("acceptance")
+  void shouldPreserveDeliveryOfJavaClientsAcrossClosesAndOutage(LocalCluster kafka)
+      throws Exception {
+    var clients = "java-acks0,java-acks1,java-classic,java-consumer,java-streams";
+    try (var harness = new ReloadTestHarness(kafka);
+        var neighbor = startAudit(harness, NEIGHBOR, kafka, NEIGHBOR_CLIENTS);
+        var audit = startAudit(harness, ORDERS, kafka, clients)) {
+      for (int round = 0; round < 3; round++) {
+        handOverAndRestart(harness, audit);
+      }
       var drain = harness.drain();
       awaitRefusedConnection(audit);
       harness.start();
@@ -103,6 +99,23 @@ class ClientImpactIT {
       assertNoWorseThanBrokerRestart(audit.finish());
       assertNoClientImpact(neighbor.finish());
     }
+  }
+
+  /** Closes the connections twice, and asserts that new ones are accepted all the time. */
+  private static void handOverAndRestart(ReloadTestHarness harness, Audit audit) throws Exception {
+    var incidents = new TreeSet<String>();
+    try (var bootstrapProbe = new NewConnectionProbe(harness.bootstrap());
+        var oldPortProbe = new NewConnectionProbe(harness.originalNodeEndpoint())) {
+      incidents.addAll(assertClosed(harness.reloadByHandover(), audit));
+      harness.reloadInPlace();
+      incidents.addAll(assertClosed(harness.restart(RestartMode.CLOSE_CONNECTIONS), audit));
+      bootstrapProbe.stopAndVerify();
+      oldPortProbe.stopAndVerify();
+    }
+    assertThat(incidents)
+        .anyMatch(incident -> incident.contains(" is throttled for "))
+        .noneMatch(incident -> incident.contains("could not be established"))
+        .noneMatch(incident -> incident.startsWith("java-consumer: rebalances"));
   }
 
   @Test
