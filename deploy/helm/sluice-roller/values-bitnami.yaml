@@ -33,6 +33,3 @@ config:
       mechanism: PLAIN
       username: user1
       password: { passwordFile: /etc/sluice/secrets/passwords/client-passwords }
-
-webhook:
-  podNamePattern: '{{ include "sluice-roller.bitnamiName" . }}-(controller|broker)-[0-9]+'

@@ -9,8 +9,6 @@ roll:
 
 webhook:
   enabled: true
-  # Strimzi names a pod after its cluster, its node pool and its node ID.
-  podNamePattern: "{{ .Values.clusterName }}-.+-[0-9]+"
 
 secretMounts:
   cluster-ca: "{{ .Values.clusterName }}-cluster-ca-cert"

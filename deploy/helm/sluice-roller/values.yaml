@@ -12,7 +12,7 @@
 #       propertiesFile: /etc/sluice/secrets/kafka/client.properties
 config: {}
 
-# The name of the Kafka cluster, for the presets. Strings in config, secretMounts, env and webhook.podNamePattern are
+# The name of the Kafka cluster, for the presets. Strings in config, secretMounts, env and webhook.ignoredPods are
 # templates, and can refer to it as {{ .Values.clusterName }}.
 clusterName: ""
 
@@ -23,9 +23,9 @@ roll:
 # Denies evictions that are unsafe for Kafka, so that node drains wait; see docs/roller/node-drains.md.
 webhook:
   enabled: false
-  # A regular expression that matches the whole name of every Kafka pod, such as kafka-[0-9]+. Pods that match cannot
-  # be evicted while the webhook is down. Evictions of other pods are not checked.
-  podNamePattern: ""
+  # No pod in Kafka's namespace can be evicted while the webhook is down, unless its whole name matches this regular
+  # expression, such as kafka-ui-.+. Evictions of these pods are never checked, so it must not match a Kafka pod.
+  ignoredPods: ""
   port: 8443
   # Either supply a certificate for the name SERVICE.NAMESPACE.svc ...
   tls:

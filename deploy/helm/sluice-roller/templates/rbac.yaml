@@ -13,8 +13,14 @@ rules:
   - { apiGroups: [apps], resources: [statefulsets], verbs: [list] }
   - { apiGroups: [core.strimzi.io], resources: [strimzipodsets], verbs: [list] }
   - { apiGroups: [kafka.strimzi.io], resources: [kafkas], verbs: [get] }
-  # The journal, the approved evictions and the desired configuration. Their names are not known at installation.
-  - { apiGroups: [""], resources: [configmaps], verbs: [get, create, update] }
+  # The desired configuration, the approved evictions and the journal. Kubernetes cannot restrict create to a name.
+  - { apiGroups: [""], resources: [configmaps], verbs: [get, create] }
+  {{- if .Values.roll.enabled }}
+  # The journal is named after the Kafka cluster's ID, which is not known at installation.
+  - { apiGroups: [""], resources: [configmaps], verbs: [update] }
+  {{- else }}
+  - { apiGroups: [""], resources: [configmaps], resourceNames: [sluice-evictions], verbs: [update] }
+  {{- end }}
   {{- if or $evicts .Values.webhook.enabled }}
   - { apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list] }
   {{- end }}

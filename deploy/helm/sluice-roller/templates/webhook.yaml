@@ -1,7 +1,7 @@
 {{- if .Values.webhook.enabled }}
 {{- $name := include "sluice-roller.fullname" . }}
-{{- $pattern := tpl .Values.webhook.podNamePattern . | required "Set webhook.podNamePattern to a regular expression for the names of the Kafka pods, such as kafka-[0-9]+." }}
-{{- if contains "-*" $pattern }}{{ fail "webhook.podNamePattern is a regular expression, not a wildcard pattern. Use kafka-.+ instead of kafka-*." }}{{ end }}
+{{- $pattern := tpl .Values.webhook.ignoredPods . }}
+{{- if contains "-*" $pattern }}{{ fail "webhook.ignoredPods is a regular expression, not a wildcard pattern. Use app-.+ instead of app-*." }}{{ end }}
 {{- if eq (int .Values.webhook.port) (int .Values.management.port) }}{{ fail "webhook.port must differ from management.port." }}{{ end }}
 {{- if not (int .Values.replicaCount) }}{{ fail "Without a replica, no Kafka pod could be evicted. Raise replicaCount, or set webhook.enabled=false." }}{{ end }}
 {{- /* Fails if the expression is invalid. The API server would notice only at the first eviction. */}}
@@ -42,10 +42,12 @@ webhooks:
     namespaceSelector:
       matchLabels:
         kubernetes.io/metadata.name: {{ include "sluice-roller.kafkaNamespace" . | quote }}
-    # An Eviction does not carry the labels of its pod, so pods are matched by name.
+    # An Eviction does not carry the labels of its pod, so only the webhook can tell which pods run Kafka.
     matchConditions:
-      - name: kafka-pod
-        expression: {{ printf "request.name.matches(%q)" (printf "^(%s)$" $pattern) | quote }}
+      {{- with $pattern }}
+      - name: not-ignored
+        expression: {{ printf "!request.name.matches(%q)" (printf "^(%s)$" .) | quote }}
+      {{- end }}
       - name: not-own-pod
         expression: {{ printf "!request.name.matches(%q)" (printf "^%s-[a-z0-9]{1,10}-[a-z0-9]{5}$" $name) | quote }}
 {{- end }}

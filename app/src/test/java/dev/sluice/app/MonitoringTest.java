@@ -76,6 +76,16 @@ class MonitoringTest {
         .isEmpty();
   }
 
+  /** The panel adds up the states, so one that it omits would be shown as ready. */
+  @Test
+  void shouldShowEveryNodeStateInDashboard() throws IOException {
+    var expressions = String.join("\n", queries().stream().map(Query::expression).toList());
+
+    assertThat(metric("sluice_roll_node_state").orElseThrow().labels().getLast().values())
+        .isNotEmpty()
+        .allSatisfy(state -> assertThat(expressions).contains("state=\"" + state + "\"} * "));
+  }
+
   @Test
   void shouldLinkEveryAlertToRunbook() throws IOException {
     for (var rule : alerts()) {

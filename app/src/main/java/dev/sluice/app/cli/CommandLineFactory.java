@@ -14,6 +14,7 @@ import dev.sluice.app.cli.proxy.StopCommand;
 import dev.sluice.app.cli.proxy.ValidateCommand;
 import dev.sluice.app.cli.roller.RollCheckCommand;
 import dev.sluice.app.cli.roller.RollCommand;
+import dev.sluice.app.cli.roller.RollExecCommand;
 import dev.sluice.app.cli.roller.RollForgetCommand;
 import dev.sluice.app.cli.roller.RollPlanCommand;
 import dev.sluice.app.cli.roller.RollRunCommand;
@@ -63,6 +64,8 @@ public final class CommandLineFactory {
         .addSubcommand(new CompletionCommand(terminal));
     configureHelp(commandLine);
     return commandLine
+        // Otherwise an argument of 'roll exec' such as @vars.yml is replaced with that file.
+        .setExpandAtFiles(false)
         .setOut(terminal.out())
         .setErr(terminal.err())
         .setColorScheme(
@@ -85,6 +88,7 @@ public final class CommandLineFactory {
         .addSubcommand(new RollPlanCommand(terminal, CommandLineFactory::environment))
         .addSubcommand(new RollCheckCommand(terminal, CommandLineFactory::environment))
         .addSubcommand(new RollRunCommand(terminal, CommandLineFactory::environment))
+        .addSubcommand(new RollExecCommand(terminal, CommandLineFactory::environment))
         .addSubcommand(new RollServeCommand(terminal, CommandLineFactory::environment))
         .addSubcommand(new RollStatusCommand(terminal, CommandLineFactory::environment))
         .addSubcommand(new RollForgetCommand(terminal, CommandLineFactory::environment));

@@ -20,7 +20,6 @@ import dev.sluice.roller.RollReport;
 import dev.sluice.roller.RollStatusTracker;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -30,33 +29,27 @@ import java.util.Set;
 /** Demo step that rolls the Kafka cluster and verifies the restart order. */
 final class DemoRoll {
 
-  /** Shortened to keep the demo brief. All readiness checks still apply. */
-  private static final Duration MIN_READY_TIME = Duration.ofSeconds(3);
-
   private static final String REASON = "new certificates";
 
   private DemoRoll() {}
 
   /** Succeeds if each node was restarted once, one at a time, with the active controller last. */
   static DemoStep.Result run(DemoEnvironment env) throws InterruptedException {
-    var file = PlaygroundRollConfigWriter.write(env.kafka(), MIN_READY_TIME);
+    var file = PlaygroundRollConfigWriter.write(env.kafka());
     env.printDetail("$ sluice roll run -c " + file + " --reason '" + REASON + "'");
     try (var session = RollSession.open(loadConfig(file))) {
       var runner = session.runner();
       var tracker = new RollStatusTracker();
       var order = new RestartOrderRecorder();
-      var progress = new RollProgressPrinter(env.terminal());
-      var options =
-          new RollOptions(Optional.of(REASON), Set.of(), Optional.empty(), Optional.empty(), false);
+      var progress = new RollProgressPrinter(env.terminal(), false);
+      var options = RollOptions.of(Optional.of(REASON), Set.of());
       var outcome =
           runner.run(
               options,
               new CompositeRollListener(List.of(tracker, order, progress)),
               (_, _, _) -> {});
       var report = tracker.status().orElseThrow().report();
-      env.printDetail("");
-      RollTable.format(report).forEach(env::printDetail);
-      env.printDetail(outcome.message());
+      RollTable.formatSummary(outcome, report).forEach(env::printDetail);
       return verify(outcome, report, order);
     } catch (IOException e) {
       return new DemoStep.Result(false, String.valueOf(e.getMessage()));

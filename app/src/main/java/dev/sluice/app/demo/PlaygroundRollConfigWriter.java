@@ -5,28 +5,17 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 
 /** Writes the roll configuration for the playground's Kafka cluster. */
 public final class PlaygroundRollConfigWriter {
 
   private PlaygroundRollConfigWriter() {}
 
-  /** Writes the file to the cluster's directory and returns its path. */
-  public static Path write(LocalCluster kafka) {
-    return write(kafka, "");
-  }
-
   /**
-   * Writes the file with a custom minimum ready time and returns its path.
-   *
-   * @param minReadyTime truncated to whole seconds
+   * Writes the file to the cluster's directory and returns its path. With the default {@code
+   * minReadyTime}, the roll would hold each idle broker for almost a minute.
    */
-  public static Path write(LocalCluster kafka, Duration minReadyTime) {
-    return write(kafka, "policy: { minReadyTime: %ds }\n".formatted(minReadyTime.toSeconds()));
-  }
-
-  private static Path write(LocalCluster kafka, String policy) {
+  public static Path write(LocalCluster kafka) {
     try {
       return Files.writeString(
           kafka.dir().resolve("roll.yaml"),
@@ -34,12 +23,12 @@ public final class PlaygroundRollConfigWriter {
           platform: { process: { dir: %s } }
           kafka: { bootstrapServers: "%s", bootstrapControllers: "%s" }
           stateDir: rolls
-          %s"""
+          policy: { minReadyTime: 3s }
+          """
               .formatted(
                   quote(kafka.dir().toString()),
                   kafka.bootstrapServers(),
-                  kafka.controllerBootstrapServers(),
-                  policy));
+                  kafka.controllerBootstrapServers()));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -3,12 +3,16 @@ package dev.sluice.app.roller;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
 import dev.sluice.kubernetes.KubernetesRollContext;
+import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.MaintenanceWindow;
 import dev.sluice.roller.FileRollStore;
+import dev.sluice.roller.JournalEntry;
+import dev.sluice.roller.RollJournal;
+import dev.sluice.roller.RollLoopConfig;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollRequest;
 import dev.sluice.roller.RollStore;
@@ -19,9 +23,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
@@ -32,7 +37,10 @@ public final class ClusterStarter {
   private final Consumer<String> progress;
   private final Consumer<List<List<Integer>>> confirmation;
   private final Instant requestedAt = Instant.now();
-  private final Set<Integer> startedIds = new TreeSet<>();
+
+  /** By node ID, when each node that was started had stopped. */
+  private final Map<Integer, Instant> started = new TreeMap<>();
+
   private RollOptions options;
   private boolean recordedRequest;
   private Optional<String> clusterId = Optional.empty();
@@ -109,22 +117,24 @@ public final class ClusterStarter {
   }
 
   public boolean hasStartedNodes() {
-    return !startedIds.isEmpty();
+    return !started.isEmpty();
   }
 
   /** Returns what the cold start has left undone although the roll finished. */
-  public Optional<String> findOmission(RollDecision.Done done) {
+  public Optional<String> findOmission() {
     // With a reason, the roll has restarted the nodes again to run their hooks.
-    if (!startedIds.isEmpty()
-        && options.reason().isEmpty()
-        && config.platform() instanceof PlatformConfig.Command(var commands)
-        && !commands.hooks().isEmpty()) {
+    if (!started.isEmpty() && options.reason().isEmpty() && hasHooks()) {
       return Optional.of(
           "Nodes "
-              + startedIds
+              + started.keySet()
               + " were started without their hooks. To run the hooks, roll them with --node and --reason.");
     }
-    return notReady(done).stream().findFirst().map(ClusterStarter::describe);
+    return Optional.empty();
+  }
+
+  private boolean hasHooks() {
+    return config.platform() instanceof PlatformConfig.Command(var commands)
+        && !commands.hooks().isEmpty();
   }
 
   private RollSession connect() throws IOException, InterruptedException {
@@ -148,18 +158,19 @@ public final class ClusterStarter {
     if (!coldStart.batches().isEmpty()) {
       coldStart = start(factory, outage);
     }
-    if (!unfinishedMaintenance.isEmpty() || (startedIds.isEmpty() && controllersRespond)) {
+    if (!unfinishedMaintenance.isEmpty() || (started.isEmpty() && controllersRespond)) {
       // Only the roll can finish a node's maintenance, and the cluster may need that node.
       return RollSession.open(config, clusterId);
     }
-    if (startedIds.isEmpty()) {
+    if (started.isEmpty()) {
       throw outage;
     }
     var session = awaitConnection(coldStart);
     try {
       var store = createFactory(session.kubernetes()).createStore();
-      try (var _ = store.lock(_ -> {})) {
-        recordRequest(store);
+      try (var _ = store.lock(_ -> {});
+          var journal = store.openJournal()) {
+        recordRequest(journal);
       }
       awaitReady(session.runner(), coldStart);
       return session;
@@ -222,25 +233,36 @@ public final class ClusterStarter {
   }
 
   /**
-   * Journals a request that predates the start, so that the roll does not restart the nodes again.
-   * Keeps a roll that is resumed or must not be abandoned. The caller must hold the lock.
+   * Journals a request and the started nodes, so that the roll verifies them and does not restart
+   * them again. Keeps a roll that is resumed or must not be abandoned. The caller must hold the
+   * lock.
    */
-  private void recordRequest(RollStore store) throws IOException {
-    try (var journal = store.openJournal()) {
-      if (journal
-          .unfinishedRoll()
-          .filter(
-              roll ->
-                  options.resumes(roll.request())
-                      || roll.history().maintenance().findConflict(false, Set.of()).isPresent())
-          .isEmpty()) {
-        recordedRequest = true;
-        journal.appendRequest(new RollRequest(requestedAt, options.reason(), options.nodeIds()));
-        options =
-            new RollOptions(
-                options.reason(), options.nodeIds(), options.maxParallel(), options.until(), false);
-      }
+  private void recordRequest(RollJournal journal) {
+    var unfinished = journal.unfinishedRoll();
+    if (unfinished
+        .filter(
+            roll ->
+                options.resumes(roll.request())
+                    || roll.history().maintenance().findConflict(false, Set.of()).isPresent())
+        .isEmpty()) {
+      recordedRequest = true;
+      journal.append(
+          JournalEntry.Request.of(
+              new RollRequest(requestedAt, options.reason(), options.nodeIds()),
+              RollRunner.initialHistory(unfinished, options, config.policy())));
+      options = options.withResume(RollOptions.Resume.ALWAYS);
     }
+    var roll = journal.unfinishedRoll().orElseThrow();
+    // A start without the hooks must not fulfill the request, so it is dated before it.
+    var startedAt = hasHooks() ? roll.request().requestedAt().minusMillis(1) : requestedAt;
+    var history = roll.history();
+    for (var node : started.entrySet()) {
+      history =
+          history.withPendingRestart(
+              node.getKey(),
+              new NodeHistory.Restart(startedAt, Optional.of(node.getValue()), List.of(), false));
+    }
+    journal.checkpoint(history, Instant.now());
   }
 
   /** Plans again under the lock, because another roll may have stopped a node meanwhile. */
@@ -257,11 +279,18 @@ public final class ClusterStarter {
           throw new IOException(
               "The cluster is down, but policy.maintenanceWindows or --until forbids starting it now.");
         }
-        if (clusterId.isPresent()) {
-          recordRequest(store);
+        if (clusterId.isEmpty()) {
+          // There is no journal to write to until the cluster has reported its ID.
+          started.putAll(coldStart.start(timeout(), progress, _ -> {}));
+        } else {
+          try (var journal = store.openJournal()) {
+            recordRequest(journal);
+            started.putAll(
+                coldStart.start(
+                    timeout(), progress, step -> journal.append(JournalEntry.Step.of(step))));
+            recordRequest(journal);
+          }
         }
-        coldStart.start(timeout(), progress);
-        coldStart.batches().forEach(startedIds::addAll);
       }
       return coldStart;
     }
@@ -311,12 +340,12 @@ public final class ClusterStarter {
           "The cluster did not become ready within %s; its nodes were left running and may be recovering their logs. %s"
               .formatted(PlannerMessageFormat.duration(timeout()), reason));
     }
-    Thread.sleep(config.loop().pollInterval());
+    Thread.sleep(RollLoopConfig.DEFAULT.pollInterval());
   }
 
   private List<NodeAssessment> notReady(RollDecision decision) {
     return decision.nodes().stream()
-        .filter(node -> startedIds.contains(node.nodeId()) && !node.isReady())
+        .filter(node -> started.containsKey(node.nodeId()) && !node.isActive())
         .toList();
   }
 

@@ -93,7 +93,7 @@ public final class EvictionWebhook implements AutoCloseable {
       reviewer.onConnected(runner.clusterId(), runner::observe, config.policy());
       LOG.atInfo().log("Checking pod evictions for Kafka cluster {}", runner.clusterId());
       while (true) {
-        releaseApprovals(health);
+        poll(session, health);
         Thread.sleep(POLL_INTERVAL);
       }
     } catch (InterruptedException _) {
@@ -103,9 +103,11 @@ public final class EvictionWebhook implements AutoCloseable {
     }
   }
 
-  private void releaseApprovals(RollControllerHealth health) throws InterruptedException {
+  private void poll(RollSession session, RollControllerHealth health) throws InterruptedException {
     try {
       reviewer.releaseApprovals();
+      // The reviewer observes Kafka only every few minutes while no eviction is in progress.
+      session.checkBrokersRespond();
       health.reportStandby("checking evictions");
     } catch (IOException e) {
       var reason = String.valueOf(e.getMessage());

@@ -9,7 +9,9 @@ import dev.sluice.kubernetes.KubernetesRollStore;
 import dev.sluice.localcluster.LocalClusterRollPlatform;
 import dev.sluice.roller.FileRollStore;
 import dev.sluice.roller.LogRecoveryProbe;
+import dev.sluice.roller.Placeholders;
 import dev.sluice.roller.Platform;
+import dev.sluice.roller.RollLoopConfig;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollStore;
 import dev.sluice.roller.cluster.AdminClients;
@@ -20,6 +22,7 @@ import dev.sluice.roller.cluster.DesiredConfigSource;
 import dev.sluice.roller.cluster.DiscoveredNodes;
 import dev.sluice.roller.cluster.RollRunner;
 import dev.sluice.roller.platform.CommandPlatform;
+import dev.sluice.roller.platform.ExecPlatform;
 import dev.sluice.roller.platform.ReadOnlyPlatform;
 import dev.sluice.roller.recovery.HttpAgentProbe;
 import dev.sluice.roller.recovery.JmxProbe;
@@ -28,10 +31,12 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntPredicate;
 import javax.management.remote.JMXServiceURL;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Creates the store, platform, recovery probe and desired config source that a roll configuration
@@ -43,6 +48,7 @@ final class RollComponentsFactory {
   private final String clusterId;
   private final RollNodeResolver nodeResolver;
   private final Optional<KubernetesRollContext> kubernetes;
+  private @Nullable LogRecoveryProbe recoveryProbe;
 
   RollComponentsFactory(
       RollConfig config, String clusterId, Optional<KubernetesRollContext> kubernetes) {
@@ -65,7 +71,7 @@ final class RollComponentsFactory {
         createStore(),
         platformListeners,
         config.policy(),
-        config.loop());
+        RollLoopConfig.DEFAULT);
   }
 
   /** Determines the nodes to start without contacting Kafka. */
@@ -79,7 +85,7 @@ final class RollComponentsFactory {
       case PlatformConfig.Command(var commands) ->
           new ColdStart(
               new CommandPlatform(
-                  commands.startOnly(), config.variables(), config.stateDir().resolve(clusterId)),
+                  commands, config.variables(), config.stateDir().resolve(clusterId)),
               nodeResolver.offline(),
               selected,
               timeout);
@@ -151,7 +157,17 @@ final class RollComponentsFactory {
     return new ClusterObserver.Context(
         clusterId,
         adminClients,
-        platform,
+        config
+            .restartCommand()
+            .<Platform>map(
+                command ->
+                    new ExecPlatform(
+                        platform,
+                        command,
+                        config.variables(),
+                        config.stateDir().resolve(clusterId),
+                        adminClients::refusesConnections))
+            .orElse(platform),
         recoveryProbe(defaultProbe),
         desiredConfigSource(defaultSource),
         nodes.nodes(),
@@ -160,7 +176,15 @@ final class RollComponentsFactory {
         nodes.unmanaged());
   }
 
-  private LogRecoveryProbe recoveryProbe(LogRecoveryProbe defaultProbe) throws IOException {
+  /** Returns the same probe each time, because it holds the last usable credentials. */
+  LogRecoveryProbe recoveryProbe(LogRecoveryProbe defaultProbe) throws IOException {
+    if (recoveryProbe == null) {
+      recoveryProbe = createRecoveryProbe(defaultProbe);
+    }
+    return recoveryProbe;
+  }
+
+  private LogRecoveryProbe createRecoveryProbe(LogRecoveryProbe defaultProbe) throws IOException {
     return switch (config.recovery()) {
       case RecoveryConfig.Agent(var address, var timeout, var security) ->
           new HttpAgentProbe(
@@ -216,16 +240,11 @@ final class RollComponentsFactory {
   }
 
   private String expandVariables(String template, RollNode node) throws IOException {
-    var expanded = template;
-    for (var value :
-        node.variables(config.variables().getOrDefault(node.id(), Map.of())).entrySet()) {
-      expanded = expanded.replace("{" + value.getKey() + "}", value.getValue());
+    var values =
+        new HashMap<>(node.variables(config.variables().getOrDefault(node.id(), Map.of())));
+    if (kubernetes.isPresent() && !Placeholders.names(template).allMatch(values::containsKey)) {
+      kubernetes.get().templateVariables(node).forEach(values::putIfAbsent);
     }
-    if (kubernetes.isPresent() && expanded.contains("{")) {
-      for (var variable : kubernetes.get().templateVariables(node).entrySet()) {
-        expanded = expanded.replace("{" + variable.getKey() + "}", variable.getValue());
-      }
-    }
-    return expanded;
+    return Placeholders.expand(template, node.id(), values);
   }
 }

@@ -11,6 +11,7 @@ import dev.sluice.roller.platform.CommandPlatform;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import org.slf4j.Logger;
@@ -124,12 +125,21 @@ final class RollNodeResolver {
                     "Kafka does not report it; set its roles under 'nodes' or remove the entry"));
     var nodes = new DiscoveredNodes(discovered.nodes(), unmanaged);
     if (config.platform() instanceof PlatformConfig.Command command) {
-      nodes =
-          nodes.markUnmanaged(
-              node ->
-                  CommandPlatform.findUndefinedPlaceholder(
-                          command.commands(), node, config.variables())
-                      .map(RollNodeResolver::describeUndefined));
+      var undefined = new TreeMap<Integer, String>();
+      for (var node : nodes.nodes()) {
+        for (var name :
+            CommandPlatform.findUndefinedPlaceholders(
+                command.commands(), node, config.variables())) {
+          // An unknown host is a state of the cluster. Any other name is a mistake in the commands.
+          if (!name.equals("host") && !config.policy().skippedNodes().contains(node.id())) {
+            throw new IOException(
+                "A command contains {%1$s}, which has no value for node %2$d. Set variables.%1$s for the node under 'nodes', or write \\{%1$s} for literal braces, as in awk '\\{print}'."
+                    .formatted(name, node.id()));
+          }
+          undefined.putIfAbsent(node.id(), describeUndefined(name));
+        }
+      }
+      nodes = nodes.markUnmanaged(node -> Optional.ofNullable(undefined.get(node.id())));
       var shared =
           CommandPlatform.findSharedCommand(command.commands(), nodes.nodes(), config.variables());
       if (shared.isPresent()) {

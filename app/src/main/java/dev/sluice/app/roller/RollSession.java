@@ -1,10 +1,11 @@
 package dev.sluice.app.roller;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
 import dev.sluice.kubernetes.KubernetesRollContext;
 import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.roller.JournalEntry;
+import dev.sluice.roller.Placeholders;
 import dev.sluice.roller.cluster.AdminClients;
 import dev.sluice.roller.cluster.MetadataVersionProbe;
 import dev.sluice.roller.cluster.NodeInventory;
@@ -131,8 +132,8 @@ public final class RollSession implements AutoCloseable {
   }
 
   /** Passes a cluster's journal entries to the consumer without contacting Kafka. */
-  public static void readJournal(RollConfig config, String clusterId, Consumer<JsonNode> consumer)
-      throws IOException {
+  public static void readJournal(
+      RollConfig config, String clusterId, Consumer<JournalEntry> consumer) throws IOException {
     checkClusterId(clusterId);
     var kubernetes = maybeOpenKubernetes(config);
     try {
@@ -193,7 +194,7 @@ public final class RollSession implements AutoCloseable {
   private static Optional<String> bootstrapControllers(RollConfig config)
       throws IOException, InterruptedException {
     var template = config.kafka().bootstrapControllers();
-    if (template.filter(address -> address.contains("{pod}")).isEmpty()
+    if (template.filter(address -> Placeholders.names(address).anyMatch("pod"::equals)).isEmpty()
         || !(config.platform() instanceof PlatformConfig.Kubernetes(var settings))) {
       return template;
     }
@@ -201,11 +202,8 @@ public final class RollSession implements AutoCloseable {
     try (var kubernetes = KubernetesRollContext.open(settings)) {
       for (var node : kubernetes.listNodes()) {
         if (node.roles().contains(NodeRole.CONTROLLER)) {
-          var address = template.get();
-          for (var variable : kubernetes.templateVariables(node).entrySet()) {
-            address = address.replace("{" + variable.getKey() + "}", variable.getValue());
-          }
-          addresses.add(address);
+          addresses.add(
+              Placeholders.expand(template.get(), node.id(), kubernetes.templateVariables(node)));
         }
       }
     }

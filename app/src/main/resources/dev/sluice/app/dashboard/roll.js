@@ -37,6 +37,7 @@ const WAIT_TITLES = {
   restart: "Waiting for the current batch to be ready",
   maintenance_step: "Waiting for a maintenance step",
   safety_check: "Blocked by a safety check",
+  cluster_health: "Waiting for the cluster to be as healthy as before",
   maintenance_window: "Waiting for a maintenance window",
   concurrent_roll: "Waiting for another roll",
 };
@@ -58,6 +59,9 @@ const STATUSES = {
   planned: { symbol: "○", legend: "pending" },
   excluded: { symbol: "–" },
 };
+
+/** The node states that say more about a restart than "restarting". */
+const RESTART_STATES = ["stopping", "stopped", "starting", "recovering", "catching_up"];
 
 const loadLatest = latestOnly();
 let lastAnnounced;
@@ -116,7 +120,7 @@ function announceProgress({ report, state, message }) {
 }
 
 /** Returns the started batches, the planned ones and the blocked nodes, with times in seconds since the roll started. */
-function listBatches({ report, currentBatch, remainingPlan, estimatedSecondsLeft }, blockers) {
+function listBatches({ report, currentBatch, remainingPlan }, blockers) {
   const offset = (at) => (Date.parse(at) - Date.parse(report.startedAt)) / 1000;
   const started = report.batches.map(({ at, stage, nodes }, index) => {
     const failure = nodes.find((node) => node.failure)?.failure;
@@ -129,19 +133,11 @@ function listBatches({ report, currentBatch, remainingPlan, estimatedSecondsLeft
         : Math.max(0, (next ? offset(next.at) : report.durationSeconds) - offset(at));
     return { status, stage, at, failure, nodeIds: nodes.map((node) => node.nodeId), start: offset(at), length };
   });
-  // Without an estimate, the bars of planned batches show only their order.
+  // The bars of planned batches show only their order.
   const placeholder = Math.max(1, ...started.map(({ length }) => length));
-  const steps = remainingPlan?.steps ?? [];
-  let end = report.durationSeconds;
-  if (currentBatch && estimatedSecondsLeft && blockers.length === 0) {
-    started.at(-1).remainder = Math.max(0, estimatedSecondsLeft - remainingPlan.estimateSeconds);
-    end += started.at(-1).remainder;
-  }
-  const planned = steps.map(({ stage, targets, estimateSeconds, conflicts }) => {
-    const length = estimatedSecondsLeft === undefined ? placeholder : estimateSeconds;
-    end += length;
-    return { status: "planned", stage, conflicts, nodeIds: Object.keys(targets).map(Number), start: end - length, length };
-  });
+  const planned = (remainingPlan?.steps ?? []).map(({ stage, targets, conflicts }, index) => ({
+    status: "planned", stage, conflicts, nodeIds: Object.keys(targets).map(Number), start: report.durationSeconds + index * placeholder, length: placeholder,
+  }));
   const nodeIds = [...new Set(blockers.map(({ nodeId }) => nodeId))];
   const previous = planned.at(-1) ?? started.at(-1);
   const start = previous ? previous.start + previous.length : 0;
@@ -155,13 +151,16 @@ function listBlockers({ state, waitingFor, blocked, remainingPlan }) {
   return all.filter(({ rule }) => rule !== "skipped");
 }
 
-function describeNode({ nodeId, selected, state, requiredAction }, { report, waitingFor, blocked, remainingPlan }, batches, blockers) {
+function describeNode({ nodeId, selected, state, requiredAction }, { report, result, waitingFor, blocked, remainingPlan }, batches, blockers) {
   const stateLabel = state.replace("_", " ");
   const batch = batches.findLast(({ status, nodeIds }) => status !== "blocked" && nodeIds.includes(nodeId));
   const action = report.batches[batch?.number - 1]?.nodes.find((node) => node.nodeId === nodeId);
+  if (state === "faulty" || result?.failedNodeIds.includes(nodeId)) {
+    return { status: "failed", label: state === "ready" ? "failed" : stateLabel };
+  }
   if ((batch?.status === "active" && action.durationSeconds === undefined) || waitingFor?.nodeIds.includes(nodeId)) {
     const verb = waitingFor?.kind === "maintenance_step" ? "maintenance" : batch?.stage === "reconfigure" ? "updating" : "restarting";
-    return { status: "active", label: state === "catching_up" || state === "recovering" ? stateLabel : verb };
+    return { status: "active", label: RESTART_STATES.includes(state) && verb !== "maintenance" ? stateLabel : verb };
   }
   if (state !== "ready") {
     return { status: "failed", label: stateLabel };
@@ -252,9 +251,12 @@ function renderTiles(roll) {
   );
 }
 
-function describeTimeLeft({ state, at, estimatedSecondsLeft, blockers }) {
+function describeTimeLeft({ state, at, waitingFor, estimatedSecondsLeft, blockers }) {
   if (state === "finished" || state === "halted" || state === "stopped") {
     return ["–", `${sentence(state)} at ${formatTime(at)}`];
+  }
+  if (waitingFor?.kind === "cluster_health") {
+    return ["–", "No batch is left"];
   }
   if (estimatedSecondsLeft === undefined) {
     return ["No estimate yet", "Needs a completed batch of the same role"];
@@ -277,7 +279,7 @@ function renderNextBatch({ waitingFor, batches, blockers, nodes }) {
     ...(kind === "restart" || kind === "safety_check" ? [] : [reasonRow("wait", kind.replace("_", " "), "warning", sentence(waitingFor.message))]),
     ...blockers.map(renderBlocker),
   ];
-  const title = next || blockers.length > 0 ? `Next batch${next ? `: ${formatNodes(next.nodeIds)}` : ""}` : "Last batch";
+  const title = next || blockers.length > 0 ? `Next batch${next ? `: ${formatNodes(next.nodeIds)}` : ""}` : kind === "cluster_health" ? "Final check" : "Last batch";
   const list = (items) => element("ul", { class: "roll-reasons" }, ...items);
   return (
     rows.length > 0 &&
@@ -342,17 +344,17 @@ const renderRack = (title, nodes, compact) =>
     element("ul", { "aria-label": title }, ...nodes.map((node) => renderNode(node, compact))),
   );
 
-const renderNode = ({ nodeId, host, roles, reason, status, label }, compact) =>
+const renderNode = ({ nodeId, host, roles, version, reason, status, label }, compact) =>
   element(
     "li",
     { class: "roll-node", "data-key": nodeId, title: localizeTimestamps(`Node ${nodeId}${host ? ` on ${host}` : ""} is ${reason}`), ...statusAttributes(status) },
     symbol(status),
     element("b", {}, compact ? String(nodeId) : `Node ${nodeId}`),
     element("span", { class: compact && "visually-hidden" }, label),
-    !compact && element("small", {}, host ?? roles.join(", ")),
+    !compact && element("small", {}, [version && `Kafka ${version}`, host ?? roles.join(", ")].filter(Boolean).join(" · ")),
   );
 
-function renderTimeline({ state, batches, report, estimatedSecondsLeft }) {
+function renderTimeline({ state, batches, report }) {
   const title = state === "idle" && batches.length > 0 ? "Timeline of the last roll" : "Timeline";
   if (batches.length === 0) {
     return panel(title, "roll-timeline", undefined, emptyState("No batches", "Batches appear here when nodes are restarted."));
@@ -361,16 +363,14 @@ function renderTimeline({ state, batches, report, estimatedSecondsLeft }) {
   // The bars span the batches that are listed without expanding, so that they stay readable in a long roll.
   const first = Math.max(0, report.batches.length - MAX_LISTED);
   const last = report.batches.length + MAX_LISTED;
-  const estimated = estimatedSecondsLeft !== undefined;
   const list = (items, now) => {
     const from = items[0].number === 1 ? 0 : items[0].start;
-    const to = Math.max(from + 1, now ?? 0, ...items.map(({ start, length, remainder = 0 }) => start + length + remainder));
+    const to = Math.max(from + 1, now ?? 0, ...items.map(({ start, length }) => start + length));
     const percent = (time) => `${(100 * time) / (to - from)}%`;
     const rows = items.map((batch) => {
-      const row = renderBatch(batch, estimated);
+      const row = renderBatch(batch);
       row.style.setProperty("--start", percent(batch.start - from));
       row.style.setProperty("--length", percent(batch.length));
-      row.style.setProperty("--remainder", percent(batch.remainder ?? 0));
       return row;
     });
     const node = element("ol", { class: "roll-batches", "data-now": now !== undefined }, ...rows);
@@ -387,13 +387,13 @@ function renderTimeline({ state, batches, report, estimatedSecondsLeft }) {
   );
 }
 
-function renderBatch({ number, status, stage, at, nodeIds, length, remainder, failure }, estimated) {
+function renderBatch({ number, status, stage, at, nodeIds, length, failure }) {
   const timing = {
     done: stage === "reconfigure" ? "applied" : seconds(length),
     active: `${seconds(length)} so far`,
     failed: failure ? "failed" : "not ready",
     blocked: "blocked",
-    planned: estimated ? `about ${seconds(length)}` : "planned",
+    planned: "planned",
   }[status];
   const nodes = sentence(formatNodes(nodeIds));
   return element(
@@ -406,7 +406,7 @@ function renderBatch({ number, status, stage, at, nodeIds, length, remainder, fa
       element("b", { title: nodes }, nodes),
       element("small", {}, [status === "blocked" ? "Not planned yet" : `Batch ${number}`, STAGE_LABELS[stage] ?? stage, at && formatTime(at)].filter(Boolean).join(" · ")),
     ),
-    element("div", { class: "roll-track" }, element("div", {}), remainder > 0 && element("div", { class: "roll-remainder" })),
+    element("div", { class: "roll-track" }, element("div", {})),
     element("span", { class: "roll-timing" }, timing),
     failure && element("p", { class: "failure" }, failure),
   );
@@ -418,11 +418,12 @@ function renderDetails({ nodes, batches, report }) {
     "div",
     { class: "roll-details panel" },
     section("Partitions seen below min ISR", ["partition"], report.underMinIsr.map((name) => [name])),
+    section("Offline log directories", ["node", "directory"], nodes.flatMap(({ nodeId, offlineLogDirs }) => offlineLogDirs.map((path) => [String(nodeId), path]))),
     section(
       "Node details",
-      ["node", "host", "rack", "roles", "state", "required action"],
-      nodes.map(({ nodeId, host, rack, roles, reason, requiredAction }) => [
-        String(nodeId), host, rack, roles.join(", "), localizeTimestamps(reason), requiredAction === NO_ACTION ? "none" : localizeTimestamps(requiredAction),
+      ["node", "host", "rack", "roles", "version", "state", "required action"],
+      nodes.map(({ nodeId, host, rack, roles, version, reason, requiredAction }) => [
+        String(nodeId), host, rack, roles.join(", "), version, localizeTimestamps(reason), requiredAction === NO_ACTION ? "none" : localizeTimestamps(requiredAction),
       ]),
     ),
     section("Batch size limits", ["batch", "reason"], batches.flatMap(({ number, conflicts = [] }) => conflicts.map((text) => [String(number), text]))),

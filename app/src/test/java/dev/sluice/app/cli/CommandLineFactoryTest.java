@@ -6,11 +6,18 @@ import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.localcluster.IssuedCertificate;
 import dev.sluice.localcluster.TestCertificateAuthority;
+import dev.sluice.roller.JournalCodec;
+import dev.sluice.roller.JournalEntry;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -49,7 +56,7 @@ class CommandLineFactoryTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"plan", "run", "status"})
+  @ValueSource(strings = {"plan", "run", "exec", "status"})
   void shouldShowExampleInRollHelp(String command) {
     assertThat(run("roll", command, "--help")).isEqualTo(ExitStatus.SUCCESS);
     assertThat(out.toString()).contains("Example").contains("sluice roll " + command);
@@ -99,6 +106,15 @@ class CommandLineFactoryTest {
     "run --bootstrap-server k:1 --ssh, --ssh requires --systemd-unit",
     "run --bootstrap-server k:1 --systemd-unit kafka, require --ssh",
     "run --bootstrap-server k:1 --ssh --systemd-unit kafka*, not the name of a systemd unit",
+    "run --bootstrap-server k:1 --resume --no-resume, either --resume or --no-resume",
+    "run --bootstrap-server k:1 --expect-version 4.4.0, only its major and minor version",
+    "exec --node 1 -- true, --bootstrap-server or --config",
+    "exec --bootstrap-server k:1 -- true, --node",
+    "exec --bootstrap-server k:1 --node 1, COMMAND",
+    "'exec --bootstrap-server k:1 --node 1 -- ', name of a program",
+    "exec --bootstrap-server k:1 --node 1 --timeout 0s -- true, --timeout must be positive",
+    "exec --bootstrap-server k:1 --node 1 --resume --no-resume -- true, either --resume or",
+    "exec --bootstrap-server k:1 --node 1 --expect-version 9.9 -- true, use one of",
     "plan --bootstrap-server k:1 --command-config missing, Cannot read the --command-config"
   })
   void shouldRejectIncompleteRollOptions(String arguments, String message) {
@@ -147,10 +163,32 @@ class CommandLineFactoryTest {
   }
 
   @Test
+  void shouldRejectExecOnKubernetes() throws IOException {
+    var file =
+        writeConfig("platform: { kubernetes: { strimzi: a } }\nkafka: { bootstrapServers: 'k:1' }");
+
+    assertThat(run("roll", "exec", "-c", file, "--node", "1", "--", "true"))
+        .isEqualTo(ExitStatus.FAILURE);
+    assertThat(err.toString()).contains("does not support Kubernetes");
+  }
+
+  @Test
+  void shouldPassArgumentsOfExecUnchanged() throws IOException {
+    var variables = "@" + writeConfig("password: hunter2");
+
+    var parsed =
+        CommandLineFactory.create(silentTerminal())
+            .parseArgs("roll", "exec", "--node", "1", "--", "ansible-playbook", "-v", variables);
+
+    assertThat(parsed.subcommand().subcommand().matchedPositional(0).<List<String>>getValue())
+        .containsExactly("ansible-playbook", "-v", variables);
+  }
+
+  @Test
   void shouldRequireRollSubcommand() {
     assertThat(run("roll")).isEqualTo(ExitStatus.USAGE_ERROR);
     assertThat(err.toString())
-        .contains("Missing subcommand: plan, check, run, serve, status or forget");
+        .contains("Missing subcommand: plan, check, run, exec, serve, status or forget");
   }
 
   @Test
@@ -358,6 +396,8 @@ class CommandLineFactoryTest {
   private void writeJournal(String clusterId) throws IOException {
     Files.writeString(
         Files.createDirectory(directory.resolve(clusterId)).resolve("journal.jsonl"),
-        "{\"kind\":\"asked\",\"reason\":\"" + clusterId + "\"}");
+        JournalCodec.encode(
+                new JournalEntry.Request(Instant.EPOCH, Optional.of(clusterId), Set.of(), Map.of()))
+            + "\n");
   }
 }

@@ -14,11 +14,14 @@ import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.Obstacles;
 import dev.sluice.planner.snapshot.PartitionTable;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.Reassignments;
+import dev.sluice.planner.snapshot.ServerInfo;
+import dev.sluice.planner.snapshot.StartupConfig;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollActionExecutor.ActionResult;
 import dev.sluice.roller.RollListener;
@@ -53,6 +56,7 @@ class DashboardRollTest {
 
   private static final Path SCREENSHOT_DIR = Path.of("target", "screenshots");
   private static final List<Integer> CONTROLLER_IDS = List.of(101, 102, 103);
+  private static final Instant OLD_START_TIME = Instant.parse("2025-12-01T00:00:00Z");
   private static final int MAX_POLLS = 1_000;
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(10);
   private static final RollPolicy POLICY = RollPolicy.DEFAULT.withMaxParallel(3);
@@ -61,6 +65,7 @@ class DashboardRollTest {
   private final RollStatusTracker tracker = new RollStatusTracker();
   private final Map<Integer, Instant> restartTimes = new TreeMap<>();
   private final Set<Integer> laggingNodeIds = new HashSet<>();
+  private final Set<Integer> faultyNodeIds = new HashSet<>();
   private int brokerCount = 9;
   private RollHistory history = RollHistory.EMPTY;
   private Instant now = Instant.parse("2026-01-01T10:00:00Z");
@@ -91,7 +96,9 @@ class DashboardRollTest {
       decide(server, observe(Set.copyOf(secondBatch)));
       browser.awaitText(".roll-batch[data-status=active]", "10s so far");
       assertThat(browser.text(".roll-batch[data-status=done]")).contains("Batch 1");
-      assertThat(browser.text(".roll-batch[data-status=planned]")).contains("Batch 3", "about");
+      assertThat(browser.text(".roll-batch[data-status=planned]"))
+          .contains("Batch 3", "planned")
+          .doesNotContain("about");
       assertThat(browser.text("[data-key=time-left]")).contains("about", "Ends around");
       assertThat(browser.text(".roll-next"))
           .contains("Waiting for the current batch", "Node " + secondBatch.getFirst() + " is ");
@@ -101,6 +108,7 @@ class DashboardRollTest {
       browser.press(HeadlessBrowser.Key.ENTER);
       verifyLayout(browser, "roll-running");
 
+      completeBatch(server);
       laggingNodeIds.addAll(firstBatch);
       awaitDecision(
           server,
@@ -115,7 +123,7 @@ class DashboardRollTest {
 
       var halt = awaitDecision(server, RollDecision.Halt.class::isInstance);
       var logTails = new TreeMap<>(Map.of(1, List.of("ERROR <b>Disk error</b> in /var/lib/kafka")));
-      finishRoll(server, new RollOutcome.Halted((RollDecision.Halt) halt, logTails));
+      finishRoll(server, new RollOutcome.Halted((RollDecision.Halt) halt, logTails, List.of()));
       browser.awaitText(".roll-log", "ERROR <b>Disk error</b>");
       assertThat(browser.text("[data-roll]")).isEqualTo("halted");
       assertThat(browser.text(".roll-problem .notice"))
@@ -125,6 +133,39 @@ class DashboardRollTest {
 
       finishRoll(server, new RollOutcome.Stopped("reached the deadline"));
       browser.awaitText(".roll-problem", "Reached the deadline");
+    }
+  }
+
+  @Test
+  void shouldShowStoppingAndFaultyNodeAndFinalHealthCheck() throws Exception {
+    try (var browser = HeadlessBrowser.start(directory);
+        var server = RollStatusServer.start(0, Optional.empty(), tracker, () -> "")) {
+      int nodeId = runNextBatch(server).getFirst();
+      var tile = ".roll-node[data-key='" + nodeId + "']";
+      restartTimes.remove(nodeId);
+      now = now.plus(POLL_INTERVAL);
+      decide(server, observe(Set.of(nodeId)));
+      browser.open("http://127.0.0.1:" + server.port() + "/");
+      browser.awaitText("#live[data-live=yes]", "live");
+      browser.awaitText(tile + "[data-status=active]", "stopping");
+      assertThat(browser.text(tile)).contains("Kafka 3.9");
+
+      restartTimes.put(nodeId, now);
+      faultyNodeIds.add(nodeId);
+      awaitDecision(server, RollDecision.Halt.class::isInstance);
+      browser.awaitText(tile + "[data-status=failed]", "faulty");
+      assertThat(browser.text(tile)).contains("Kafka 4.4");
+      assertThat(browser.text(".roll-problem")).contains("log directory /data is offline");
+
+      faultyNodeIds.clear();
+      while (restartTimes.size() < brokerCount) {
+        runNextBatch(server);
+      }
+      completeBatch(server);
+      laggingNodeIds.add(nodeId);
+      decide(server, observe(Set.of()));
+      browser.awaitText(".roll-next", "node " + nodeId + " has left the ISR");
+      assertThat(browser.text(".roll-headline")).contains("as healthy as before");
     }
   }
 
@@ -202,6 +243,12 @@ class DashboardRollTest {
     return List.copyOf(act.targets().keySet());
   }
 
+  /** Advances until the running batch is verified, without starting the next one. */
+  private void completeBatch(RollStatusServer server) {
+    var next = awaitDecision(server, decision -> !(decision instanceof RollDecision.Wait));
+    history = history.after(new RollDecision.Done(now, next.nodes(), List.of()));
+  }
+
   private RollDecision awaitDecision(RollStatusServer server, Predicate<RollDecision> expected) {
     for (int polls = 0; polls < MAX_POLLS; polls++) {
       var decision = decide(server, observe(Set.of()));
@@ -216,6 +263,7 @@ class DashboardRollTest {
   }
 
   private RollDecision decide(RollStatusServer server, Observation observation) {
+    history = Planner.track(observation.snapshot(), history, POLICY);
     var currentHistory = history;
     var decision = Planner.decide(observation.snapshot(), currentHistory, POLICY);
     for (var listener : List.<RollListener>of(tracker, server)) {
@@ -243,15 +291,15 @@ class DashboardRollTest {
     var quorum =
         new QuorumStatus(
             OptionalInt.of(CONTROLLER_IDS.getFirst()), voters, List.of(), Duration.ofSeconds(2));
-    return Observation.of(
-            new ClusterSnapshot(
-                now,
-                nodes,
-                Observed.known(quorum, now),
-                Observed.known(partitions(downNodeIds), now),
-                Observed.known(Reassignments.NONE, now),
-                Optional.empty()))
-        .withNodes(clusterNodes());
+    return new Observation(
+        new ClusterSnapshot(
+            now,
+            nodes,
+            Observed.known(quorum, now),
+            Observed.known(partitions(downNodeIds), now),
+            Observed.known(Reassignments.NONE, now),
+            Obstacles.NONE),
+        clusterNodes());
   }
 
   /**
@@ -260,7 +308,7 @@ class DashboardRollTest {
    */
   private NodeStatus nodeStatus(int id, boolean reachable) {
     boolean restarted = restartTimes.containsKey(id) || CONTROLLER_IDS.contains(id);
-    var since = restartTimes.getOrDefault(id, now.minus(Duration.ofDays(3)));
+    var since = restartTimes.getOrDefault(id, OLD_START_TIME);
     return new NodeStatus(
         id,
         roles(id),
@@ -271,7 +319,11 @@ class DashboardRollTest {
         Observed.known(LogRecoveryStatus.NOT_RECOVERING, now),
         Observed.known(reachable, now),
         Observed.known(!reachable, now),
-        Observed.known(ConfigDiff.NONE, now));
+        Observed.known(ConfigDiff.NONE, now),
+        new ServerInfo(
+            Optional.of(restarted ? "4.4" : "3.9"),
+            Observed.known(faultyNodeIds.contains(id) ? List.of("/data") : List.of(), now)),
+        StartupConfig.UNCHANGED);
   }
 
   private PartitionTable partitions(Set<Integer> downNodeIds) {

@@ -11,10 +11,9 @@ import dev.sluice.app.console.Terminal;
 import dev.sluice.app.roller.config.RollConfigLoader;
 import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.model.MaintenanceStep;
-import dev.sluice.planner.model.RollDecision;
 import dev.sluice.roller.FileRollStore;
+import dev.sluice.roller.JournalEntry;
 import dev.sluice.roller.RollOptions;
-import dev.sluice.roller.RollRequest;
 import dev.sluice.roller.cluster.NodeInventory;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -23,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -126,7 +126,7 @@ class ClusterStarterTest {
     var starter = starter(Optional.of("patch").filter(_ -> hasReason));
     assertThatThrownBy(starter::open).hasMessageContaining("failed after it was started");
 
-    var omission = starter.findOmission(new RollDecision.Done(Instant.EPOCH, List.of(), List.of()));
+    var omission = starter.findOmission();
 
     assertThat(omission.isEmpty()).isEqualTo(hasReason);
   }
@@ -142,22 +142,24 @@ class ClusterStarterTest {
     var result = new RollConfigLoader(ConfigSchema.loadRoll(), _ -> Optional.empty()).load(file);
     return new ClusterStarter(
         ((RollConfigLoader.Result.Accepted) result).config(),
-        new RollOptions(reason, Set.of(), Optional.empty(), Optional.empty(), false),
+        RollOptions.of(reason, Set.of()),
         _ -> {},
         _ -> {});
   }
 
   private void journalUnfinished(MaintenanceStep step) throws IOException {
     try (var journal = store.openJournal()) {
-      journal.appendRequest(new RollRequest(Instant.EPOCH, Optional.of("patch"), Set.of()));
-      journal.appendStep(
-          new NodeMaintenance(
-              2,
-              List.of(step),
-              NodeMaintenance.Status.FAILED,
-              Instant.EPOCH,
-              Optional.empty(),
-              ""));
+      journal.append(
+          new JournalEntry.Request(Instant.EPOCH, Optional.of("patch"), Set.of(), Map.of()));
+      journal.append(
+          JournalEntry.Step.of(
+              new NodeMaintenance(
+                  2,
+                  List.of(step),
+                  NodeMaintenance.Status.FAILED,
+                  Instant.EPOCH,
+                  Optional.empty(),
+                  "")));
     }
   }
 

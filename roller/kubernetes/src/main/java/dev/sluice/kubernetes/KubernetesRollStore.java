@@ -1,14 +1,15 @@
 package dev.sluice.kubernetes;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.kubernetes.coordination.ConfigMapJournal;
 import dev.sluice.kubernetes.coordination.LeaseAcquirer;
 import dev.sluice.kubernetes.coordination.RollLease;
 import dev.sluice.planner.history.ManagedConfigs;
+import dev.sluice.roller.JournalEntry;
 import dev.sluice.roller.RollStore;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 
@@ -36,12 +37,17 @@ public final class KubernetesRollStore implements RollStore {
   }
 
   @Override
+  public Optional<String> kafkaLockOwner() {
+    return Optional.empty();
+  }
+
+  @Override
   public ConfigMapJournal openJournal() throws IOException {
     return cluster.openJournal(clusterId);
   }
 
   @Override
-  public void readJournal(Consumer<JsonNode> consumer) throws IOException {
+  public void readJournal(Consumer<JournalEntry> consumer) throws IOException {
     openJournal().entries().forEach(consumer);
   }
 

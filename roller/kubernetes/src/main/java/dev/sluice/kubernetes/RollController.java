@@ -6,7 +6,11 @@ import dev.sluice.kubernetes.coordination.ConfigMapJournal;
 import dev.sluice.kubernetes.coordination.LeaseAcquirer;
 import dev.sluice.kubernetes.coordination.RollLease;
 import dev.sluice.planner.history.HaltSnapshot;
+import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.RollPlan;
+import dev.sluice.roller.JournalEntry;
+import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollCancellation;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollOptions;
@@ -21,6 +25,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -142,7 +147,36 @@ public final class RollController {
       return;
     }
     var journal = kubernetes.openJournal(runner.clusterId());
-    var decision = runner.nextDecision(listener, journal.managedConfigs());
+    reconcile(
+        journal,
+        new Roller() {
+          @Override
+          public RollDecision nextDecision(RollListener observer) throws InterruptedException {
+            return runner.nextDecision(observer, journal.managedConfigs());
+          }
+
+          @Override
+          public RollOutcome run(RollOptions options) throws IOException, InterruptedException {
+            return runner.runLocked(options, listener, (_, _, _) -> {}, journal, cancellation);
+          }
+        },
+        listener,
+        health);
+  }
+
+  /** The operations of {@link RollRunner} that need Kafka. */
+  interface Roller {
+    RollDecision nextDecision(RollListener observer) throws InterruptedException;
+
+    RollOutcome run(RollOptions options) throws IOException, InterruptedException;
+  }
+
+  /** Runs a roll if one is needed and no halt forbids it. */
+  static void reconcile(
+      ConfigMapJournal journal, Roller roller, RollListener listener, RollControllerHealth health)
+      throws IOException, InterruptedException {
+    var idleListener = new HaltReporter(journal, listener);
+    var decision = roller.nextDecision(idleListener);
     if (journal.isHalted()) {
       var haltSnapshot =
           journal.haltSnapshot().orElseGet(() -> recordHaltSnapshot(journal, decision));
@@ -164,16 +198,44 @@ public final class RollController {
     var options =
         unfinished
             .filter(_ -> !journal.isHalted())
-            .map(roll -> options(roll.request().reason(), roll.request().nodeIds()))
-            .orElseGet(() -> options(Optional.empty(), Set.of()));
+            .map(
+                roll ->
+                    RollOptions.of(roll.request().reason(), roll.request().nodeIds())
+                        .withResume(RollOptions.Resume.ALWAYS))
+            .orElseGet(() -> RollOptions.of(Optional.empty(), Set.of()));
     health.reportLeading("rolling");
-    var outcome = runner.runLocked(options, listener, (_, _, _) -> {}, journal, cancellation);
+    var outcome = roller.run(options);
     LOG.atInfo().addKeyValue("outcome", outcome.message()).log("Roll ended");
     health.reportLeading(outcome.message());
     if (outcome instanceof RollOutcome.Halted halted) {
-      journal.appendHaltSnapshot(
-          HaltSnapshot.of(
-              halted.halt().reason(), runner.nextDecision(listener, journal.managedConfigs())));
+      var after = roller.nextDecision(idleListener);
+      journal.append(
+          new JournalEntry.Halt(after.time(), HaltSnapshot.of(halted.halt().reason(), after)));
+    }
+  }
+
+  /** Keeps reporting a halt, because without the roll's history a failed node may look ready. */
+  private record HaltReporter(ConfigMapJournal journal, RollListener delegate)
+      implements RollListener {
+
+    @Override
+    public void onPlan(Supplier<RollPlan> planSupplier) {
+      delegate.onPlan(planSupplier);
+    }
+
+    @Override
+    public void onDecision(Observation observation, RollDecision decision) {
+      boolean resolved =
+          journal.haltSnapshot().filter(halt -> halt.isResolved(decision)).isPresent();
+      delegate.onDecision(
+          observation,
+          journal
+              .haltMessage()
+              .filter(_ -> !resolved && !(decision instanceof RollDecision.Halt))
+              .map(message -> new HaltReason.Unresolved(message.replaceFirst("^halted: ", "")))
+              .<RollDecision>map(
+                  reason -> new RollDecision.Halt(decision.time(), decision.nodes(), reason))
+              .orElse(decision));
     }
   }
 
@@ -184,13 +246,9 @@ public final class RollController {
   private static HaltSnapshot recordHaltSnapshot(ConfigMapJournal journal, RollDecision decision) {
     SortedMap<Integer, String> requiredActions =
         new TreeMap<>(HaltSnapshot.requiredActions(decision));
-    var haltSnapshot = new HaltSnapshot(Optional.empty(), false, requiredActions);
-    journal.appendHaltSnapshot(haltSnapshot);
+    var haltSnapshot = new HaltSnapshot(Optional.empty(), Optional.empty(), false, requiredActions);
+    journal.append(new JournalEntry.Halt(decision.time(), haltSnapshot));
     return haltSnapshot;
-  }
-
-  private static RollOptions options(Optional<String> reason, Set<Integer> nodeIds) {
-    return new RollOptions(reason, nodeIds, Optional.empty(), Optional.empty(), false);
   }
 
   private void handleFailure(Exception e) {

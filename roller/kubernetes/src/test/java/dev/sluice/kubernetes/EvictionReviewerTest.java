@@ -26,11 +26,14 @@ import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.Obstacles;
 import dev.sluice.planner.snapshot.PartitionTable;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.Reassignments;
+import dev.sluice.planner.snapshot.ServerInfo;
+import dev.sluice.planner.snapshot.StartupConfig;
 import dev.sluice.roller.RollNode;
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
 import io.fabric8.kubernetes.api.model.PodBuilder;
@@ -120,6 +123,19 @@ class EvictionReviewerTest {
   }
 
   @Test
+  void shouldKeepApprovalsOfClustersInOneNamespaceApart() throws Exception {
+    assertThat(evict(connect(), "kafka-0").allowed()).isTrue();
+    var other = new EvictionApprovalStore(api, "other");
+
+    new RestartApprover(other).approve(2, pod("kafka-2"));
+
+    assertThat(approvedPods()).containsExactly("kafka-0");
+    assertThat(other.read().approvals().approvals())
+        .extracting(Approval::podName)
+        .containsExactly("kafka-2");
+  }
+
+  @Test
   void shouldCheckAgainIfAnotherReplicaApprovesDuringObservation() throws Exception {
     var other = connect();
     var first = new AtomicBoolean(true);
@@ -181,7 +197,7 @@ class EvictionReviewerTest {
   void shouldDenyStaleObservation() throws Exception {
     kafka = snapshot(NOW.minusSeconds(31), Set.of(0, 1, 2), 0, 1, 2);
 
-    assertDenied(evict(connect(), "kafka-0"), "older than maxObservationAge");
+    assertDenied(evict(connect(), "kafka-0"), "too old to rely on");
   }
 
   @Test
@@ -275,9 +291,9 @@ class EvictionReviewerTest {
     api.create(
         new ConfigMapBuilder()
             .withNewMetadata()
-            .withName(ResourceNames.forCluster(CLUSTER_ID) + "-evictions")
+            .withName(EvictionApprovalStore.CONFIG_MAP)
             .endMetadata()
-            .addToData("approvals.json", "{}")
+            .addToData(ResourceNames.forCluster(CLUSTER_ID) + ".json", "{}")
             .build());
     assertDenied(evict(connect(), "kafka-0"), "is corrupt");
   }
@@ -446,7 +462,9 @@ class EvictionReviewerTest {
               Observed.known(LogRecoveryStatus.NOT_RECOVERING, at),
               Observed.known(serving, at),
               Observed.known(!serving, at),
-              Observed.known(ConfigDiff.NONE, at)));
+              Observed.known(ConfigDiff.NONE, at),
+              ServerInfo.UNKNOWN,
+              StartupConfig.UNCHANGED));
     }
     var voter = new QuorumStatus.Replica(100, QuorumStatus.NO_DIRECTORY_ID, at.toEpochMilli());
     return new ClusterSnapshot(
@@ -459,6 +477,6 @@ class EvictionReviewerTest {
             PartitionTable.builder().topic("t", 2).partition(0, new int[] {0, 1, 2}, isr).build(),
             at),
         Observed.known(Reassignments.NONE, at),
-        Optional.empty());
+        Obstacles.NONE);
   }
 }

@@ -9,12 +9,15 @@ import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.Obstacles;
 import dev.sluice.planner.snapshot.PartitionTable;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.QuorumStatus.Replica;
 import dev.sluice.planner.snapshot.Reassignments;
+import dev.sluice.planner.snapshot.ServerInfo;
+import dev.sluice.planner.snapshot.StartupConfig;
 import dev.sluice.roller.ClusterStateSource;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.Platform;
@@ -32,6 +35,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.apache.kafka.common.TopicPartition;
 
 /**
  * Simulates brokers that share one partition and are healthy exactly when their pods are ready.
@@ -81,7 +85,7 @@ final class PodBackedKafka implements ClusterStateSource, RollActionExecutor {
             Observed.known(quorum(now), now),
             Observed.known(partitions(), now),
             Observed.known(Reassignments.NONE, now),
-            Optional.empty()));
+            Obstacles.NONE));
   }
 
   private static NodeStatus nodeStatus(int id, PlatformStatus status, Instant now) {
@@ -92,7 +96,9 @@ final class PodBackedKafka implements ClusterStateSource, RollActionExecutor {
         Observed.known(LogRecoveryStatus.NOT_RECOVERING, now),
         Observed.known(status.ready(), now),
         Observed.known(!status.ready(), now),
-        Observed.known(ConfigDiff.NONE, now));
+        Observed.known(ConfigDiff.NONE, now),
+        new ServerInfo(Optional.empty(), Observed.known(List.of(), now)),
+        StartupConfig.UNCHANGED);
   }
 
   private static QuorumStatus quorum(Instant now) {
@@ -139,7 +145,7 @@ final class PodBackedKafka implements ClusterStateSource, RollActionExecutor {
   }
 
   @Override
-  public void electPreferredLeaders(List<Observation.NonPreferredLeader> partitions) {}
+  public void electPreferredLeaders(List<TopicPartition> partitions) {}
 
   @Override
   public List<String> logTail(int nodeId) {

@@ -11,6 +11,7 @@ import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.RollTimeouts;
+import dev.sluice.roller.JournalEntry;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollActionExecutor;
 import dev.sluice.roller.RollJournal;
@@ -18,11 +19,11 @@ import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollLoop;
 import dev.sluice.roller.RollLoopConfig;
 import dev.sluice.roller.RollOutcome;
-import dev.sluice.roller.RollRequest;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
@@ -39,20 +40,17 @@ final class PodRollHarness {
   private static final String CLUSTER_ID = "c";
 
   private static final RollLoopConfig FAST_POLLING =
-      new RollLoopConfig(Duration.ofMillis(50), Duration.ofMinutes(2), Optional.empty());
+      new RollLoopConfig(Duration.ofMillis(50), Optional.empty());
 
   /** Waits only for readiness, with no minimum ready time. */
   private static final RollPolicy POLICY =
       withTimeouts(
           RollPolicy.DEFAULT,
           new RollTimeouts(
-              Duration.ofSeconds(30),
-              Duration.ofMinutes(5),
-              Duration.ofMinutes(10),
+              Duration.ofSeconds(10),
+              Duration.ofMinutes(1),
               Duration.ZERO,
               Duration.ofMinutes(3),
-              Duration.ofSeconds(10),
-              Duration.ofSeconds(5),
               Duration.ofMinutes(30)));
 
   private PodRollHarness() {}
@@ -120,7 +118,8 @@ final class PodRollHarness {
       loopRef.set(loop);
       var unfinished = journal.unfinishedRoll();
       if (unfinished.isEmpty()) {
-        journal.appendRequest(new RollRequest(Instant.now(), Optional.empty(), Set.of()));
+        journal.append(
+            new JournalEntry.Request(Instant.now(), Optional.empty(), Set.of(), Map.of()));
       }
       return loop.run(
           unfinished.map(RollJournal.UnfinishedRoll::history).orElse(RollHistory.EMPTY), POLICY);
@@ -163,14 +162,12 @@ final class PodRollHarness {
         timeouts,
         policy.maxParallel(),
         policy.minIsrMargin(),
-        policy.maxRestarts(),
-        policy.maxReconfigurations(),
         policy.continueWithNodesDown(),
         policy.forbidOutages(),
         policy.skippedNodes(),
         policy.exemptions(),
         policy.maintenanceWindows(),
-        policy.estimates(),
-        policy.configApprovals());
+        policy.configApprovals(),
+        policy.expectedVersion());
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.kubernetes.coordination.EvictionApprovalStore;
 import dev.sluice.kubernetes.coordination.LeaseGuard;
 import dev.sluice.kubernetes.model.Annotations;
 import dev.sluice.kubernetes.model.PodNodeMapping;
@@ -118,15 +119,17 @@ class RbacRoleTest {
   }
 
   @Test
-  void shouldGrantWebhookNoWriteAccessExceptToConfigMaps() {
+  void shouldLetWebhookUpdateOnlyItsApprovals() {
     var granted =
         grantedPermissions(
             "--set=roll.enabled=false,webhook.enabled=true",
-            "--set=webhook.podNamePattern=kafka-.,webhook.certManager.enabled=true");
+            "--set=webhook.certManager.enabled=true");
 
     assertThat(granted)
         .filteredOn(permission -> !permission.matches(".* (get|list)"))
-        .containsExactly("core configmaps create", "core configmaps update");
+        .containsExactly(
+            "core configmaps create",
+            "core configmaps update [" + EvictionApprovalStore.CONFIG_MAP + "]");
   }
 
   /** Returns permissions as {@code group resource verb}. */
@@ -177,7 +180,9 @@ class RbacRoleTest {
       for (String group : rule.getApiGroups()) {
         for (String kind : rule.getResources()) {
           for (String verb : rule.getVerbs()) {
-            permissions.add("%s %s %s".formatted(group.isEmpty() ? "core" : group, kind, verb));
+            String names = rule.getResourceNames().isEmpty() ? "" : " " + rule.getResourceNames();
+            permissions.add(
+                "%s %s %s%s".formatted(group.isEmpty() ? "core" : group, kind, verb, names));
           }
         }
       }

@@ -16,8 +16,8 @@ import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
 import dev.sluice.kubernetes.restart.PodEvictor;
 import dev.sluice.kubernetes.restart.RestartAnnotationCleaner;
 import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.roller.JournalEntry;
 import dev.sluice.roller.RollOutcome;
-import dev.sluice.roller.RollRequest;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.rbac.RoleBuilder;
 import java.io.UncheckedIOException;
@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.AutoClose;
@@ -135,12 +136,13 @@ class RealPodRollTest {
     }
     other.tryAcquire(lossReasons::add).orElseThrow().close();
 
-    var request = new RollRequest(Instant.EPOCH, Optional.empty(), Set.of());
-    ConfigMapJournal.open(cluster.api(), "c").appendRequest(request);
+    var request = new JournalEntry.Request(Instant.EPOCH, Optional.empty(), Set.of(), Map.of());
+    ConfigMapJournal.open(cluster.api(), "c").append(request);
     var firstJournal = ConfigMapJournal.open(cluster.api(), "c");
     var secondJournal = ConfigMapJournal.open(cluster.api(), "c");
-    firstJournal.appendRequest(new RollRequest(Instant.EPOCH, Optional.of("another"), Set.of()));
-    assertThatThrownBy(() -> secondJournal.appendRequest(request))
+    firstJournal.append(
+        new JournalEntry.Request(Instant.EPOCH, Optional.of("another"), Set.of(), Map.of()));
+    assertThatThrownBy(() -> secondJournal.append(request))
         .isInstanceOf(UncheckedIOException.class);
   }
 

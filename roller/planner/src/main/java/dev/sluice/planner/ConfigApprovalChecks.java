@@ -10,9 +10,9 @@ import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeAssessment.RestartStatus;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -23,14 +23,11 @@ final class ConfigApprovalChecks {
 
   private final List<NodeAssessment> nodes;
   private final List<NodeAssessment> selected;
-  private final Map<Integer, List<ConfigChange>> estimatedChanges;
+  private final ClusterSnapshot snapshot;
   private final RollPolicy policy;
 
-  ConfigApprovalChecks(
-      List<NodeAssessment> nodes,
-      Map<Integer, List<ConfigChange>> estimatedChanges,
-      RollPolicy policy) {
-    this.estimatedChanges = estimatedChanges;
+  ConfigApprovalChecks(List<NodeAssessment> nodes, ClusterSnapshot snapshot, RollPolicy policy) {
+    this.snapshot = snapshot;
     this.nodes = nodes;
     this.selected =
         nodes.stream().filter(node -> !policy.skippedNodes().contains(node.nodeId())).toList();
@@ -113,7 +110,7 @@ final class ConfigApprovalChecks {
 
   private List<ConfigChange> changesOf(NodeAssessment node) {
     return node.configDiff().isEmpty() && node.requiredAction() instanceof RequiredAction.Restart
-        ? estimatedChanges.getOrDefault(node.nodeId(), List.of())
+        ? snapshot.node(node.nodeId()).startupConfig().estimatedChanges()
         : node.configChanges();
   }
 

@@ -2,7 +2,6 @@ package dev.sluice.planner;
 
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.history.NodeHistory;
-import dev.sluice.planner.history.NodeHistory.PendingRestart;
 import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RestartProgress;
 import dev.sluice.planner.history.RollHistory;
@@ -15,10 +14,11 @@ import dev.sluice.planner.model.RestartReason;
 import dev.sluice.planner.policy.RollPolicy;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /** Detects the conditions that halt a roll. */
 final class HaltDetector {
@@ -37,7 +37,7 @@ final class HaltDetector {
 
   Optional<HaltReason> detect() {
     return checkFailedSteps()
-        .or(() -> findFirst(this::checkRestartTimeout))
+        .or(() -> findFirst(this::checkRestartFailed))
         .or(() -> findFirst(this::checkRestartLoop))
         .or(() -> findFirst(this::checkRestartLimit))
         .or(() -> findFirst(this::checkNodeDown))
@@ -50,17 +50,19 @@ final class HaltDetector {
   }
 
   private Optional<HaltReason> checkFailedSteps() {
-    List<String> failures = new ArrayList<>();
+    SortedMap<Integer, String> failures = new TreeMap<>();
     for (NodeAssessment node : nodes) {
       history
           .maintenance()
           .forNode(node.nodeId())
           .filter(NodeMaintenance::isFailed)
-          .ifPresent(step -> failures.add(describeFailure(step, node.state())));
+          .ifPresent(step -> failures.put(node.nodeId(), describeFailure(step, node.state())));
     }
     return failures.isEmpty()
         ? Optional.empty()
-        : Optional.of(new HaltReason.StepsFailed(failures));
+        : Optional.of(
+            new HaltReason.StepsFailed(
+                List.copyOf(failures.keySet()), List.copyOf(failures.values())));
   }
 
   private static String describeFailure(NodeMaintenance step, NodeState state) {
@@ -75,23 +77,27 @@ final class HaltDetector {
             : " was stopped by this roll and is now " + state.message());
   }
 
-  private Optional<HaltReason> checkRestartTimeout(NodeAssessment node) {
-    if (node.restartStatus() != RestartStatus.TIMED_OUT) {
+  private Optional<HaltReason> checkRestartFailed(NodeAssessment node) {
+    if (node.restartStatus() != RestartStatus.FAILED && !(node.needsRepair() && isSkipped(node))) {
       return Optional.empty();
     }
     Instant lastProgressAt =
         history.forNode(node.nodeId()).progress().map(RestartProgress::reachedAt).orElse(now);
     return Optional.of(
-        new HaltReason.RestartTimedOut(
+        new HaltReason.RestartFailed(
             node.nodeId(), node.state(), Duration.between(lastProgressAt, now)));
   }
 
   private Optional<HaltReason> checkRestartLoop(NodeAssessment node) {
     NodeHistory nodeHistory = history.forNode(node.nodeId());
+    // A halt resets the attempts, after which the same reason may be tried once more.
     List<RestartReason> lastRestartReasons =
-        node.restartStatus() == RestartStatus.COMPLETED
-            ? nodeHistory.pendingRestart().map(PendingRestart::reasons).orElse(List.of())
-            : nodeHistory.lastRestartReasons();
+        (node.restartStatus() == RestartStatus.COMPLETED
+                ? nodeHistory.pendingRestart()
+                : nodeHistory.lastRestart())
+            .filter(_ -> !nodeHistory.restarts().isEmpty())
+            .map(NodeHistory.Restart::reasons)
+            .orElse(List.of());
     if (isSkipped(node)
         || !(node.requiredAction()
             instanceof RequiredAction.Restart(List<RestartReason> reasons))) {
@@ -115,7 +121,7 @@ final class HaltDetector {
     }
     Map<String, Integer> restarts = history.forNode(node.nodeId()).restarts();
     return reasons.stream()
-        .filter(reason -> restarts.getOrDefault(reason.kind(), 0) >= policy.maxRestarts())
+        .filter(reason -> restarts.getOrDefault(reason.kind(), 0) >= RollPolicy.MAX_ATTEMPTS)
         .findFirst()
         .map(
             reason ->
@@ -139,7 +145,7 @@ final class HaltDetector {
   private Optional<HaltReason> checkReconfigurationLimit(NodeAssessment node) {
     int attempts = history.forNode(node.nodeId()).reconfigurations();
     if (isSkipped(node)
-        || attempts < policy.maxReconfigurations()
+        || attempts < RollPolicy.MAX_ATTEMPTS
         || !(node.requiredAction()
             instanceof RequiredAction.Reconfigure(List<ConfigOperation> operations))) {
       return Optional.empty();

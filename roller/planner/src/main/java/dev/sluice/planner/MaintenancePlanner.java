@@ -1,7 +1,6 @@
 package dev.sluice.planner;
 
 import dev.sluice.planner.history.MaintenanceState;
-import dev.sluice.planner.history.NodeHistory.PendingRestart;
 import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.MaintenanceStep;
@@ -19,7 +18,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -49,7 +47,7 @@ public final class MaintenancePlanner {
   public static List<NodeMaintenance> resume(RollHistory history, Instant now) {
     List<NodeMaintenance> transitions = new ArrayList<>();
     for (NodeMaintenance node : history.maintenance().unfinished()) {
-      boolean halted = history.forNode(node.nodeId()).pendingRestart().isEmpty();
+      boolean halted = history.forNode(node.nodeId()).hasFailed();
       if (halted && node.step() == MaintenanceStep.AWAIT_READY) {
         // The operator may have repaired a node that exited during startup.
         transitions.add(node.rewoundTo(MaintenanceStep.START).pending(now));
@@ -196,7 +194,7 @@ public final class MaintenancePlanner {
           Optional.of(
               node.rewoundTo(stopStep == MaintenanceStep.STOP ? MaintenanceStep.START : stopStep)
                   .failed(now, "exited with status 0, but no new process started"));
-      case NONE, IN_PROGRESS, TIMED_OUT -> Optional.empty();
+      case NONE, IN_PROGRESS, FAILED, NEEDS_REPAIR -> Optional.empty();
     };
   }
 
@@ -216,24 +214,19 @@ public final class MaintenancePlanner {
   }
 
   private ObservedProcess observeProcess(NodeMaintenance node) {
-    NodeStatus status = Objects.requireNonNull(planner.snapshot().nodes().get(node.nodeId()));
+    NodeStatus status = planner.snapshot().node(node.nodeId());
     if (!(status.platform() instanceof Known<PlatformStatus>(PlatformStatus platform, _))) {
       return ObservedProcess.UNKNOWN;
     }
-    boolean responds =
-        status.responsive() instanceof Known<Boolean>(Boolean responsive, _) && responsive;
+
     return switch (platform.processState()) {
-      case RUNNING ->
-          node.restart()
-                  .flatMap(PendingRestart::processStartedAt)
-                  .map(original -> original.equals(platform.since()))
-                  .orElseGet(
-                      () ->
-                          platform.localSince().isBefore(node.restart().orElseThrow().startedAt()))
-              ? ObservedProcess.ORIGINAL
-              : ObservedProcess.REPLACED;
+      case RUNNING, STOPPING ->
+          node.restart().orElseThrow().hasReplacedProcess(platform)
+              ? ObservedProcess.REPLACED
+              : ObservedProcess.ORIGINAL;
       // systemd reports a JVM that exits on SIGTERM as failed.
-      case ABSENT, CANNOT_START -> responds ? ObservedProcess.UNKNOWN : ObservedProcess.STOPPED;
+      case ABSENT, CANNOT_START ->
+          status.responds() ? ObservedProcess.UNKNOWN : ObservedProcess.STOPPED;
       case PENDING -> ObservedProcess.UNKNOWN;
     };
   }

@@ -15,6 +15,7 @@ import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.model.SafetyRule;
+import dev.sluice.planner.model.StopCheckResult;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.planner.policy.MaintenanceWindow;
 import dev.sluice.planner.policy.RollPolicy;
@@ -22,9 +23,12 @@ import dev.sluice.planner.safety.PartitionSafety;
 import dev.sluice.planner.safety.QuorumSafety;
 import dev.sluice.planner.safety.SafetyChecks;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.Obstacles;
+import dev.sluice.planner.snapshot.PlatformStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +37,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /** Makes one decision from one cluster snapshot. Instances are not reused. */
 final class NextStepPlanner {
@@ -45,6 +50,8 @@ final class NextStepPlanner {
   private final SafetyChecks safety;
   private final StageAssigner stages;
   private final ConfigApprovalChecks configChecks;
+  private final HealthTracker health;
+  private final Obstacles obstacles;
   private final List<BlockedNode> blocked = new ArrayList<>();
 
   NextStepPlanner(ClusterSnapshot observed, RollHistory history, RollPolicy policy) {
@@ -57,7 +64,9 @@ final class NextStepPlanner {
     this.quorum = new QuorumSafety(snapshot.quorum(), byId);
     this.safety = new SafetyChecks(snapshot, byId, quorum, policy, Set.of());
     this.stages = new StageAssigner(snapshot.now(), nodes, history, policy, quorum);
-    this.configChecks = new ConfigApprovalChecks(nodes, snapshot.estimatedChanges(), policy);
+    this.configChecks = new ConfigApprovalChecks(nodes, snapshot, policy);
+    this.health = new HealthTracker(snapshot, nodes, history, policy);
+    this.obstacles = snapshot.obstacles();
   }
 
   /** Discards observations that are too old or that predate the last action. */
@@ -93,6 +102,10 @@ final class NextStepPlanner {
     return quorum;
   }
 
+  HealthTracker health() {
+    return health;
+  }
+
   boolean needsPartitions() {
     return stages.restartsBrokers() || !restartingNodes().isEmpty();
   }
@@ -118,9 +131,12 @@ final class NextStepPlanner {
     }
     List<NodeAssessment> restarting = restartingNodes();
     if (!restarting.isEmpty()) {
-      return snapshot.permanentErrors().isEmpty()
+      return obstacles.permanentErrors().isEmpty()
           ? waitFor(new WaitReason.RestartInProgress(restarting))
-          : haltForPermanentErrors();
+          : halt(findAccessError().orElseThrow());
+    }
+    if (!history.health().incidents().isEmpty()) {
+      return halt(new HaltReason.Incidents(history.health().incidents()));
     }
     Optional<HaltReason> rejected = configChecks.beforeAction();
     if (rejected.isPresent()) {
@@ -129,16 +145,16 @@ final class NextStepPlanner {
     if (stages.isEmpty()) {
       return configChecks.beforeCompletion().map(this::halt).orElseGet(this::complete);
     }
-    if (snapshot.concurrentRoll().isPresent()) {
-      return waitFor(new WaitReason.ConcurrentRoll(snapshot.concurrentRoll().get()));
+    if (obstacles.concurrentRoll().isPresent()) {
+      return waitFor(new WaitReason.ConcurrentRoll(obstacles.concurrentRoll().get()));
     }
     // Do not begin a roll that cannot finish, but start stopped nodes first: that is always safe.
-    if (stages.candidatesFor(RollStage.NOT_RUNNING).isEmpty() && !aclsBlockingBrokers().isEmpty()) {
-      return haltForMissingAcls();
-    }
-    List<BlockedNode> outages = forbiddenOutages();
-    if (stages.candidatesFor(RollStage.NOT_RUNNING).isEmpty() && !outages.isEmpty()) {
-      return halt(new HaltReason.OutageForbidden(outages));
+    if (stages.candidatesFor(RollStage.NOT_RUNNING).isEmpty()) {
+      Optional<HaltReason> refusal =
+          findRefusal(withoutExempt(safety.checkEach(stages.nodesToStop())));
+      if (refusal.isPresent()) {
+        return halt(refusal.get());
+      }
     }
     return nextAction().map(this::applyMaintenanceWindows).orElseGet(this::waitOrHalt);
   }
@@ -148,8 +164,31 @@ final class NextStepPlanner {
     if (!unmanaged.isEmpty()) {
       return halt(new HaltReason.UnmanagedNodes(unmanaged));
     }
+    for (NodeAssessment node : nodes) {
+      Optional<NodeState> mismatch =
+          RestartVerifier.checkVersion(snapshot.node(node.nodeId()), policy);
+      if (node.selected() && mismatch.isPresent()) {
+        return halt(
+            new HaltReason.ClusterDegraded(
+                List.of("node " + node.nodeId() + " is " + mismatch.get().message())));
+      }
+    }
+    List<String> regressions = health.findRegressions();
+    if (!regressions.isEmpty()) {
+      Duration timeout =
+          Collections.min(
+              List.of(
+                  policy.timeouts().restartProgressTimeout(), policy.timeouts().blockedTimeout()));
+      return findAccessError()
+          .or(
+              () ->
+                  Optional.<HaltReason>of(new HaltReason.ClusterDegraded(regressions))
+                      .filter(_ -> blockedFor().compareTo(timeout) >= 0))
+          .map(this::halt)
+          .orElseGet(() -> waitFor(new WaitReason.ClusterDegraded(regressions)));
+    }
     List<BlockedNode> skipped = new ArrayList<>(stages.skippedNodes());
-    snapshot
+    obstacles
         .unmanagedNodes()
         .keySet()
         .forEach(id -> skipped.add(new BlockedNode(id, new BlockReason.Skipped())));
@@ -158,7 +197,7 @@ final class NextStepPlanner {
 
   /** Returns the unmanaged nodes that the operator has not excluded. */
   List<BlockedNode> unmanagedNodes() {
-    return snapshot.unmanagedNodes().entrySet().stream()
+    return obstacles.unmanagedNodes().entrySet().stream()
         .filter(node -> !policy.skippedNodes().contains(node.getKey()))
         .map(
             node ->
@@ -167,38 +206,65 @@ final class NextStepPlanner {
         .toList();
   }
 
-  private List<BlockedNode> forbiddenOutages() {
-    return stages.nodesToStop().stream()
-        .filter(node -> !policy.isExempt(node.nodeId(), SafetyRule.OUTAGE))
-        .flatMap(
-            node ->
-                safety.checkOutages(node).stream()
-                    .map(reason -> new BlockedNode(node.nodeId(), reason)))
-        .toList();
+  /** Implements {@link Planner#checkStop}. */
+  StopCheckResult checkStop(Set<Integer> nodeIds) {
+    List<NodeAssessment> batch =
+        nodes.stream().filter(node -> nodeIds.contains(node.nodeId())).toList();
+    List<BlockedNode> violations = safety.checkStop(List.of(batch));
+    List<BlockedNode> blocking = withoutExempt(violations);
+    return new StopCheckResult(
+        batch,
+        blocking,
+        violations.stream().filter(this::isExempt).toList(),
+        safety.outages(batch),
+        blocking.isEmpty() ? Optional.empty() : findAccessError().or(() -> findRefusal(blocking)));
   }
 
-  private RollDecision haltForPermanentErrors() {
-    return snapshot.missingAcls().isEmpty()
-        ? halt(new HaltReason.PermanentErrors(snapshot.permanentErrors()))
-        : haltForMissingAcls();
+  private boolean isExempt(BlockedNode violation) {
+    return policy.isExempt(violation.nodeId(), violation.reason().rule());
   }
 
-  private List<String> aclsBlockingBrokers() {
-    boolean exempt =
-        stages.brokersToStop().stream()
-            .allMatch(broker -> policy.isExempt(broker.nodeId(), SafetyRule.VISIBILITY));
-    return exempt
-        ? List.of()
-        : safety
+  List<BlockedNode> withoutExempt(List<BlockedNode> violations) {
+    return violations.stream().filter(violation -> !isExempt(violation)).toList();
+  }
+
+  /** Returns why waiting cannot resolve the violations, if that is so. */
+  private Optional<HaltReason> findRefusal(List<BlockedNode> violations) {
+    List<String> acls =
+        snapshot
             .partitions()
-            .map(partitionSafety -> partitionSafety.table().visibility().missingAcls())
+            .toOptional()
+            .map(table -> table.visibility().missingAcls())
             .orElse(List.of());
+    if (!acls.isEmpty()
+        && violations.stream().anyMatch(node -> node.reason().rule() == SafetyRule.VISIBILITY)) {
+      Set<String> all = new TreeSet<>(obstacles.missingAcls());
+      all.addAll(acls);
+      return Optional.of(new HaltReason.MissingAcls(List.copyOf(all)));
+    }
+    List<BlockedNode> outages =
+        violations.stream().filter(node -> node.reason().rule() == SafetyRule.OUTAGE).toList();
+    return outages.isEmpty()
+        ? violations.stream()
+            .filter(node -> node.reason() instanceof BlockReason.UnsafeVoterChange)
+            .findFirst()
+            .map(node -> new HaltReason.ConfigRejected(node.message() + "."))
+        : Optional.of(new HaltReason.OutageForbidden(outages));
   }
 
-  private RollDecision haltForMissingAcls() {
-    Set<String> acls = new TreeSet<>(snapshot.missingAcls());
-    acls.addAll(aclsBlockingBrokers());
-    return halt(new HaltReason.MissingAcls(List.copyOf(acls)));
+  /** Returns the missing ACLs or persistent errors that hide the cluster, if there are any. */
+  private Optional<HaltReason> findAccessError() {
+    if (!obstacles.missingAcls().isEmpty()) {
+      Set<String> acls = new TreeSet<>(obstacles.missingAcls());
+      snapshot
+          .partitions()
+          .toOptional()
+          .ifPresent(table -> acls.addAll(table.visibility().missingAcls()));
+      return Optional.of(new HaltReason.MissingAcls(List.copyOf(acls)));
+    }
+    return obstacles.permanentErrors().isEmpty()
+        ? Optional.empty()
+        : Optional.of(new HaltReason.PermanentErrors(obstacles.permanentErrors()));
   }
 
   List<BlockedNode> recheck(RollDecision.Execute action) {
@@ -208,23 +274,30 @@ final class NextStepPlanner {
             .filter(node -> hasPlannedOperations(node, action))
             .toList();
     List<BlockedNode> staleTargets = new ArrayList<>();
-    boolean rejected = configChecks.beforeAction().isPresent();
+    boolean rejected =
+        configChecks.beforeAction().isPresent()
+            || !history.health().incidents().isEmpty()
+            || !restartingNodes().isEmpty()
+            || new HaltDetector(snapshot.now(), nodes, history, policy).detect().isPresent();
     for (int id : action.targets().keySet()) {
       if (rejected || candidates.stream().noneMatch(node -> node.nodeId() == id)) {
         staleTargets.add(new BlockedNode(id, new BlockReason.StaleDecision(action.stage())));
       }
     }
-    if (!staleTargets.isEmpty() || action.stage() == RollStage.RECONFIGURE) {
+    if (!staleTargets.isEmpty()) {
       return staleTargets;
     }
-    List<NodeAssessment> allowed = filterAllowed(action.stage(), candidates, new ArrayList<>());
-    boolean batchSafe =
-        action.stage() != RollStage.BROKER
-            || selectBrokerBatch(allowed).size() == action.targets().size();
-    if (allowed.size() == candidates.size() && !batchSafe) {
-      blocked.add(new BlockedNode(action.targets().firstKey(), new BlockReason.UnsafeBatch()));
-    }
-    return List.copyOf(blocked);
+    List<BlockedNode> blocking = withoutExempt(check(action.stage(), List.of(candidates)));
+    // An outage that the decision did not announce needs a new decision.
+    return blocking.isEmpty()
+            && action.stage() != RollStage.RECONFIGURE
+            && !action.outages().containsAll(safety.outages(candidates))
+        ? candidates.stream()
+            .map(
+                node ->
+                    new BlockedNode(node.nodeId(), new BlockReason.StaleDecision(action.stage())))
+            .toList()
+        : blocking;
   }
 
   private static boolean hasPlannedOperations(NodeAssessment node, RollDecision.Execute action) {
@@ -254,9 +327,14 @@ final class NextStepPlanner {
     return Optional.empty();
   }
 
-  /** Finishes the nodes whose maintenance has begun before restarting other healthy nodes. */
+  /** Repairs failed nodes, and finishes begun maintenance, before acting on other healthy nodes. */
   private List<NodeAssessment> nextCandidates(RollStage stage) {
     List<NodeAssessment> candidates = stages.candidatesFor(stage);
+    if (nodes.stream().anyMatch(NodeAssessment::needsRepair)) {
+      return candidates.stream()
+          .filter(node -> node.needsRepair() || node.isConfirmedDown())
+          .toList();
+    }
     if (stage == RollStage.RECONFIGURE || history.maintenance().unfinished().isEmpty()) {
       return candidates;
     }
@@ -266,53 +344,75 @@ final class NextStepPlanner {
   }
 
   private Optional<RollDecision> actionForStage(RollStage stage, List<NodeAssessment> candidates) {
-    if (candidates.isEmpty()) {
-      return Optional.empty();
-    }
-    if (stage == RollStage.RECONFIGURE) {
-      NodeAssessment first = candidates.getFirst();
-      RequiredAction change = new RequiredAction.Reconfigure(first.operations().orElseThrow());
-      return Optional.of(
-          createAction(stage, new TreeMap<>(Map.of(first.nodeId(), change)), List.of()));
-    }
-    List<BlockedNode> exempted = new ArrayList<>();
-    List<NodeAssessment> allowed = filterAllowed(stage, candidates, exempted);
+    List<BlockedNode> blocking =
+        withoutExempt(check(stage, candidates.stream().map(List::of).toList()));
+    blocked.addAll(blocking);
+    List<NodeAssessment> allowed = without(candidates, blocking);
     if (allowed.isEmpty()) {
       return Optional.empty();
     }
-    SortedMap<Integer, RequiredAction> targets = new TreeMap<>();
-    selectBatch(stage, allowed).forEach(node -> targets.put(node.nodeId(), node.requiredAction()));
-    exempted.removeIf(exemption -> !targets.containsKey(exemption.nodeId()));
-    return Optional.of(createAction(stage, targets, exempted));
+    // The batch is only a proposal until the same check has accepted it as a whole.
+    List<NodeAssessment> batch = selectBatch(stage, allowed);
+    List<BlockedNode> violations = check(stage, List.of(batch));
+    if (!withoutExempt(violations).isEmpty()) {
+      batch = List.of(batch.getFirst());
+      violations = check(stage, List.of(batch));
+    }
+    return Optional.of(createAction(stage, targets(stage, batch), violations));
   }
 
-  private List<NodeAssessment> filterAllowed(
-      RollStage stage, List<NodeAssessment> candidates, List<BlockedNode> exempted) {
-    SortedMap<Integer, List<BlockReason>> blockReasons = safety.blockReasons(candidates);
-    List<NodeAssessment> allowed = new ArrayList<>();
-    for (NodeAssessment node : candidates) {
-      List<BlockReason> reasons =
-          new ArrayList<>(blockReasons.getOrDefault(node.nodeId(), List.of()));
+  static SortedMap<Integer, RequiredAction> targets(RollStage stage, List<NodeAssessment> batch) {
+    SortedMap<Integer, RequiredAction> targets = new TreeMap<>();
+    for (NodeAssessment node : batch) {
+      targets.put(
+          node.nodeId(),
+          stage == RollStage.RECONFIGURE
+              ? new RequiredAction.Reconfigure(node.operations().orElseThrow())
+              : node.requiredAction());
+    }
+    return targets;
+  }
+
+  static List<NodeAssessment> without(List<NodeAssessment> candidates, List<BlockedNode> blocking) {
+    Set<Integer> blockedIds =
+        blocking.stream().map(BlockedNode::nodeId).collect(Collectors.toSet());
+    return candidates.stream().filter(node -> !blockedIds.contains(node.nodeId())).toList();
+  }
+
+  /** Adds the rules that bind only the roller to those of {@link SafetyChecks#checkStop}. */
+  private List<BlockedNode> check(RollStage stage, List<List<NodeAssessment>> batches) {
+    List<BlockedNode> violations = new ArrayList<>();
+    for (NodeAssessment node : batches.stream().flatMap(List::stream).toList()) {
+      List<BlockReason> reasons = new ArrayList<>();
+      // A node that is down harms nobody by starting, and the lock may depend on it.
+      obstacles
+          .lockFailure()
+          .filter(_ -> !node.isConfirmedDown())
+          .map(BlockReason.LockNotHeld::new)
+          .ifPresent(reasons::add);
       // A node that became the active controller during its beforeStop hook keeps its turn.
       if (stage == RollStage.ACTIVE_CONTROLLER
           && !history.maintenance().awaitsBatch(node.nodeId())) {
         checkOtherControllers().ifPresent(reasons::add);
       }
-      if (stage == RollStage.NOT_READY && !(node.state() instanceof NodeState.NotReady)) {
-        // Only an exemption puts the node in this stage, so record its use.
-        reasons.add(StageAssigner.stateBlockReason(node));
+      if (stage != RollStage.RECONFIGURE) {
+        checkPlatform(node).ifPresent(reasons::add);
       }
-      boolean unblocked = true;
-      for (BlockReason blockReason : reasons) {
-        boolean exempt = policy.isExempt(node.nodeId(), blockReason.rule());
-        (exempt ? exempted : blocked).add(new BlockedNode(node.nodeId(), blockReason));
-        unblocked &= exempt;
-      }
-      if (unblocked) {
-        allowed.add(node);
-      }
+      reasons.forEach(reason -> violations.add(new BlockedNode(node.nodeId(), reason)));
     }
-    return allowed;
+    if (stage != RollStage.RECONFIGURE) {
+      violations.addAll(0, safety.checkStop(batches));
+    }
+    return violations;
+  }
+
+  Optional<BlockReason> checkPlatform(NodeAssessment node) {
+    return snapshot
+        .node(node.nodeId())
+        .platform()
+        .toOptional()
+        .flatMap(PlatformStatus::forbiddenReason)
+        .map(BlockReason.ForbiddenByPlatform::new);
   }
 
   private Optional<BlockReason> checkOtherControllers() {
@@ -385,22 +485,18 @@ final class NextStepPlanner {
     List<AvailabilityWarning> warnings = new ArrayList<>();
     List<NodeAssessment> targetNodes =
         nodes.stream().filter(node -> targets.contains(node.nodeId())).toList();
-    Duration estimatedDuration = RollPlanBuilder.estimateRestartTime(targetNodes, history, policy);
+
     safety
         .outages(targetNodes)
-        .forEach(
-            outage ->
-                warnings.add(new AvailabilityWarning.ExpectedOutage(outage, estimatedDuration)));
+        .forEach(outage -> warnings.add(new AvailabilityWarning.ExpectedOutage(outage)));
     safety
         .partitions()
+        .filter(_ -> targetNodes.stream().anyMatch(NodeAssessment::isBroker))
+        .map(PartitionSafety::reducedMarginCount)
+        .filter(count -> count > 0)
         .ifPresent(
-            partitionSafety -> {
-              if (partitionSafety.reducedMarginCount() > 0) {
-                warnings.add(
-                    new AvailabilityWarning.MarginReduced(
-                        partitionSafety.reducedMarginCount(), policy.minIsrMargin()));
-              }
-            });
+            count ->
+                warnings.add(new AvailabilityWarning.MarginReduced(count, policy.minIsrMargin())));
     return warnings;
   }
 
@@ -418,17 +514,17 @@ final class NextStepPlanner {
   }
 
   private RollDecision waitOrHalt() {
-    if (!snapshot.missingAcls().isEmpty() || !aclsBlockingBrokers().isEmpty()) {
-      return haltForMissingAcls();
+    Optional<HaltReason> futile = findAccessError().or(() -> findRefusal(blocked));
+    if (futile.isPresent()) {
+      return halt(futile.get());
     }
-    if (!snapshot.permanentErrors().isEmpty()) {
-      return haltForPermanentErrors();
-    }
-    Optional<Instant> blockedSince = history.blockedSince();
-    Duration blockedFor = Duration.between(blockedSince.orElse(snapshot.now()), snapshot.now());
-    return blockedFor.compareTo(policy.timeouts().blockedTimeout()) >= 0
-        ? halt(new HaltReason.BlockedTimeout(blockedFor, blocked))
+    return blockedFor().compareTo(policy.timeouts().blockedTimeout()) >= 0
+        ? halt(new HaltReason.BlockedTimeout(blockedFor(), blocked))
         : waitFor(new WaitReason.AllBlocked(blocked));
+  }
+
+  private Duration blockedFor() {
+    return Duration.between(history.blockedSince().orElse(snapshot.now()), snapshot.now());
   }
 
   private RollDecision waitFor(WaitReason reason) {

@@ -3,7 +3,6 @@ package dev.sluice.planner;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.history.NodeHistory;
-import dev.sluice.planner.history.NodeHistory.PendingRestart;
 import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RestartProgress;
 import dev.sluice.planner.history.RollHistory;
@@ -18,16 +17,19 @@ import dev.sluice.planner.policy.RollTimeouts;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeStatus;
-import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.Observed.Known;
 import dev.sluice.planner.snapshot.Observed.Missing;
-import dev.sluice.planner.snapshot.PartitionTable;
 import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.ProcessState;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /** Determines the state and required action of each node. */
 final class NodeClassifier {
@@ -35,8 +37,10 @@ final class NodeClassifier {
   /** With a larger skew, timestamps cannot be used to order events. */
   private static final Duration MAX_CLOCK_SKEW = Duration.ofSeconds(10);
 
+  /** How long a node that halted an earlier run may make no progress before it is repaired. */
+  private static final Duration REPAIR_DELAY = Duration.ofSeconds(30);
+
   private final Instant now;
-  private final Observed<PartitionTable> partitions;
   private final ClusterSnapshot snapshot;
   private final RollHistory history;
   private final RollPolicy policy;
@@ -45,7 +49,7 @@ final class NodeClassifier {
   /** Creates a classifier for a snapshot from which stale observations have been removed. */
   NodeClassifier(ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
     this.now = snapshot.now();
-    this.partitions = snapshot.partitions();
+
     this.snapshot = snapshot;
     this.history = history;
     this.policy = policy;
@@ -53,42 +57,61 @@ final class NodeClassifier {
   }
 
   List<NodeAssessment> assess() {
-    return snapshot.nodes().values().stream().map(this::assess).toList();
+    Map<Integer, NodeState> states = new TreeMap<>();
+    snapshot.nodes().forEach((id, node) -> states.put(id, classify(node, history.forNode(id))));
+    Set<Integer> activeIds =
+        states.entrySet().stream()
+            .filter(
+                entry -> entry.getValue().isServing() && !isFenced(snapshot.node(entry.getKey())))
+            .map(Map.Entry::getKey)
+            .collect(Collectors.toSet());
+    var verifier = new RestartVerifier(snapshot, history, policy, activeIds);
+    List<NodeAssessment> nodes = new ArrayList<>();
+    states.forEach(
+        (id, state) -> {
+          NodeStatus node = snapshot.node(id);
+          nodes.add(
+              assess(
+                  node,
+                  node.platform()
+                      .toOptional()
+                      .filter(process -> activeIds.contains(id) && isReplaced(node, process))
+                      .map(process -> verifier.verify(node, process))
+                      .orElse(state)));
+        });
+    return nodes;
   }
 
-  private NodeAssessment assess(NodeStatus node) {
-    NodeHistory nodeHistory = history.forNode(node.id());
-    int outOfSyncCount = outOfSyncCount(node);
-    NodeState state = classify(node, nodeHistory, outOfSyncCount);
-    Optional<Instant> processStartedAt =
-        node.platform() instanceof Known<PlatformStatus>(PlatformStatus platform, _)
-            ? Optional.of(platform.since())
-            : Optional.empty();
+  private boolean isReplaced(NodeStatus node, PlatformStatus process) {
+    return history
+        .forNode(node.id())
+        .pendingRestart()
+        .filter(restart -> restart.hasReplacedProcess(process))
+        .isPresent();
+  }
 
+  private static boolean isFenced(NodeStatus node) {
+    return node.isBroker() && node.fenced().toOptional().orElse(false);
+  }
+
+  private NodeAssessment assess(NodeStatus node, NodeState state) {
+    boolean selected = !policy.skippedNodes().contains(node.id());
+    RestartStatus restartStatus = restartStatus(node, state);
     return new NodeAssessment(
         node.id(),
         node.roles(),
-        !policy.skippedNodes().contains(node.id()),
+        selected,
         state,
-        requiredAction(node, nodeHistory, state),
-        node.configDiff() instanceof Known<ConfigDiff>(ConfigDiff diff, _)
-            ? Optional.of(policy.skippedNodes().contains(node.id()) ? diff.skipped() : diff)
-            : Optional.empty(),
-        processStartedAt,
-        Math.max(0, outOfSyncCount),
-        node.isBroker() && node.fenced() instanceof Known<Boolean>(Boolean fenced, _) && fenced,
-        nodeHistory
-            .pendingRestart()
-            .map(
-                pendingRestart ->
-                    expectsDowntime(node)
-                        ? RestartStatus.IN_PROGRESS
-                        : restartStatus(
-                            node.id(), pendingRestart, nodeHistory, state, processStartedAt))
-            .orElse(RestartStatus.NONE));
+        requiredAction(node, state, restartStatus),
+        node.configDiff().toOptional().map(diff -> selected ? diff : diff.skipped()),
+        node.platform().toOptional().map(PlatformStatus::since),
+        snapshot.partitions().toOptional().map(table -> table.outOfSyncCount(node.id())).orElse(0),
+        isFenced(node),
+        restartStatus,
+        node.server());
   }
 
-  private NodeState classify(NodeStatus node, NodeHistory nodeHistory, int outOfSyncCount) {
+  private NodeState classify(NodeStatus node, NodeHistory nodeHistory) {
     return switch (node.platform()) {
       case Known<PlatformStatus>(PlatformStatus platform, _)
           when !platform.isRunning() && expectsDowntime(node) ->
@@ -97,10 +120,23 @@ final class NodeClassifier {
           new NodeState.Unknown("cannot read the process status: " + reason);
       case Known<PlatformStatus>(PlatformStatus platform, _) when hasClockSkew(platform) ->
           new NodeState.Unknown(clockSkewMessage(platform));
+      case Known<PlatformStatus>(PlatformStatus platform, _) when isShuttingDown(node, platform) ->
+          new NodeState.Stopping(false, platform.localSince());
       case Known<PlatformStatus>(PlatformStatus platform, _) when platform.isRunning() ->
-          classifyRunning(node, platform, nodeHistory, outOfSyncCount);
+          classifyRunning(node, platform, nodeHistory);
       case Known<PlatformStatus>(PlatformStatus platform, _) -> classifyNotRunning(platform);
     };
+  }
+
+  private boolean isShuttingDown(NodeStatus node, PlatformStatus platform) {
+    boolean stoppedByRoll =
+        history
+            .forNode(node.id())
+            .pendingRestart()
+            .filter(restart -> restart.wasActive() && !restart.hasReplacedProcess(platform))
+            .isPresent();
+    return platform.processState() == ProcessState.STOPPING
+        || (platform.isRunning() && stoppedByRoll && (isFenced(node) || !node.responds()));
   }
 
   private boolean expectsDowntime(NodeStatus node) {
@@ -136,8 +172,10 @@ final class NodeClassifier {
                       + ": "
                       + reasonOrDefault(platform.reason()),
                   platform.localSince())
-              : new NodeState.Starting(platform.localSince());
-      case RUNNING -> throw new IllegalStateException("Unexpected process state RUNNING");
+              : platform.isStopped()
+                  ? new NodeState.Stopping(true, platform.localSince())
+                  : new NodeState.Starting(platform.localSince());
+      case RUNNING, STOPPING -> throw new IllegalStateException("The process is running");
     };
   }
 
@@ -146,7 +184,7 @@ final class NodeClassifier {
   }
 
   private NodeState classifyRunning(
-      NodeStatus node, PlatformStatus platform, NodeHistory nodeHistory, int outOfSyncCount) {
+      NodeStatus node, PlatformStatus platform, NodeHistory nodeHistory) {
     if (node.recovery() instanceof Known<LogRecoveryStatus>(LogRecoveryStatus recovery, _)
         && recovery.recovering()) {
       return classifyRecovering(recovery, nodeHistory);
@@ -156,10 +194,13 @@ final class NodeClassifier {
     }
     return switch (node.responsive()) {
       case Missing<Boolean>(String reason) ->
-          new NodeState.Unknown("cannot confirm that it responds to requests: " + reason);
+          new NodeState.Unknown(
+              (isFenced(node) ? "it may be stopped or in log recovery; " : "")
+                  + "cannot confirm that it responds to requests: "
+                  + reason);
       case Known<Boolean>(Boolean responsive, _) when !responsive ->
           classifyNotServing(node, platform, "no response to Kafka requests");
-      case Known<Boolean> _ -> classifyServing(node, platform, nodeHistory, outOfSyncCount);
+      case Known<Boolean> _ -> classifyServing(node, platform);
     };
   }
 
@@ -172,7 +213,7 @@ final class NodeClassifier {
             .map(RestartProgress::reachedAt)
             .orElse(now);
     Duration stalledFor = Duration.between(lastProgressAt, now);
-    return stalledFor.compareTo(timeouts.recoveryStallTimeout()) < 0
+    return stalledFor.compareTo(timeouts.restartProgressTimeout()) < 0
         ? state
         : new NodeState.Recovering(
             recovery.remainingLogs(), recovery.remainingSegments(), Optional.of(stalledFor));
@@ -184,7 +225,9 @@ final class NodeClassifier {
    */
   private NodeState classifyNotServing(NodeStatus node, PlatformStatus platform, String reason) {
     if (!hasElapsed(platform.localSince(), timeouts.startupTimeout())) {
-      return new NodeState.Starting(platform.localSince());
+      return new NodeState.Starting(
+          platform.localSince(),
+          node.recovery() instanceof Missing<LogRecoveryStatus>(String failure) ? failure : "");
     }
     return switch (node.recovery()) {
       case Known<LogRecoveryStatus> _ -> new NodeState.NotReady(reason, platform.localSince());
@@ -193,61 +236,35 @@ final class NodeClassifier {
     };
   }
 
-  private NodeState classifyServing(
-      NodeStatus node, PlatformStatus platform, NodeHistory nodeHistory, int outOfSyncCount) {
+  private NodeState classifyServing(NodeStatus node, PlatformStatus platform) {
     if (node.isBroker()) {
       switch (node.fenced()) {
         case Missing<Boolean>(String reason) -> {
           return new NodeState.Unknown("cannot determine whether it is fenced: " + reason);
         }
         case Known<Boolean>(Boolean fenced, _) when fenced -> {
-          return new NodeState.CatchingUp(true, 0, Optional.empty());
+          return new NodeState.CatchingUp(NodeState.CatchingUp.Phase.FENCED, 0);
         }
         case Known<Boolean> _ -> {}
       }
     }
-    return classifyUnfenced(node, platform, nodeHistory, outOfSyncCount);
-  }
-
-  private NodeState classifyUnfenced(
-      NodeStatus node, PlatformStatus platform, NodeHistory nodeHistory, int outOfSyncCount) {
-    if (nodeHistory.pendingRestart().isPresent() && node.isBroker()) {
-      if (outOfSyncCount < 0) {
-        return new NodeState.CatchingUp(
-            false, NodeState.CatchingUp.UNKNOWN_COUNT, Optional.empty());
-      }
-      int newlyOutOfSync = outOfSyncCount - nodeHistory.pendingRestart().get().outOfSyncCount();
-      if (newlyOutOfSync > 0) {
-        return new NodeState.CatchingUp(false, newlyOutOfSync, Optional.empty());
-      }
-    }
-    Instant since =
-        nodeHistory.pendingRestart().isPresent()
-                && !nodeHistory.isReplacing(Optional.of(platform.since()))
-            ? nodeHistory.healthySince().orElse(now)
-            : platform.localSince();
-    return hasElapsed(since, timeouts.minReadyTime())
+    return hasElapsed(platform.localSince(), timeouts.minReadyTime())
         ? new NodeState.Ready()
-        : new NodeState.CatchingUp(false, 0, Optional.of(since));
-  }
-
-  private int outOfSyncCount(NodeStatus node) {
-    return switch (partitions) {
-      case Known<PartitionTable>(PartitionTable table, _) -> table.outOfSyncCount(node.id());
-      case Missing<PartitionTable> _ -> NodeState.CatchingUp.UNKNOWN_COUNT;
-    };
+        : NodeState.CatchingUp.healthySince(platform.localSince());
   }
 
   private boolean hasElapsed(Instant since, Duration duration) {
     return Duration.between(since, now).compareTo(duration) >= 0;
   }
 
-  private RequiredAction requiredAction(NodeStatus node, NodeHistory nodeHistory, NodeState state) {
+  private RequiredAction requiredAction(
+      NodeStatus node, NodeState state, RestartStatus restartStatus) {
+    NodeHistory nodeHistory = history.forNode(node.id());
     List<RestartReason> reasons = new ArrayList<>();
     List<String> unknownReasons = new ArrayList<>();
     switch (node.platform()) {
       case Known<PlatformStatus>(PlatformStatus platform, _) -> {
-        addPlatformReasons(node.id(), platform, nodeHistory, reasons);
+        addPlatformReasons(platform, nodeHistory, reasons);
         if (hasClockSkew(platform) && !platform.restartRequests().isEmpty()) {
           // The node may already have restarted since the request.
           unknownReasons.add(clockSkewMessage(platform));
@@ -269,13 +286,16 @@ final class NodeClassifier {
     }
     if (!operations.isEmpty()
         && nodeHistory.reconfiguredAt().isPresent()
-        && nodeHistory.reconfigurations() >= policy.maxReconfigurations()) {
+        && nodeHistory.reconfigurations() >= RollPolicy.MAX_ATTEMPTS) {
       reasons.add(
           new RestartReason.ReconfigurationFailed(
               operations.stream().map(ConfigOperation::key).distinct().toList()));
     }
     if (state instanceof NodeState.NotReady(String detail, _)) {
       reasons.add(new RestartReason.NotServing(detail));
+    }
+    if (restartStatus == RestartStatus.NEEDS_REPAIR) {
+      reasons.add(new RestartReason.Repair());
     }
     if (reasons.isEmpty() && history.maintenance().awaitsBatch(node.id())) {
       Instant since = history.maintenance().forNode(node.id()).orElseThrow().since();
@@ -295,7 +315,7 @@ final class NodeClassifier {
   }
 
   private void addPlatformReasons(
-      int nodeId, PlatformStatus platform, NodeHistory nodeHistory, List<RestartReason> reasons) {
+      PlatformStatus platform, NodeHistory nodeHistory, List<RestartReason> reasons) {
     if (!platform.runningRevision().equals(platform.desiredRevision())) {
       reasons.add(
           new RestartReason.RevisionChanged(
@@ -304,50 +324,77 @@ final class NodeClassifier {
     for (PlatformStatus.RestartRequest request : platform.restartRequests()) {
       var reason =
           new RestartReason.Requested(request.trigger(), request.detail(), request.requestedAt());
-      boolean fulfilled =
-          platform.isRunning()
-              && history
-                  .maintenance()
-                  .fulfillsRequest(
-                      nodeId,
-                      platform.localSince().isAfter(request.requestedAt())
-                          || nodeHistory.wasRestartedFor(reason, platform));
-      if (!fulfilled) {
+      if (!platform.isRunning() || !isFulfilled(reason, platform, nodeHistory)) {
         reasons.add(reason);
       }
     }
   }
 
-  private RestartStatus restartStatus(
-      int nodeId,
-      PendingRestart pendingRestart,
-      NodeHistory nodeHistory,
-      NodeState state,
-      Optional<Instant> processStartedAt) {
-    boolean sameProcess =
-        processStartedAt.isPresent() && processStartedAt.equals(pendingRestart.processStartedAt());
-    boolean sameState = state instanceof NodeState.Ready || state instanceof NodeState.NotRunning;
-    if (sameProcess && sameState) {
+  /** A restart outside the roll may have had another purpose, and did not run the roll's hooks. */
+  private static boolean isFulfilled(
+      RestartReason.Requested request, PlatformStatus platform, NodeHistory nodeHistory) {
+    Optional<NodeHistory.Restart> restart = nodeHistory.latestRestart(platform);
+    return restart.filter(done -> done.reasons().contains(request)).isPresent()
+        || (request.trigger() == PlatformStatus.RestartTrigger.ROLL
+            ? restart.filter(done -> !done.startedAt().isBefore(request.requestedAt())).isPresent()
+            : platform.localSince().isAfter(request.requestedAt()));
+  }
+
+  private RestartStatus restartStatus(NodeStatus node, NodeState state) {
+    NodeHistory nodeHistory = history.forNode(node.id());
+    if (nodeHistory.pendingRestart().isEmpty()) {
+      return RestartStatus.NONE;
+    }
+    if (expectsDowntime(node)) {
+      return RestartStatus.IN_PROGRESS;
+    }
+    NodeHistory.Restart restart = nodeHistory.pendingRestart().get();
+    Optional<PlatformStatus> process = node.platform().toOptional();
+    boolean replaced = process.filter(restart::hasReplacedProcess).isPresent();
+    boolean unchanged =
+        state instanceof NodeState.NotRunning
+            ? nodeHistory.isReplacing(process.map(PlatformStatus::since))
+            : state instanceof NodeState.Ready && !replaced;
+    if (unchanged) {
       Instant lastStepAt =
           history
               .maintenance()
-              .forNode(nodeId)
-              .filter(node -> !node.isComplete())
+              .forNode(node.id())
+              .filter(step -> !step.isComplete())
               .map(NodeMaintenance::since)
-              .orElse(pendingRestart.startedAt());
-      return hasElapsed(lastStepAt, timeouts.actionStartTimeout())
-          ? RestartStatus.NOT_STARTED
-          : RestartStatus.IN_PROGRESS;
+              .orElse(restart.startedAt());
+      if (!hasElapsed(lastStepAt, timeouts.actionStartTimeout())) {
+        return RestartStatus.IN_PROGRESS;
+      }
+      // Forgetting a repair that never began would let the broken node pass for a healthy one.
+      return restart.isRepair() ? RestartStatus.NEEDS_REPAIR : RestartStatus.NOT_STARTED;
     }
-    if (!sameProcess && state instanceof NodeState.Ready) {
+    if (replaced && state instanceof NodeState.Ready) {
       return RestartStatus.COMPLETED;
     }
+    if (replaced
+        && state instanceof NodeState.CatchingUp catchingUp
+        && catchingUp.healthySince().isPresent()) {
+      return RestartStatus.IN_PROGRESS;
+    }
     Instant lastProgressAt =
-        RestartProgress.after(nodeHistory.progress(), state, now)
+        (replaced
+                ? RestartProgress.after(nodeHistory.progress(), state, now)
+                : nodeHistory.progress())
             .map(RestartProgress::reachedAt)
-            .orElse(pendingRestart.startedAt());
-    return hasElapsed(lastProgressAt, timeouts.restartProgressTimeout())
-        ? RestartStatus.TIMED_OUT
+            .orElse(now);
+    if (nodeHistory.hasFailed()) {
+      boolean broken =
+          state instanceof NodeState.Faulty
+              || state instanceof NodeState.NotRunning
+              || state instanceof NodeState.NotReady;
+      return broken || hasElapsed(lastProgressAt, REPAIR_DELAY)
+          ? RestartStatus.NEEDS_REPAIR
+          : RestartStatus.IN_PROGRESS;
+    }
+    return state instanceof NodeState.Faulty
+            || hasElapsed(lastProgressAt, timeouts.restartProgressTimeout())
+        ? RestartStatus.FAILED
         : RestartStatus.IN_PROGRESS;
   }
 }

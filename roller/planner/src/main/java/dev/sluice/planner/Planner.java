@@ -10,18 +10,55 @@ import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 
-/** Decides what the roller does next. */
+/**
+ * Decides what the roller does next. Every method is a pure function.
+ *
+ * <p>A roll repeats these steps until it is done or halts:
+ *
+ * <ol>
+ *   <li>Observe every node, the quorum and all partitions, and {@link #track} the cluster's health.
+ *   <li>Classify each node, and determine whether it needs a restart or a config update.
+ *   <li>Wait for the nodes of the last batch, and halt if one of them fails or harm was seen.
+ *   <li>{@link #decide} on a batch: stopped nodes, unhealthy nodes, config updates, controllers
+ *       with the active one last, and then brokers.
+ *   <li>Observe again, {@link #recheck} the batch, journal it and execute it.
+ * </ol>
+ *
+ * <p>It maintains these invariants, each in one place:
+ *
+ * <ul>
+ *   <li>A node stops only if {@link SafetyChecks#checkStop} allows it: it is not in log recovery,
+ *       every partition keeps min ISR or at least a leader, and the quorum keeps a majority, also
+ *       under the configuration that the restart loads. A missing observation blocks.
+ *   <li>The next node stops only after {@link RestartVerifier} has accepted the previous ones. A
+ *       node that it rejects halts the roll, and is the first that a later run restarts.
+ *   <li>A roll is done only if it has itself restarted every requested node, and {@link
+ *       HealthTracker} has seen no unannounced harm and finds the cluster as healthy as before.
+ *   <li>A serving node is changed only while the roller holds the cluster's lock.
+ * </ul>
+ */
 public final class Planner {
 
   private Planner() {}
+
+  /**
+   * Returns the history that includes an observation. Call this for each snapshot, before any
+   * decision.
+   */
+  public static RollHistory track(
+      ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
+    return history.withHealth(new NextStepPlanner(snapshot, history, policy).health().track());
+  }
 
   /**
    * Decides the next step. The caller must take a new snapshot before each call; observations that
    * predate the last action are ignored.
    *
    * @param snapshot the observed cluster state, which may be incomplete
-   * @param history the result of applying {@link RollHistory#after} to all previous decisions
+   * @param history the result of {@link #track}, and of applying {@link RollHistory#after} to all
+   *     previous decisions
    */
   public static RollDecision decide(
       ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
@@ -61,7 +98,12 @@ public final class Planner {
    */
   public static StopCheckResult checkStop(
       Set<Integer> nodeIds, ClusterSnapshot snapshot, RollPolicy policy) {
-    return StopChecker.check(nodeIds, snapshot, policy);
+    if (nodeIds.isEmpty() || !snapshot.nodes().keySet().containsAll(nodeIds)) {
+      throw new IllegalArgumentException(
+          "Cannot check nodes %s. Known nodes: %s."
+              .formatted(new TreeSet<>(nodeIds), snapshot.nodes().keySet()));
+    }
+    return new NextStepPlanner(snapshot, RollHistory.EMPTY, policy).checkStop(nodeIds);
   }
 
   /** Returns the state and required action of each node. */
@@ -72,7 +114,6 @@ public final class Planner {
 
   /** Plans all remaining steps, assuming that nothing else changes in the cluster. */
   public static RollPlan plan(ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
-    return new RollPlanBuilder(new NextStepPlanner(snapshot, history, policy), history, policy)
-        .build();
+    return new RollPlanBuilder(new NextStepPlanner(snapshot, history, policy), policy).build();
   }
 }

@@ -1,8 +1,6 @@
 package dev.sluice.planner;
 
 import dev.sluice.planner.batching.BatchSolver;
-import dev.sluice.planner.history.RollHistory;
-import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
@@ -46,15 +44,14 @@ final class RollPlanBuilder {
   private static final int TYPICAL_RACK_COUNT = 3;
 
   private final NextStepPlanner planner;
-  private final RollHistory history;
+
   private final RollPolicy policy;
   private final SafetyChecks safety;
   private final List<Step> steps = new ArrayList<>();
   private final List<BlockedNode> blocked = new ArrayList<>();
 
-  RollPlanBuilder(NextStepPlanner planner, RollHistory history, RollPolicy policy) {
+  RollPlanBuilder(NextStepPlanner planner, RollPolicy policy) {
     this.planner = planner;
-    this.history = history;
     this.policy = policy;
     this.safety = projectedSafetyChecks(planner, policy);
   }
@@ -74,27 +71,31 @@ final class RollPlanBuilder {
     addAllowedSteps(RollStage.COMBINED);
     addAllowedSteps(RollStage.ACTIVE_CONTROLLER);
     Optional<ParallelismHint> hint = addBrokerSteps();
-    Duration estimate =
-        steps.stream().map(Step::estimatedDuration).reduce(Duration.ZERO, Duration::plus);
-    return new RollPlan(nextDecision, steps, estimate, blocked, hint);
+    if (nextDecision instanceof RollDecision.Execute next) {
+      moveToFront(next);
+    }
+    return new RollPlan(nextDecision, steps, blocked, hint, planner.health().warnings());
   }
 
-  /** Estimates the time until the slowest of the nodes is ready. */
-  static Duration estimateRestartTime(
-      List<NodeAssessment> nodes, RollHistory history, RollPolicy policy) {
-    return nodes.stream()
-        .map(
-            node ->
-                history
-                    .averageRestartTime(node.nodeId())
-                    .orElseGet(
-                        () ->
-                            policy
-                                .estimates()
-                                .forNode(node)
-                                .plus(policy.timeouts().minReadyTime())))
-        .max(Duration::compareTo)
-        .orElse(Duration.ZERO);
+  /** The steps assume that nodes recover, whereas the next batch is one that is safe right now. */
+  private void moveToFront(RollDecision.Execute next) {
+    if (next.stage() != RollStage.RECONFIGURE) {
+      blocked.removeIf(node -> next.targets().containsKey(node.nodeId()));
+    }
+    if (!steps.isEmpty() && steps.getFirst().targets().equals(next.targets())) {
+      steps.set(
+          0, new Step(next.stage(), next.targets(), steps.getFirst().conflicts(), next.outages()));
+      return;
+    }
+    steps.replaceAll(
+        step -> {
+          SortedMap<Integer, RequiredAction> rest = new TreeMap<>(step.targets());
+          return step.stage() == next.stage() && rest.keySet().removeAll(next.targets().keySet())
+              ? new Step(step.stage(), rest, List.of(), step.outages())
+              : step;
+        });
+    steps.removeIf(step -> step.targets().isEmpty());
+    steps.addFirst(new Step(next.stage(), next.targets(), List.of(), next.outages()));
   }
 
   private static SafetyChecks projectedSafetyChecks(NextStepPlanner planner, RollPolicy policy) {
@@ -104,15 +105,21 @@ final class RollPlanBuilder {
       nodes.put(node.nodeId(), node);
       boolean expectedToRecover =
           switch (node.state()) {
-            case NodeState.NotRunning _, NodeState.NotReady _ ->
+            case NodeState.NotRunning _, NodeState.NotReady _, NodeState.Faulty _ ->
                 node.requiredAction() instanceof RequiredAction.Restart;
-            case NodeState.Starting _, NodeState.CatchingUp _ -> true;
+            case NodeState.Stopping _, NodeState.Starting _, NodeState.CatchingUp _ -> true;
             case NodeState.Recovering(_, _, Optional<Duration> stalled) -> stalled.isEmpty();
             case NodeState.Unknown _, NodeState.Ready _ -> false;
           };
       if (expectedToRecover) {
         assumedInSync.add(node.nodeId());
       }
+    }
+    if (planner.nodes().stream().anyMatch(NodeAssessment::needsRepair)) {
+      // The repair is expected to bring the followers of the failed node back in sync.
+      planner.nodes().stream()
+          .filter(NodeAssessment::isActive)
+          .forEach(node -> assumedInSync.add(node.nodeId()));
     }
     if (assumedInSync.isEmpty()) {
       return planner.safety();
@@ -192,19 +199,15 @@ final class RollPlanBuilder {
 
   private List<NodeAssessment> filterAllowed(RollStage stage) {
     List<NodeAssessment> candidates = planner.stages().candidatesFor(stage);
-    SortedMap<Integer, List<BlockReason>> blockReasons = safety.blockReasons(candidates);
-    List<NodeAssessment> allowed = new ArrayList<>();
-    for (NodeAssessment node : candidates) {
-      List<BlockReason> reasons =
-          blockReasons.getOrDefault(node.nodeId(), List.of()).stream()
-              .filter(blockReason -> !policy.isExempt(node.nodeId(), blockReason.rule()))
-              .toList();
-      reasons.forEach(blockReason -> blocked.add(new BlockedNode(node.nodeId(), blockReason)));
-      if (reasons.isEmpty()) {
-        allowed.add(node);
-      }
-    }
-    return allowed;
+    List<BlockedNode> blocking =
+        new ArrayList<>(planner.withoutExempt(safety.checkEach(candidates)));
+    candidates.forEach(
+        node ->
+            planner
+                .checkPlatform(node)
+                .ifPresent(reason -> blocking.add(new BlockedNode(node.nodeId(), reason))));
+    blocked.addAll(blocking);
+    return NextStepPlanner.without(candidates, blocking);
   }
 
   private void addStep(RollStage stage, List<NodeAssessment> nodes) {
@@ -212,19 +215,7 @@ final class RollPlanBuilder {
   }
 
   private void addStep(RollStage stage, List<NodeAssessment> nodes, List<BatchConflict> conflicts) {
-    SortedMap<Integer, RequiredAction> targets = new TreeMap<>();
-    for (NodeAssessment node : nodes) {
-      targets.put(
-          node.nodeId(),
-          stage == RollStage.RECONFIGURE
-              ? new RequiredAction.Reconfigure(node.operations().orElseThrow())
-              : node.requiredAction());
-    }
-    Duration estimate =
-        stage == RollStage.RECONFIGURE
-            ? policy.estimates().reconfiguration()
-            : estimateRestartTime(nodes, history, policy);
     List<Outage> outages = stage == RollStage.RECONFIGURE ? List.of() : safety.outages(nodes);
-    steps.add(new Step(stage, targets, estimate, conflicts, outages));
+    steps.add(new Step(stage, NextStepPlanner.targets(stage, nodes), conflicts, outages));
   }
 }

@@ -2,6 +2,7 @@ package dev.sluice.planner;
 
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
+import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
@@ -53,6 +54,19 @@ final class StageAssigner {
                 list.sort(
                     Comparator.comparingInt(StageAssigner::roleOrder)
                         .thenComparingInt(NodeAssessment::nodeId)));
+    // A node may have failed only because of another one, so the repairs must take turns.
+    if (candidates.containsKey(RollStage.NOT_READY)) {
+      candidatesFor(RollStage.NOT_READY).sort(Comparator.comparing(this::failedRestartTime));
+    }
+  }
+
+  private Instant failedRestartTime(NodeAssessment node) {
+    return history
+        .forNode(node.nodeId())
+        .pendingRestart()
+        .filter(_ -> node.needsRepair())
+        .map(NodeHistory.Restart::startedAt)
+        .orElse(Instant.MIN);
   }
 
   /** Returns the nodes of a stage whose own state allows the action. */
@@ -81,7 +95,7 @@ final class StageAssigner {
   }
 
   /** Returns the running brokers that are candidates for a restart. */
-  List<NodeAssessment> brokersToStop() {
+  private List<NodeAssessment> brokersToStop() {
     return nodesToStop().stream().filter(NodeAssessment::isBroker).toList();
   }
 
@@ -126,7 +140,7 @@ final class StageAssigner {
     List<ConfigOperation> operations = node.operations().orElse(List.of());
     return !operations.isEmpty()
         && node.state().isServing()
-        && history.forNode(node.nodeId()).reconfigurations() < policy.maxReconfigurations();
+        && history.forNode(node.nodeId()).reconfigurations() < RollPolicy.MAX_ATTEMPTS;
   }
 
   private void assignReconfiguration(NodeAssessment node) {
@@ -150,25 +164,21 @@ final class StageAssigner {
   }
 
   private void assignRestart(NodeAssessment node) {
-    switch (node.state()) {
-      case NodeState.NotRunning _ -> add(RollStage.NOT_RUNNING, node);
-      case NodeState.NotReady _ -> add(RollStage.NOT_READY, node);
-      case NodeState.Ready _ -> add(stageForReadyNode(node), node);
-      case NodeState.Unknown _,
-          NodeState.Starting _,
-          NodeState.Recovering _,
-          NodeState.CatchingUp _ -> {
-        BlockReason blockReason = stateBlockReason(node);
-        if (policy.isExempt(node.nodeId(), blockReason.rule())) {
-          add(RollStage.NOT_READY, node);
-        } else {
-          block(node, blockReason);
-        }
-      }
+    Optional<BlockReason> unsafe =
+        BlockReason.UnsafeState.of(node)
+            .filter(reason -> !policy.isExempt(node.nodeId(), reason.rule()));
+    if (unsafe.isPresent()) {
+      block(node, unsafe.get());
+    } else if (node.state() instanceof NodeState.NotRunning) {
+      add(RollStage.NOT_RUNNING, node);
+    } else {
+      add(
+          node.isReady() && !node.needsRepair() ? stageForReadyNode(node) : RollStage.NOT_READY,
+          node);
     }
   }
 
-  static BlockReason stateBlockReason(NodeAssessment node) {
+  private static BlockReason stateBlockReason(NodeAssessment node) {
     return new BlockReason.UnsafeState(node.state());
   }
 

@@ -46,8 +46,7 @@ class AvailabilityParityTest {
     MockCluster cluster = brokers().topic("a", 2, replicas(0, 1), 0, 1);
     assertThat(restartableNodes(cluster)).containsExactly(0, 1, 2, 3, 4);
     assertThat(Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT).message())
-        .contains(
-            "1 partition with replication factor <= min ISR will be below min ISR for about 2m10s");
+        .contains("1 partition with replication factor <= min ISR will be below min ISR");
   }
 
   @Test

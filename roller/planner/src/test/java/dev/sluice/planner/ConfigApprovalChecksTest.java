@@ -93,6 +93,7 @@ class ConfigApprovalChecksTest {
                 "-1",
                 "86400000",
                 "-1",
+                false,
                 false));
     assertThat(decide().message()).startsWith("done").contains("drift", RETENTION);
   }

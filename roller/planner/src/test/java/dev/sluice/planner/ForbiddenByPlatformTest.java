@@ -9,8 +9,6 @@ import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.NodeStatus;
-import dev.sluice.planner.snapshot.PlatformStatus;
-import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
@@ -68,11 +66,13 @@ class ForbiddenByPlatformTest {
               new NodeStatus(
                   id,
                   node.roles(),
-                  node.platform().map(ForbiddenByPlatformTest::withRestartForbidden),
+                  node.platform().map(status -> status.withForbiddenReason(REASON)),
                   node.recovery(),
                   node.responsive(),
                   node.fenced(),
-                  node.configDiff()));
+                  node.configDiff(),
+                  node.server(),
+                  node.startupConfig()));
     }
     return new ClusterSnapshot(
         snapshot.now(),
@@ -80,18 +80,6 @@ class ForbiddenByPlatformTest {
         snapshot.quorum(),
         snapshot.partitions(),
         snapshot.reassignments(),
-        snapshot.concurrentRoll());
-  }
-
-  private static PlatformStatus withRestartForbidden(PlatformStatus status) {
-    return new PlatformStatus(
-        status.processState(),
-        status.since(),
-        status.ready(),
-        status.reason(),
-        status.runningRevision(),
-        status.desiredRevision(),
-        status.restartRequests(),
-        Optional.of(REASON));
+        snapshot.obstacles());
   }
 }

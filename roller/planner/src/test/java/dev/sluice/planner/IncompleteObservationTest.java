@@ -5,11 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.Obstacles;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -49,19 +47,8 @@ class IncompleteObservationTest {
   }
 
   private RollDecision decideWithError(RollHistory history) {
-    var base = cluster.snapshot();
     var snapshot =
-        new ClusterSnapshot(
-            base.now(),
-            base.nodes(),
-            base.quorum(),
-            base.partitions(),
-            base.reassignments(),
-            Optional.empty(),
-            List.of(),
-            List.of("rejected"),
-            Map.of(),
-            Map.of());
+        cluster.snapshot().withObstacles(Obstacles.NONE.plusErrors(List.of(), List.of("rejected")));
     return Planner.decide(snapshot, history, RollPolicy.DEFAULT);
   }
 }

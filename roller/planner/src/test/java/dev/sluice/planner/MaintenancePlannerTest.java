@@ -76,9 +76,10 @@ class MaintenancePlannerTest {
       endCommand(new StepResult.Succeeded());
     }
     cluster.advanceTime(Duration.ofMinutes(11));
-    assertThat(decide()).isInstanceOf(RollDecision.Halt.class);
+    RollDecision halt = decide();
+    assertThat(halt).isInstanceOf(RollDecision.Halt.class);
 
-    history = history.afterHalt();
+    history = history.after(halt).afterHalt();
     history =
         history.afterStep(MaintenancePlanner.resume(history, cluster.snapshot().now()).getFirst());
     decide();
@@ -122,6 +123,7 @@ class MaintenancePlannerTest {
 
   private RollDecision decide() {
     var snapshot = cluster.advanceTime(Duration.ofSeconds(1)).snapshot();
+    history = Planner.track(snapshot, history, RollPolicy.DEFAULT);
     history =
         MaintenancePlanner.next(snapshot, history, RollPolicy.DEFAULT)
             .map(history::afterStep)

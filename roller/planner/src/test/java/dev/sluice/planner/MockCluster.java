@@ -9,6 +9,7 @@ import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.Obstacles;
 import dev.sluice.planner.snapshot.PartitionTable;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.PlatformStatus.RestartRequest;
@@ -17,12 +18,18 @@ import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.QuorumStatus.Replica;
 import dev.sluice.planner.snapshot.Reassignments;
+import dev.sluice.planner.snapshot.ReplicationStatus;
+import dev.sluice.planner.snapshot.ServerInfo;
+import dev.sluice.planner.snapshot.StartupConfig;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.EnumSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -58,23 +65,31 @@ public final class MockCluster {
     boolean rejectsConfigUpdates;
     List<ConfigOperation> operations = List.of();
     List<String> restartKeys = List.of();
+    Optional<String> version = Optional.of("4.4");
+    Optional<List<String>> offlineLogDirs = Optional.of(List.of());
+    ReplicationStatus replication = ReplicationStatus.ADVANCING;
   }
 
-  private record MockTopic(
-      String name,
-      int minIsr,
-      List<Integer> replicas,
-      TreeSet<Integer> isr,
-      List<Integer> eligible) {}
+  /**
+   * A topic with one partition, which is led by its first in-sync replica unless a leader is set.
+   */
+  private static final class MockTopic {
+    int[] minIsrs = {};
+    int[] replicas = {};
+    final Set<Integer> isr = new TreeSet<>();
+    int[] eligible = {};
+    OptionalInt leader = OptionalInt.empty();
+  }
 
   private final SortedMap<Integer, MockNode> nodes = new TreeMap<>();
   private final SortedMap<Integer, ConfigDiff> configDiffs = new TreeMap<>();
   private final SortedMap<Integer, Long> voterLagMs = new TreeMap<>();
-  private final List<MockTopic> topics = new ArrayList<>();
+  private final Map<String, MockTopic> topics = new LinkedHashMap<>();
   private final SortedMap<Integer, String> reassignments = new TreeMap<>();
   private int activeController = -1;
   private boolean quorumUnavailable;
-  private Optional<String> concurrentRoll = Optional.empty();
+  private Obstacles obstacles = Obstacles.NONE;
+  private StartupConfig startupConfig = StartupConfig.UNCHANGED;
   private Optional<QuorumStatus> quorum = Optional.empty();
   private boolean partitionsUnavailable;
   Instant now = START;
@@ -158,9 +173,53 @@ public final class MockCluster {
   }
 
   MockCluster requestRestart(String reason, int... ids) {
-    updateNodes(
-        ids,
-        node -> node.restartRequests.add(new RestartRequest(RestartTrigger.BY_HAND, reason, now)));
+    return requestRestart(RestartTrigger.BY_HAND, reason, ids);
+  }
+
+  MockCluster requestRestart(RestartTrigger trigger, String reason, int... ids) {
+    updateNodes(ids, node -> node.restartRequests.add(new RestartRequest(trigger, reason, now)));
+    return this;
+  }
+
+  MockCluster stopping(int id) {
+    node(id).processState = ProcessState.STOPPING;
+    return this;
+  }
+
+  /** Ends the node's process without moving the leadership of its partitions. */
+  MockCluster exited(int id) {
+    return notRunning("", id).unresponsive(id).startedNow(id);
+  }
+
+  /** Gives the node a new, healthy process. */
+  public MockCluster started(int id) {
+    node(id).responsive = true;
+    return readyAgain(id).startedNow(id);
+  }
+
+  MockCluster version(int id, Optional<String> version) {
+    node(id).version = version;
+    return this;
+  }
+
+  MockCluster offlineLogDirs(int id, String... dirs) {
+    node(id).offlineLogDirs = Optional.of(List.of(dirs));
+    return this;
+  }
+
+  MockCluster logDirsUnavailable(int id) {
+    node(id).offlineLogDirs = Optional.empty();
+    return this;
+  }
+
+  MockCluster replication(int id, ReplicationStatus status) {
+    node(id).replication = status;
+    return this;
+  }
+
+  /** Sets {@code controller.quorum.voters} in the properties file of every node. */
+  MockCluster desiredVoters(Integer... ids) {
+    startupConfig = new StartupConfig(Optional.of(Set.of(ids)), List.of());
     return this;
   }
 
@@ -272,33 +331,42 @@ public final class MockCluster {
   }
 
   MockCluster topic(String name, int minIsr, int[] replicas, int... isr) {
-    TreeSet<Integer> isrSet = new TreeSet<>();
-    for (int nodeId : isr) {
-      isrSet.add(nodeId);
-    }
-    topics.add(new MockTopic(name, minIsr, toList(replicas), isrSet, List.of()));
-    return this;
+    return topicWithElr(name, minIsr, replicas, isr);
   }
 
   MockCluster topicWithElr(String name, int minIsr, int[] replicas, int[] isr, int... eligible) {
-    topic(name, minIsr, replicas, isr);
-    topics.set(
-        topics.size() - 1,
-        new MockTopic(name, minIsr, toList(replicas), topics.getLast().isr(), toList(eligible)));
+    MockTopic topic = new MockTopic();
+    topic.replicas = replicas;
+    topic.eligible = eligible;
+    topics.put(name, topic);
+    return minIsrs(name, minIsr).isr(name, isr);
+  }
+
+  /** Sets the values of min ISR that the brokers report for a topic. */
+  MockCluster minIsrs(String topic, int... values) {
+    findTopic(topic).minIsrs = values;
+    return this;
+  }
+
+  /** Sets the leader of a topic's partition; -1 takes it offline. */
+  MockCluster leader(String topic, int nodeId) {
+    findTopic(topic).leader = OptionalInt.of(nodeId);
+    return this;
+  }
+
+  MockCluster isr(String topic, int... nodeIds) {
+    findTopic(topic).isr.clear();
+    Arrays.stream(nodeIds).forEach(findTopic(topic).isr::add);
     return this;
   }
 
   MockCluster expandIsr(String topic, int nodeId) {
-    topics.stream()
-        .filter(candidate -> candidate.name().equals(topic))
-        .forEach(candidate -> candidate.isr().add(nodeId));
+    findTopic(topic).isr.add(nodeId);
     return this;
   }
 
   MockCluster shrinkIsr(String topic, int nodeId) {
-    topics.stream()
-        .filter(candidate -> candidate.name().equals(topic))
-        .forEach(candidate -> candidate.isr().remove((Integer) nodeId));
+    findTopic(topic).isr.remove(nodeId);
     return this;
   }
 
@@ -318,11 +386,16 @@ public final class MockCluster {
   }
 
   MockCluster concurrentRoll(String owner) {
-    concurrentRoll = Optional.of(owner);
+    obstacles = obstacles.withConcurrentRoll(Optional.of(owner));
     return this;
   }
 
-  MockCluster advanceTime(Duration duration) {
+  MockCluster lockLost() {
+    obstacles = obstacles.withLockFailure("the lock has expired");
+    return this;
+  }
+
+  public MockCluster advanceTime(Duration duration) {
     now = now.plus(duration);
     return this;
   }
@@ -344,7 +417,7 @@ public final class MockCluster {
             ? Observed.missing("ListTopics failed")
             : Observed.known(partitions(), now),
         Observed.known(new Reassignments(reassignments), now),
-        concurrentRoll);
+        obstacles);
   }
 
   void execute(RollDecision.Execute action) {
@@ -398,7 +471,13 @@ public final class MockCluster {
             ? Observed.missing("DescribeConfigs failed")
             : Observed.known(
                 configDiffs.getOrDefault(node.id, ConfigDiff.of(node.operations, node.restartKeys)),
-                now));
+                now),
+        new ServerInfo(
+            node.version,
+            node.offlineLogDirs
+                .map(dirs -> Observed.known(dirs, now))
+                .orElseGet(() -> Observed.missing("DescribeLogDirs failed"))),
+        startupConfig);
   }
 
   private QuorumStatus quorumStatus() {
@@ -430,12 +509,22 @@ public final class MockCluster {
 
   private PartitionTable partitions() {
     PartitionTable.Builder builder = PartitionTable.builder();
-    for (MockTopic topic : topics) {
-      builder.topic(topic.name(), topic.minIsr());
-      builder.partition(
-          0, toArray(topic.replicas()), toArray(topic.isr()), toArray(topic.eligible()));
-    }
+    topics.forEach(
+        (name, topic) -> {
+          int[] isr = topic.isr.stream().mapToInt(Integer::intValue).toArray();
+          builder.topic(name, topic.minIsrs);
+          if (topic.leader.isPresent()) {
+            builder.partition(0, topic.leader.getAsInt(), topic.replicas, isr, topic.eligible);
+          } else {
+            builder.partition(0, topic.replicas, isr, topic.eligible);
+          }
+        });
+    nodes.forEach((id, node) -> builder.replication(id, node.replication));
     return builder.build();
+  }
+
+  private MockTopic findTopic(String name) {
+    return Objects.requireNonNull(topics.get(name), name);
   }
 
   private MockNode node(int id) {
@@ -451,13 +540,5 @@ public final class MockCluster {
     for (int id : ids) {
       change.accept(node(id));
     }
-  }
-
-  private static List<Integer> toList(int... ids) {
-    return java.util.Arrays.stream(ids).boxed().toList();
-  }
-
-  private static int[] toArray(java.util.Collection<Integer> ids) {
-    return ids.stream().mapToInt(Integer::intValue).toArray();
   }
 }

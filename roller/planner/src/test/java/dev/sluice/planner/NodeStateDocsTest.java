@@ -9,14 +9,12 @@ import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.RequiredAction;
-import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.policy.RollPolicy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -34,12 +32,17 @@ class NodeStateDocsTest {
   /** Each scenario applies to node 0. */
   private static final Map<String, UnaryOperator<MockCluster>> SCENARIOS = new LinkedHashMap<>();
 
+  /** Each scenario applies after the roll has restarted node 0. */
+  private static final Map<String, UnaryOperator<MockCluster>> RESTART_SCENARIOS =
+      new LinkedHashMap<>();
+
   static {
     SCENARIOS.put("The platform does not respond", cluster -> cluster.platformUnavailable(0));
     SCENARIOS.put(
         "The platform reports that the process cannot start",
         cluster -> cluster.notRunning("CrashLoopBackOff", 0));
     SCENARIOS.put("No process after `startupTimeout`", cluster -> cluster.notRunning("", 0));
+    SCENARIOS.put("The process is shutting down", cluster -> cluster.stopping(0));
     SCENARIOS.put(
         "No process, within `startupTimeout`", cluster -> cluster.notRunning("", 0).startedNow(0));
     SCENARIOS.put(
@@ -75,6 +78,17 @@ class NodeStateDocsTest {
     SCENARIOS.put(
         "Ready, but its configuration cannot be read",
         cluster -> cluster.configUnreadable(true, 0));
+
+    RESTART_SCENARIOS.put(
+        "Restarted, but not yet back in the ISR", cluster -> cluster.shrinkIsr("a", 0));
+    RESTART_SCENARIOS.put(
+        "Restarted, but not yet leading its preferred partitions",
+        cluster -> cluster.leader("a", 1));
+    RESTART_SCENARIOS.put("Restarted and leading for less than `minReadyTime`", cluster -> cluster);
+    RESTART_SCENARIOS.put(
+        "Restarted with an offline log directory", cluster -> cluster.offlineLogDirs(0, "/data/b"));
+    RESTART_SCENARIOS.put(
+        "Restarted, and its partitions lost their followers", cluster -> cluster.isr("a", 0));
   }
 
   @Test
@@ -123,9 +137,8 @@ class NodeStateDocsTest {
           MockCluster cluster = scenario.apply(MockCluster.create().brokers(0, 1));
           lines.add(renderRow(description, cluster, RollHistory.EMPTY));
         });
-    lines.add(renderRow("Restarted, but not yet back in the ISR", afterRestart(false)));
-    lines.add(
-        renderRow("Restarted and in the ISR for less than `minReadyTime`", afterRestart(true)));
+    RESTART_SCENARIOS.forEach(
+        (description, scenario) -> lines.add(renderRestartRow(description, scenario)));
     lines.add("");
     lines.add("## Restart order");
     lines.add("");
@@ -151,22 +164,11 @@ class NodeStateDocsTest {
     return lines;
   }
 
-  private record ClusterWithHistory(MockCluster cluster, RollHistory history) {}
-
-  private static ClusterWithHistory afterRestart(boolean inSync) {
+  private static String renderRestartRow(String description, UnaryOperator<MockCluster> scenario) {
     MockCluster cluster =
         MockCluster.create().brokers(0, 1, 2).outdated(0).topic("a", 2, replicas(0, 1, 2), 0, 1, 2);
-    RollDecision.Execute action =
-        (RollDecision.Execute)
-            Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT);
-    cluster.execute(action);
-    cluster.shrinkIsr("a", 0).advanceTime(Duration.ofMinutes(1));
-    return new ClusterWithHistory(
-        inSync ? cluster.expandIsr("a", 0) : cluster, RollHistory.EMPTY.after(action));
-  }
-
-  private static String renderRow(String description, ClusterWithHistory fixture) {
-    return renderRow(description, fixture.cluster(), fixture.history());
+    RollHistory history = RollTestDriver.begin(cluster, RollPolicy.DEFAULT).history;
+    return renderRow(description, scenario.apply(cluster), history);
   }
 
   private static String renderRow(String description, MockCluster cluster, RollHistory history) {

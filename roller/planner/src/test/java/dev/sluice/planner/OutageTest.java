@@ -75,4 +75,15 @@ class OutageTest {
 
     assertThat(Planner.recheck(batch, cluster.snapshot(), RollHistory.EMPTY, FORBID)).hasSize(1);
   }
+
+  @Test
+  void shouldDecideAgainToAnnounceOutageThatAppearsAfterDecision() {
+    RollPolicy policy = RollPolicy.DEFAULT;
+    var batch =
+        (RollDecision.Execute)
+            Planner.decide(cluster.outdated(1).snapshot(), RollHistory.EMPTY, policy);
+    cluster.topic("new", 1, replicas(1), 1);
+
+    assertThat(Planner.recheck(batch, cluster.snapshot(), RollHistory.EMPTY, policy)).hasSize(1);
+  }
 }

@@ -24,17 +24,12 @@ class PlannerOracleTest {
 
   private record ModelPartition(Set<Integer> replicas, Set<Integer> isr, int minIsr) {
 
-    boolean goesOffline(Set<Integer> batch, Set<Integer> down) {
-      return !down.containsAll(isr)
-          && isr.stream().allMatch(id -> batch.contains(id) || down.contains(id));
-    }
-
     boolean allows(Set<Integer> batch, Set<Integer> down) {
 
       Set<Integer> liveIsr = new TreeSet<>(isr);
       liveIsr.removeAll(down);
       if (replicas.size() <= minIsr) {
-        return liveIsr.size() < 2 || !batch.containsAll(liveIsr);
+        return replicas.size() == 1 || liveIsr.isEmpty() || !batch.containsAll(liveIsr);
       }
       boolean belowMinIsr = liveIsr.size() < minIsr;
       Set<Integer> affected = new TreeSet<>(batch);
@@ -77,11 +72,7 @@ class PlannerOracleTest {
         running.removeAll(model.down());
         boolean safe =
             model.partitions().stream()
-                .allMatch(
-                    partition ->
-                        partition.allows(running, model.down())
-                            && (partition.replicas().size() == 1
-                                || !partition.goesOffline(running, model.down())));
+                .allMatch(partition -> partition.allows(running, model.down()));
 
         assertThat(Planner.checkStop(ids, snapshot, RollPolicy.DEFAULT).isSafe())
             .as("seed %d, nodes %s", seed, ids)

@@ -89,7 +89,7 @@ class QuorumParityTest {
   void shouldWarnWhenRestartingOnlyVoter() {
     MockCluster cluster = quorum(1).outdated(1);
     assertThat(Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT).message())
-        .contains("the metadata quorum will be unavailable for about 40s");
+        .contains("the metadata quorum will be unavailable");
   }
 
   @Test

@@ -6,16 +6,18 @@ import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.Obstacles;
 import dev.sluice.planner.snapshot.PartitionTable;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.QuorumStatus.Replica;
 import dev.sluice.planner.snapshot.Reassignments;
+import dev.sluice.planner.snapshot.ServerInfo;
+import dev.sluice.planner.snapshot.StartupConfig;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -87,7 +89,9 @@ final class ReplicaPlacementGenerator {
               Observed.known(LogRecoveryStatus.NOT_RECOVERING, NOW),
               Observed.known(true, NOW),
               Observed.known(false, NOW),
-              Observed.known(ConfigDiff.NONE, NOW)));
+              Observed.known(ConfigDiff.NONE, NOW),
+              ServerInfo.UNKNOWN,
+              StartupConfig.UNCHANGED));
     }
     Replica voter = new Replica(100_000, QuorumStatus.NO_DIRECTORY_ID, NOW.toEpochMilli());
     return new ClusterSnapshot(
@@ -99,7 +103,7 @@ final class ReplicaPlacementGenerator {
             NOW),
         Observed.known(partitions, NOW),
         Observed.known(Reassignments.NONE, NOW),
-        Optional.empty());
+        Obstacles.NONE);
   }
 
   private static void maybeStartTopic(

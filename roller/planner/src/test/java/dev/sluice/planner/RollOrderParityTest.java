@@ -78,21 +78,23 @@ class RollOrderParityTest {
   void shouldHaltWhenBrokerRestartTimesOut() {
     RollTestDriver roll = RollTestDriver.run(brokers().neverReadyAgain(0));
     assertThat(roll.restartOrder()).containsExactly(0);
-    assertThat(roll.haltReason()).isInstanceOf(HaltReason.RestartTimedOut.class);
+    assertThat(roll.haltReason()).isInstanceOf(HaltReason.RestartFailed.class);
     assertThat(roll.lastMessage()).contains("node 0 did not become ready after its restart");
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
-  @StrimziParity({"P05", "P06"})
+  @StrimziParity(
+      value = {"P05", "P06"},
+      difference =
+          "Each later run restarts the failed node once more, and no other node until it is healthy.")
   void shouldRestartUnreadyBrokerFirstAndStayHaltedOnResume(int unreadyNodeId) {
     MockCluster cluster = brokers().notReady(unreadyNodeId).neverReadyAgain(unreadyNodeId);
     RollTestDriver first = RollTestDriver.run(cluster);
     assertThat(first.restartOrder()).containsExactly(unreadyNodeId);
-    RollTestDriver second =
-        RollTestDriver.run(cluster, RollPolicy.DEFAULT, first.history, (_, _) -> {});
-    assertThat(second.restartOrder()).isEmpty();
-    assertThat(second.haltReason()).isInstanceOf(HaltReason.RestartTimedOut.class);
+    RollTestDriver second = first.resume().finish();
+    assertThat(second.restartOrder()).containsExactly(unreadyNodeId);
+    assertThat(second.haltReason()).isInstanceOf(HaltReason.RestartFailed.class);
   }
 
   @Test
@@ -103,11 +105,8 @@ class RollOrderParityTest {
   void shouldRestartUnreadyActiveControllerFirst() {
     RollTestDriver roll = RollTestDriver.run(controllers().notReady(2).neverReadyAgain(2));
     assertThat(roll.restartOrder()).containsExactly(2);
-    assertThat(roll.haltReason()).isInstanceOf(HaltReason.RestartTimedOut.class);
-    assertThat(
-            RollTestDriver.run(roll.cluster, RollPolicy.DEFAULT, roll.history, (_, _) -> {})
-                .restartOrder())
-        .isEmpty();
+    assertThat(roll.haltReason()).isInstanceOf(HaltReason.RestartFailed.class);
+    assertThat(roll.resume().finish().restartOrder()).containsExactly(2);
   }
 
   @Test
@@ -115,7 +114,7 @@ class RollOrderParityTest {
   void shouldRestartUnreadyActiveCombinedNodeFirst() {
     RollTestDriver roll = RollTestDriver.run(combined().notReady(2).neverReadyAgain(2));
     assertThat(roll.restartOrder()).containsExactly(2);
-    assertThat(roll.haltReason()).isInstanceOf(HaltReason.RestartTimedOut.class);
+    assertThat(roll.haltReason()).isInstanceOf(HaltReason.RestartFailed.class);
   }
 
   @Test
@@ -245,11 +244,14 @@ class RollOrderParityTest {
             RollHistory.EMPTY,
             (liveCluster, decision) -> {
               if (decision instanceof RollDecision.Execute action
+                  && action.targets().containsKey(3)) {
+                liveCluster.voterLag(3, 0);
+              } else if (decision instanceof RollDecision.Execute action
                   && action.targets().containsKey(4)) {
-                liveCluster.voterLag(3, 0).voterLag(4, 0);
+                liveCluster.voterLag(4, 0);
               }
             });
-    assertThat(roll.restartOrder()).containsExactly(3, 4, 0, 1, 2);
+    assertThat(roll.restartOrder()).containsExactly(3, 0, 1, 4, 2);
   }
 
   @Test
@@ -441,7 +443,7 @@ class RollOrderParityTest {
     MockCluster cluster = MockCluster.create().brokers(0, 1).notReady(0).neverReadyAgain(0);
     RollTestDriver roll = RollTestDriver.run(cluster);
     assertThat(roll.restartOrder()).containsExactly(0);
-    assertThat(roll.haltReason()).isInstanceOf(HaltReason.RestartTimedOut.class);
+    assertThat(roll.haltReason()).isInstanceOf(HaltReason.RestartFailed.class);
   }
 
   @Test

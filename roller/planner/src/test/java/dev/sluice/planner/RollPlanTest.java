@@ -142,14 +142,35 @@ class RollPlanTest {
   }
 
   @Test
-  void shouldUsePolicyEstimatesUntilRestartsAreMeasured() {
-    MockCluster cluster = MockCluster.create().brokers(0, 1, 2).allOutdated();
-    RollPlan estimated = Planner.plan(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT);
-    assertThat(estimated.estimatedDuration()).isEqualTo(Duration.ofSeconds(3 * 130));
-    RollTestDriver roll = RollTestDriver.run(cluster);
-    RollPlan measured =
-        Planner.plan(cluster.desiredRevision("3").snapshot(), roll.history, RollPolicy.DEFAULT);
-    assertThat(measured.estimatedDuration()).isEqualTo(Duration.ofSeconds(3 * 18));
+  void shouldListNextBatchFirstWhileLaterStepsAssumeRecovery() {
+    MockCluster cluster = MockCluster.create().brokers(0, 1, 2, 3).outdated(0, 3);
+    cluster.topic("a", 2, replicas(0, 1, 2), 0, 1).notReady(2).startedNow(2);
+
+    RollPlan plan = Planner.plan(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+
+    assertThat(((RollDecision.Execute) plan.nextDecision()).targets()).containsOnlyKeys(3);
+    assertThat(batches(plan)).containsExactly(List.of(3), List.of(0));
+  }
+
+  @Test
+  void shouldWarnAboutDamageAlthoughNothingIsToDo() {
+    MockCluster cluster =
+        MockCluster.create().brokers(0, 1, 2).topic("a", 2, replicas(0, 1, 2), 0, 1);
+    assertThat(Planner.plan(cluster.snapshot(), RollHistory.EMPTY, PARALLEL).warnings()).isEmpty();
+    cluster
+        .offlineLogDirs(1, "/data/b")
+        .topic("single", 1, replicas(1), 1)
+        .leader("single", -1)
+        .isr("a", 0);
+
+    RollPlan plan = Planner.plan(cluster.snapshot(), RollHistory.EMPTY, PARALLEL);
+
+    assertThat(plan.steps()).isEmpty();
+    assertThat(plan.warnings())
+        .satisfiesExactly(
+            warning -> assertThat(warning).contains("/data/b", "node 1"),
+            warning -> assertThat(warning).contains("single-0"),
+            warning -> assertThat(warning).contains("a-0").doesNotContain("single-0"));
   }
 
   @Test
@@ -189,8 +210,8 @@ class RollPlanTest {
     assertThat(
             Planner.recheck(
                 action, cluster.shrinkIsr("a", 3).snapshot(), RollHistory.EMPTY, PARALLEL))
-        .extracting(BlockedNode::message)
-        .containsExactly("node 0 can no longer restart safely with the rest of its batch");
+        .hasSize(2)
+        .allMatch(blocked -> blocked.reason() instanceof BlockReason.InsufficientIsr);
     assertThat(
             Planner.recheck(
                 action, cluster.shrinkIsr("a", 2).snapshot(), RollHistory.EMPTY, PARALLEL))

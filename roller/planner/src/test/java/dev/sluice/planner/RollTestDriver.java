@@ -1,10 +1,16 @@
 package dev.sluice.planner;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
+import dev.sluice.planner.model.SafetyRule;
+import dev.sluice.planner.model.WaitReason;
 import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,6 +18,8 @@ import java.util.function.BiConsumer;
 
 /** Rolls a {@link MockCluster} in virtual time and records the decisions. */
 final class RollTestDriver {
+
+  static final Duration POLL_INTERVAL = Duration.ofSeconds(6);
 
   private static final int MAX_DECISIONS = 2_000;
 
@@ -21,10 +29,20 @@ final class RollTestDriver {
   final List<RollDecision> decisions = new ArrayList<>();
   final MockCluster cluster;
   RollHistory history;
+  private final RollPolicy policy;
 
-  private RollTestDriver(MockCluster cluster, RollHistory history) {
+  /** Creates a roll that the test advances with {@link #step} and {@link #finish}. */
+  RollTestDriver(MockCluster cluster, RollPolicy policy, RollHistory history) {
     this.cluster = cluster;
+    this.policy = policy;
     this.history = history;
+  }
+
+  /** Returns a roll that has executed its first batch. */
+  static RollTestDriver begin(MockCluster cluster, RollPolicy policy) {
+    RollTestDriver roll = new RollTestDriver(cluster, policy, RollHistory.EMPTY);
+    assertThat(roll.step()).isInstanceOf(RollDecision.Execute.class);
+    return roll;
   }
 
   static RollTestDriver run(MockCluster cluster, RollPolicy policy) {
@@ -45,28 +63,72 @@ final class RollTestDriver {
       RollPolicy policy,
       RollHistory history,
       BiConsumer<MockCluster, RollDecision> onDecision) {
-    RollTestDriver roll = new RollTestDriver(cluster, history);
+    return new RollTestDriver(cluster, policy, history).finish(onDecision);
+  }
+
+  /** Returns the next run of this halted roll. */
+  RollTestDriver resume() {
+    return new RollTestDriver(cluster, policy, history.afterHalt());
+  }
+
+  /** Continues until the roll completes or halts. */
+  RollTestDriver finish() {
+    return finish((_, _) -> {});
+  }
+
+  private RollTestDriver finish(BiConsumer<MockCluster, RollDecision> onDecision) {
     for (int i = 0; i < MAX_DECISIONS; i++) {
-      RollDecision decision = Planner.decide(cluster.snapshot(), roll.history, policy);
-      roll.decisions.add(decision);
-      roll.history = roll.history.after(decision);
-      onDecision.accept(cluster, decision);
-      switch (decision) {
-        case RollDecision.Execute action -> {
-          roll.actions.add(action);
-          (action.stage() == RollStage.RECONFIGURE ? roll.reconfigurations : roll.batches)
-              .add(List.copyOf(action.targets().keySet()));
-          cluster.execute(action);
-        }
-        case RollDecision.Wait _ -> {}
-        case RollDecision.Done _, RollDecision.Halt _ -> {
-          return roll;
-        }
+      RollDecision decision = step(onDecision);
+      if (decision instanceof RollDecision.Done || decision instanceof RollDecision.Halt) {
+        return this;
       }
-      cluster.advanceTime(Duration.ofSeconds(6));
     }
-    throw new AssertionError(
-        "The roll did not finish; last decision: " + roll.decisions.getLast().message());
+    throw new AssertionError("The roll did not finish; last decision: " + lastMessage());
+  }
+
+  /** Makes and executes one decision. */
+  RollDecision step() {
+    return step((_, _) -> {});
+  }
+
+  private RollDecision step(BiConsumer<MockCluster, RollDecision> onDecision) {
+    ClusterSnapshot snapshot = cluster.snapshot();
+    RollHistory tracked = Planner.track(snapshot, history, policy);
+    RollDecision decision = Planner.decide(snapshot, tracked, policy);
+    decisions.add(decision);
+    history = tracked.after(decision);
+    onDecision.accept(cluster, decision);
+    if (decision instanceof RollDecision.Execute action) {
+      assertThat(Planner.recheck(action, snapshot, tracked, policy)).isEmpty();
+      actions.add(action);
+      (action.stage() == RollStage.RECONFIGURE ? reconfigurations : batches)
+          .add(List.copyOf(action.targets().keySet()));
+      cluster.execute(action);
+    }
+    cluster.advanceTime(POLL_INTERVAL);
+    return decision;
+  }
+
+  /** Returns the state of a node at the last decision. */
+  NodeState stateOf(int nodeId) {
+    return lastDecision().nodes().stream()
+        .filter(node -> node.nodeId() == nodeId)
+        .findFirst()
+        .orElseThrow()
+        .state();
+  }
+
+  /** Returns why the last decision had to wait. */
+  WaitReason waitReason() {
+    assertThat(lastDecision()).isInstanceOf(RollDecision.Wait.class);
+    return ((RollDecision.Wait) lastDecision()).reason();
+  }
+
+  /** Returns the rules that blocked all actions at the last decision. */
+  List<SafetyRule> blockingRules() {
+    assertThat(waitReason()).isInstanceOf(WaitReason.AllBlocked.class);
+    return ((WaitReason.AllBlocked) waitReason())
+        .blocked().stream().map(node -> node.reason().rule()).toList();
   }
 
   RollDecision lastDecision() {
@@ -83,9 +145,8 @@ final class RollTestDriver {
   }
 
   HaltReason haltReason() {
-    return lastDecision() instanceof RollDecision.Halt(_, _, HaltReason reason)
-        ? reason
-        : new HaltReason.BlockedTimeout(Duration.ZERO, List.of());
+    assertThat(lastDecision()).isInstanceOf(RollDecision.Halt.class);
+    return ((RollDecision.Halt) lastDecision()).reason();
   }
 
   String lastMessage() {

@@ -13,6 +13,7 @@ import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.policy.Exemption;
 import dev.sluice.planner.policy.MaintenanceWindow;
 import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
 import java.time.DayOfWeek;
 import java.time.Duration;
 import java.time.LocalTime;
@@ -218,7 +219,7 @@ class RollerProposalParityTest {
                 .voterLag(2, 9_000)
                 .allOutdated());
     assertThat(roll.restartOrder()).containsExactly(2);
-    assertThat(roll.lastMessage()).contains("node 1 is needed by the quorum");
+    assertThat(roll.haltReason().nodeIds()).as("the voter that still lags").containsExactly(2);
   }
 
   @Test
@@ -242,7 +243,7 @@ class RollerProposalParityTest {
     RollTestDriver roll =
         RollTestDriver.run(dedicatedControllerCluster().outdated(0, 1).neverReadyAgain(0));
     assertThat(roll.restartOrder()).containsExactly(0);
-    assertThat(roll.haltReason()).isInstanceOf(HaltReason.RestartTimedOut.class);
+    assertThat(roll.haltReason()).isInstanceOf(HaltReason.RestartFailed.class);
   }
 
   @Test
@@ -519,22 +520,22 @@ class RollerProposalParityTest {
   @Test
   void shouldIgnoreStaleObservations() {
     MockCluster cluster = MockCluster.create().brokers(0, 1).allOutdated();
-    dev.sluice.planner.snapshot.ClusterSnapshot snapshot = cluster.snapshot();
+    ClusterSnapshot snapshot = cluster.snapshot();
     RollDecision first = Planner.decide(snapshot, RollHistory.EMPTY, RollPolicy.DEFAULT);
     RollHistory history = RollHistory.EMPTY.after(first);
     assertThat(first).isInstanceOf(RollDecision.Execute.class);
     assertThat(Planner.decide(snapshot, history, RollPolicy.DEFAULT))
         .isInstanceOf(RollDecision.Wait.class);
-    dev.sluice.planner.snapshot.ClusterSnapshot stale =
-        new dev.sluice.planner.snapshot.ClusterSnapshot(
+    ClusterSnapshot stale =
+        new ClusterSnapshot(
             snapshot.now().plusSeconds(31),
             snapshot.nodes(),
             snapshot.quorum(),
             snapshot.partitions(),
             snapshot.reassignments(),
-            snapshot.concurrentRoll());
+            snapshot.obstacles());
     assertThat(Planner.decide(stale, RollHistory.EMPTY, RollPolicy.DEFAULT).message())
-        .contains("is older than maxObservationAge");
+        .contains("is too old");
   }
 
   @Test

@@ -1,5 +1,6 @@
 package dev.sluice.planner;
 
+import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.policy.Exemption;
 import dev.sluice.planner.policy.MaintenanceWindow;
 import dev.sluice.planner.policy.RollPolicy;
@@ -16,15 +17,13 @@ final class TestPolicies {
         policy.timeouts(),
         policy.maxParallel(),
         minIsrMargin,
-        policy.maxRestarts(),
-        policy.maxReconfigurations(),
         policy.continueWithNodesDown(),
         policy.forbidOutages(),
         policy.skippedNodes(),
         policy.exemptions(),
         policy.maintenanceWindows(),
-        policy.estimates(),
-        policy.configApprovals());
+        policy.configApprovals(),
+        policy.expectedVersion());
   }
 
   static RollPolicy withContinueWithNodesDown(RollPolicy policy) {
@@ -32,15 +31,13 @@ final class TestPolicies {
         policy.timeouts(),
         policy.maxParallel(),
         policy.minIsrMargin(),
-        policy.maxRestarts(),
-        policy.maxReconfigurations(),
         true,
         policy.forbidOutages(),
         policy.skippedNodes(),
         policy.exemptions(),
         policy.maintenanceWindows(),
-        policy.estimates(),
-        policy.configApprovals());
+        policy.configApprovals(),
+        policy.expectedVersion());
   }
 
   static RollPolicy withExemptions(RollPolicy policy, Set<Exemption> exemptions) {
@@ -48,15 +45,13 @@ final class TestPolicies {
         policy.timeouts(),
         policy.maxParallel(),
         policy.minIsrMargin(),
-        policy.maxRestarts(),
-        policy.maxReconfigurations(),
         policy.continueWithNodesDown(),
         policy.forbidOutages(),
         policy.skippedNodes(),
         exemptions,
         policy.maintenanceWindows(),
-        policy.estimates(),
-        policy.configApprovals());
+        policy.configApprovals(),
+        policy.expectedVersion());
   }
 
   static RollPolicy withMaintenanceWindows(
@@ -65,14 +60,16 @@ final class TestPolicies {
         policy.timeouts(),
         policy.maxParallel(),
         policy.minIsrMargin(),
-        policy.maxRestarts(),
-        policy.maxReconfigurations(),
         policy.continueWithNodesDown(),
         policy.forbidOutages(),
         policy.skippedNodes(),
         policy.exemptions(),
         maintenanceWindows,
-        policy.estimates(),
-        policy.configApprovals());
+        policy.configApprovals(),
+        policy.expectedVersion());
+  }
+
+  static RollPolicy exempting(int nodeId, SafetyRule rule) {
+    return withExemptions(RollPolicy.DEFAULT, Set.of(new Exemption(nodeId, rule)));
   }
 }

@@ -7,9 +7,6 @@ import dev.sluice.planner.policy.RollPolicy;
 @FunctionalInterface
 public interface ClusterStateSource {
 
-  /**
-   * Polls the cluster within a bounded time. The history and the policy determine whether
-   * partitions are described, which is by far the most expensive step.
-   */
+  /** Polls the cluster and its partitions within a bounded time. */
   Observation observe(RollHistory history, RollPolicy policy) throws InterruptedException;
 }

@@ -13,19 +13,14 @@ import java.util.Optional;
 /** Detects node restarts that this roll did not initiate. Use only on the roll thread. */
 final class ExternalRestartDetector {
 
-  private final Duration cooldown;
   private final Map<Integer, Instant> startTimes = new HashMap<>();
   private Optional<String> lastRestartMessage = Optional.empty();
   private Instant lastDetectedAt = Instant.MIN;
 
-  ExternalRestartDetector(Duration cooldown) {
-    this.cooldown = cooldown;
-  }
-
   /**
    * Returns a copy of the snapshot that reports any external restart within the cooldown period.
    */
-  ClusterSnapshot detect(ClusterSnapshot snapshot, RollHistory history) {
+  ClusterSnapshot detect(ClusterSnapshot snapshot, RollHistory history, Duration cooldown) {
     snapshot
         .nodes()
         .forEach(
@@ -36,17 +31,8 @@ final class ExternalRestartDetector {
               }
             });
     boolean recent = Duration.between(lastDetectedAt, snapshot.now()).compareTo(cooldown) < 0;
-    return new ClusterSnapshot(
-        snapshot.now(),
-        snapshot.nodes(),
-        snapshot.quorum(),
-        snapshot.partitions(),
-        snapshot.reassignments(),
-        recent ? lastRestartMessage : Optional.empty(),
-        snapshot.missingAcls(),
-        snapshot.permanentErrors(),
-        snapshot.estimatedChanges(),
-        snapshot.unmanagedNodes());
+    return snapshot.withObstacles(
+        snapshot.obstacles().withConcurrentRoll(lastRestartMessage.filter(_ -> recent)));
   }
 
   private void recordStartTime(int nodeId, Instant startedAt, Instant now, RollHistory history) {

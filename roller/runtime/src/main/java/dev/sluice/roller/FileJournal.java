@@ -1,13 +1,7 @@
 package dev.sluice.roller;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.planner.history.ManagedConfigs;
-import dev.sluice.planner.history.NodeMaintenance;
-import dev.sluice.planner.history.RollHistory;
-import dev.sluice.planner.model.RollDecision;
+import dev.sluice.roller.RollJournal.UnfinishedRoll;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
@@ -18,8 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.time.DateTimeException;
-import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -34,8 +26,7 @@ public final class FileJournal implements RollJournal {
   /** A larger journal is rotated when the next roll starts. One old file is kept. */
   public static final long MAX_BYTES = 64L << 20;
 
-  private final ObjectMapper mapper = new ObjectMapper();
-  private final JournalCodec codec = new JournalCodec();
+  private final JournalReplay replay = new JournalReplay();
   private final Path file;
   private FileChannel channel;
   private ManagedConfigs managedConfigs;
@@ -47,12 +38,10 @@ public final class FileJournal implements RollJournal {
     channel.truncate(endOfLastCompleteLine());
     channel.position(channel.size());
     try {
-      readEntries(file, codec::replay, true);
-    } catch (DateTimeException | IllegalArgumentException e) {
-      throw new IOException(
-          "Invalid entry in journal %s (%s); move the file away to start a new roll"
-              .formatted(file, e.getMessage()),
-          e);
+      readEntries(file, replay, true);
+    } catch (IOException e) {
+      channel.close();
+      throw e;
     }
   }
 
@@ -68,25 +57,26 @@ public final class FileJournal implements RollJournal {
   /**
    * Reads all entries, oldest first, skipping a partial last line that may still be being written.
    */
-  public static void readEntries(Path file, Consumer<JsonNode> consumer) throws IOException {
+  public static void readEntries(Path file, Consumer<JournalEntry> consumer) throws IOException {
     readEntries(file, consumer, false);
   }
 
-  private static void readEntries(Path file, Consumer<JsonNode> consumer, boolean strict)
+  private static void readEntries(Path file, Consumer<JournalEntry> consumer, boolean strict)
       throws IOException {
     if (!Files.exists(file)) {
       return;
     }
-    ObjectMapper mapper = new ObjectMapper();
     try (var reader = Files.newBufferedReader(file)) {
       for (String line = reader.readLine(); line != null; line = reader.readLine()) {
-        Optional<JsonNode> entry = tryParse(mapper, line);
-        if (entry.isPresent()) {
-          consumer.accept(entry.get());
-        } else if (strict || reader.readLine() != null) {
-          throw new IOException(
-              "Invalid JSON in journal %s: '%s'; move the file away to start a new roll"
-                  .formatted(file, line));
+        try {
+          consumer.accept(JournalCodec.decode(line));
+        } catch (IOException e) {
+          if (strict || reader.readLine() != null) {
+            throw new IOException(
+                "Invalid entry in journal %s (%s); move the file away to start a new roll"
+                    .formatted(file, e.getMessage()),
+                e);
+          }
         }
       }
     }
@@ -94,14 +84,14 @@ public final class FileJournal implements RollJournal {
 
   @Override
   public Optional<UnfinishedRoll> unfinishedRoll() {
-    return codec.unfinishedRoll();
+    return replay.unfinishedRoll();
   }
 
   /** Reads the managed configs that are stored next to a journal. Requires no lock. */
   public static ManagedConfigs readManagedConfigs(Path journal) throws IOException {
-    Path path = journal.resolveSibling(ManagedConfigsCodec.FILE_NAME);
+    Path path = journal.resolveSibling(JournalCodec.MANAGED_CONFIGS_FILE);
     return Files.exists(path)
-        ? ManagedConfigsCodec.decode(Files.readString(path))
+        ? JournalCodec.decodeManagedConfigs(Files.readString(path))
         : ManagedConfigs.NONE;
   }
 
@@ -112,12 +102,12 @@ public final class FileJournal implements RollJournal {
 
   @Override
   public void saveManagedConfigs(ManagedConfigs configs) {
-    Path path = file.resolveSibling(ManagedConfigsCodec.FILE_NAME);
-    Path temporary = file.resolveSibling(ManagedConfigsCodec.FILE_NAME + ".tmp");
+    Path path = file.resolveSibling(JournalCodec.MANAGED_CONFIGS_FILE);
+    Path temporary = file.resolveSibling(JournalCodec.MANAGED_CONFIGS_FILE + ".tmp");
     try {
       Files.writeString(
           temporary,
-          ManagedConfigsCodec.encode(configs),
+          JournalCodec.encode(configs),
           StandardOpenOption.CREATE,
           StandardOpenOption.TRUNCATE_EXISTING,
           StandardOpenOption.SYNC);
@@ -129,39 +119,17 @@ public final class FileJournal implements RollJournal {
   }
 
   @Override
-  public void appendRequest(RollRequest request) {
-    maybeRotate();
-    append(JournalCodec.encodeRequest(request));
-  }
-
-  @Override
-  public void appendBatch(RollDecision.Execute batch, RollHistory before, RollHistory after) {
-    append(JournalCodec.encodeBatch(batch, before, after));
-  }
-
-  @Override
-  public void appendStep(NodeMaintenance transition) {
-    append(JournalCodec.encodeStep(transition));
-  }
-
-  @Override
-  public void appendFailure(int nodeId, String message, Instant at) {
-    append(JournalCodec.encodeFailure(nodeId, message, at));
-  }
-
-  @Override
-  public void appendOutcome(RollOutcome outcome, Instant at) {
-    append(JournalCodec.encodeOutcome(outcome, at));
-  }
-
-  @Override
   public void close() throws IOException {
     channel.close();
   }
 
-  private void append(ObjectNode entry) {
+  @Override
+  public void append(JournalEntry entry) {
+    if (entry instanceof JournalEntry.Request) {
+      maybeRotate();
+    }
     try {
-      byte[] bytes = (mapper.writeValueAsString(entry) + "\n").getBytes(StandardCharsets.UTF_8);
+      byte[] bytes = (JournalCodec.encode(entry) + "\n").getBytes(StandardCharsets.UTF_8);
       ByteBuffer buffer = ByteBuffer.wrap(bytes);
       while (buffer.hasRemaining()) {
         channel.write(buffer);
@@ -171,7 +139,7 @@ public final class FileJournal implements RollJournal {
       throw new UncheckedIOException(
           "Failed to write journal " + file + "; the roll cannot continue without it", e);
     }
-    codec.replay(entry);
+    replay.accept(entry);
   }
 
   private void maybeRotate() {
@@ -204,14 +172,6 @@ public final class FileJournal implements RollJournal {
         end--;
       }
       return end;
-    }
-  }
-
-  private static Optional<JsonNode> tryParse(ObjectMapper mapper, String line) {
-    try {
-      return Optional.of(mapper.readTree(line));
-    } catch (JsonProcessingException _) {
-      return Optional.empty();
     }
   }
 }

@@ -1,24 +1,27 @@
 package dev.sluice.roller;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.planner.history.ManagedConfigs;
 import java.io.Closeable;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.function.Consumer;
 
-/** Keeps the lock and the journal in local files, so it excludes only rollers on this host. */
+/** Keeps the journal in a directory, with a lock that excludes only the rollers which share it. */
 public final class FileRollStore implements RollStore {
 
-  private final String clusterId;
   private final Path clusterDir;
   private final Path journalFile;
 
   /** Creates a store in the subdirectory of {@code stateDir} that is named after the cluster. */
   public FileRollStore(Path stateDir, String clusterId) {
-    this.clusterId = clusterId;
+
     this.clusterDir = stateDir.resolve(clusterId);
     this.journalFile = clusterDir.resolve("journal.jsonl");
   }
@@ -38,17 +41,33 @@ public final class FileRollStore implements RollStore {
 
   @Override
   public Closeable lock(Consumer<String> onLost) throws IOException {
-    var hostLock = RollFileLock.acquireHostWide(clusterId);
+    return RollFileLock.acquire(clusterDir);
+  }
+
+  /**
+   * The name is the same for every run from this directory. Whoever holds the directory's lock
+   * knows that the previous owner has exited, and need not wait for its lock in Kafka to expire.
+   */
+  @Override
+  public Optional<String> kafkaLockOwner() throws IOException {
+    Path file = clusterDir.resolve("owner-id");
+    if (!Files.exists(file)) {
+      Files.writeString(file, UUID.randomUUID().toString());
+    }
+    // A copy of the directory is another owner.
+    UUID id =
+        UUID.nameUUIDFromBytes(
+            (Files.readString(file) + clusterDir.toRealPath()).getBytes(StandardCharsets.UTF_8));
+    return Optional.of(
+        "%s@%s/%s"
+            .formatted(System.getProperty("user.name"), hostName(), id.toString().substring(0, 8)));
+  }
+
+  private static String hostName() {
     try {
-      var directoryLock = RollFileLock.acquire(clusterDir);
-      return () -> {
-        try (hostLock) {
-          directoryLock.close();
-        }
-      };
-    } catch (IOException | RuntimeException e) {
-      hostLock.close();
-      throw e;
+      return InetAddress.getLocalHost().getHostName();
+    } catch (UnknownHostException _) {
+      return System.getenv().getOrDefault("HOSTNAME", "unknown");
     }
   }
 
@@ -58,7 +77,7 @@ public final class FileRollStore implements RollStore {
   }
 
   @Override
-  public void readJournal(Consumer<JsonNode> consumer) throws IOException {
+  public void readJournal(Consumer<JournalEntry> consumer) throws IOException {
     FileJournal.readEntries(journalFile, consumer);
   }
 

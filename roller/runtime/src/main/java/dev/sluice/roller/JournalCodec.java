@@ -1,151 +1,102 @@
 package dev.sluice.roller;
 
+import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonSubTypes.Type;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.PropertyAccessor;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.sluice.planner.history.NodeMaintenance;
-import dev.sluice.planner.history.RollHistory;
-import dev.sluice.planner.model.MaintenanceStep;
-import dev.sluice.planner.model.RollDecision;
-import dev.sluice.roller.RollJournal.UnfinishedRoll;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
+import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
+import dev.sluice.planner.history.ManagedConfigs;
+import dev.sluice.planner.model.RestartReason;
+import java.io.IOException;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.HashSet;
-import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.function.UnaryOperator;
-import org.jspecify.annotations.Nullable;
 
-/**
- * Encodes journal entries and replays them to recover an unfinished roll.
- *
- * <p>The field names and values are a persistent format and must not change.
- */
+/** Converts journal entries and managed configs to and from single lines of JSON. Thread-safe. */
 public final class JournalCodec {
+  /** The name of the file or ConfigMap entry that holds the managed configs. */
+  public static final String MANAGED_CONFIGS_FILE = "managed-configs.json";
 
-  private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
-  private static final String KIND_FIELD = "kind";
+  private static final ObjectMapper MAPPER =
+      new ObjectMapper()
+          .registerModule(new Jdk8Module())
+          .registerModule(
+              new SimpleModule()
+                  .addSerializer(Instant.class, ToStringSerializer.instance)
+                  .addDeserializer(Instant.class, new InstantDeserializer()))
+          .addMixIn(RestartReason.class, RestartReasonTypes.class)
+          .setVisibility(PropertyAccessor.IS_GETTER, Visibility.NONE)
+          .setDefaultPropertyInclusion(Include.NON_ABSENT)
+          .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
+          .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+          .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
 
-  private @Nullable UnfinishedRoll unfinishedRoll;
+  private JournalCodec() {}
 
-  public static ObjectNode encodeRequest(RollRequest request) {
-    ObjectNode entry = JSON.objectNode();
-    entry.put(KIND_FIELD, "asked").put("at", request.requestedAt().toString());
-    request.reason().ifPresent(reason -> entry.put("reason", reason));
-    if (!request.nodeIds().isEmpty()) {
-      ArrayNode nodeIds = entry.putArray("servers");
-      request.nodeIds().forEach(nodeIds::add);
-    }
-    return entry;
+  public static String encode(JournalEntry entry) {
+    return toJson(entry).toString();
   }
 
-  /**
-   * Encodes a batch that is about to be executed.
-   *
-   * @param before the history stored in earlier entries; {@link RollHistory#EMPTY} to store the
-   *     complete history
-   */
-  public static ObjectNode encodeBatch(
-      RollDecision.Execute batch, RollHistory before, RollHistory after) {
-    ObjectNode entry = JSON.objectNode();
-    entry
-        .put(KIND_FIELD, "acts")
-        .put("at", batch.time().toString())
-        .put("stage", batch.stage().name());
-    ObjectNode targets = entry.putObject("targets");
-    batch.targets().forEach((id, action) -> targets.put(Integer.toString(id), action.message()));
-    ArrayNode exempted = entry.putArray("exempted");
-    batch.exempted().forEach(skipped -> exempted.add(skipped.message()));
-    entry.set("remembered", RollHistoryCodec.encodeDelta(before, after));
-    return entry;
+  public static String encode(ManagedConfigs configs) {
+    return MAPPER.valueToTree(configs).toString();
   }
 
-  public static ObjectNode encodeStep(NodeMaintenance node) {
-    ObjectNode entry =
-        encodeNodeEvent("step", node.nodeId(), node.message(), node.since())
-            .put("status", node.status().name());
-    ArrayNode remaining = entry.putArray("remaining");
-    node.remaining().forEach(step -> remaining.add(step.name()));
-    node.restart().ifPresent(restart -> entry.set("remembered", RollHistoryCodec.encode(restart)));
-    return entry;
+  public static JsonNode toJson(JournalEntry entry) {
+    return MAPPER.valueToTree(entry);
   }
 
-  private static NodeMaintenance decodeStep(JsonNode entry) {
-    List<MaintenanceStep> remaining = new ArrayList<>();
-    entry.path("remaining").forEach(step -> remaining.add(MaintenanceStep.valueOf(step.asText())));
-    return new NodeMaintenance(
-        entry.path("nodeId").asInt(),
-        remaining,
-        NodeMaintenance.Status.valueOf(entry.path("status").asText()),
-        Instant.parse(entry.path("at").asText()),
-        Optional.ofNullable(entry.get("remembered")).map(RollHistoryCodec::decodePendingRestart),
-        entry.path("message").asText());
+  public static JournalEntry decode(String line) throws IOException {
+    return read(line, JournalEntry.class);
   }
 
-  public static ObjectNode encodeFailure(int nodeId, String message, Instant at) {
-    return encodeNodeEvent("failure", nodeId, message, at);
-  }
-
-  private static ObjectNode encodeNodeEvent(String kind, int nodeId, String message, Instant at) {
-    return JSON.objectNode()
-        .put(KIND_FIELD, kind)
-        .put("at", at.toString())
-        .put("nodeId", nodeId)
-        .put("message", message);
-  }
-
-  public static ObjectNode encodeOutcome(RollOutcome outcome, Instant at) {
-    return JSON.objectNode()
-        .put(KIND_FIELD, "ended")
-        .put("at", at.toString())
-        .put("how", outcome.label())
-        .put("sentence", outcome.message());
-  }
-
-  /** Returns the latest roll unless it finished. */
-  public Optional<UnfinishedRoll> unfinishedRoll() {
-    return Optional.ofNullable(unfinishedRoll);
-  }
-
-  /** Applies the next journal entry. */
-  public void replay(JsonNode entry) {
-
-    switch (entry.path(KIND_FIELD).asText()) {
-      case "asked" -> unfinishedRoll = new UnfinishedRoll(decodeRequest(entry), RollHistory.EMPTY);
-      case "acts" ->
-          updateHistory(history -> RollHistoryCodec.applyDelta(history, entry.path("remembered")));
-      case "step" -> updateHistory(history -> history.afterStep(decodeStep(entry)));
-      case "failure" ->
-          updateHistory(
-              history ->
-                  history.withActionFailure(
-                      entry.path("nodeId").asInt(), entry.path("message").asText()));
-      case "ended" -> {
-        switch (entry.path("how").asText()) {
-          case "finished" -> unfinishedRoll = null;
-          case "halted" -> updateHistory(RollHistory::afterHalt);
-          default -> {} // A stopped roll keeps its history.
-        }
-      }
-      default -> {} // Other kinds of entries are not needed to resume.
+  public static ManagedConfigs decodeManagedConfigs(String json) throws IOException {
+    try {
+      return read(json, ManagedConfigs.class);
+    } catch (IOException e) {
+      throw new IOException(
+          "Cannot parse "
+              + MANAGED_CONFIGS_FILE
+              + " next to the roll journal. Delete it to treat all dynamic configs as set by the operator.",
+          e);
     }
   }
 
-  private void updateHistory(UnaryOperator<RollHistory> update) {
-    if (unfinishedRoll != null) {
-      unfinishedRoll =
-          new UnfinishedRoll(unfinishedRoll.request(), update.apply(unfinishedRoll.history()));
+  private static <T> T read(String json, Class<T> type) throws IOException {
+    try {
+      return Optional.ofNullable(MAPPER.readValue(json, type))
+          .orElseThrow(() -> new IOException("the value is null"));
+    } catch (JsonProcessingException e) {
+      throw new IOException(e.getOriginalMessage(), e);
     }
   }
 
-  private static RollRequest decodeRequest(JsonNode entry) {
-    Set<Integer> nodeIds = new HashSet<>();
-    entry.path("servers").forEach(nodeId -> nodeIds.add(nodeId.asInt()));
-    return new RollRequest(
-        Instant.parse(entry.path("at").asText()),
-        Optional.ofNullable(entry.get("reason")).map(JsonNode::asText),
-        nodeIds);
+  /** Keeps Jackson out of the planner. */
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
+  @JsonSubTypes({
+    @Type(value = RestartReason.RevisionChanged.class, name = "revision_changed"),
+    @Type(value = RestartReason.StaticConfigChanged.class, name = "static_config_changed"),
+    @Type(value = RestartReason.ReconfigurationFailed.class, name = "reconfiguration_failed"),
+    @Type(value = RestartReason.Requested.class, name = "requested"),
+    @Type(value = RestartReason.NotServing.class, name = "not_serving"),
+    @Type(value = RestartReason.Repair.class, name = "repair")
+  })
+  private interface RestartReasonTypes {}
+
+  private static final class InstantDeserializer extends JsonDeserializer<Instant> {
+    @Override
+    public Instant deserialize(JsonParser parser, DeserializationContext context)
+        throws IOException {
+      return Instant.parse(parser.getText());
+    }
   }
 }

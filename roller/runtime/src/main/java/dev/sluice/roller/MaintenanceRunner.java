@@ -77,7 +77,7 @@ final class MaintenanceRunner {
   RollHistory apply(List<NodeMaintenance> transitions, RollHistory before) {
     RollHistory history = before;
     for (NodeMaintenance node : transitions) {
-      journal.appendStep(node);
+      journal.append(JournalEntry.Step.of(node));
       history = history.afterStep(node);
       listener.onNodeEvent(node.since(), node.message());
       if (node.isRunning()) {

@@ -35,19 +35,22 @@ public interface Platform {
   PlatformStatus status(RollNode node) throws IOException, InterruptedException;
 
   /**
-   * Gracefully restarts a node, or starts it if it is not running.
+   * Gracefully restarts a node through an API, or starts it if it is not running. A platform that
+   * runs commands has a {@link #stepExecutor} instead.
    *
    * @param expectedSince the start time of the process or state on which the decision was based. If
    *     the node has restarted since, the call does nothing, which makes retries safe.
    * @throws IOException if the restart fails or cannot be requested
    */
-  void restart(RollNode node, Optional<Instant> expectedSince)
-      throws IOException, InterruptedException;
+  default void restart(RollNode node, Optional<Instant> expectedSince)
+      throws IOException, InterruptedException {
+    throw new IOException("this platform cannot restart nodes directly");
+  }
 
   /** Returns the last lines of a node's log, or an empty list if the platform has none. */
   List<String> logTail(RollNode node, int maxLines);
 
-  /** Returns the executor that replaces {@link #restart} if a restart takes several steps. */
+  /** Returns the executor that replaces {@link #restart} if a restart consists of commands. */
   default Optional<StepExecutor> stepExecutor(List<RollNode> nodes) {
     return Optional.empty();
   }

@@ -3,6 +3,7 @@ package dev.sluice.roller;
 import dev.sluice.planner.model.RollDecision;
 import java.util.List;
 import java.util.Optional;
+import org.apache.kafka.common.TopicPartition;
 
 /** Applies the planner's decisions to a cluster. */
 public interface RollActionExecutor {
@@ -29,8 +30,7 @@ public interface RollActionExecutor {
   }
 
   /** Runs a preferred leader election for the partitions on a best-effort basis. */
-  void electPreferredLeaders(List<Observation.NonPreferredLeader> partitions)
-      throws InterruptedException;
+  void electPreferredLeaders(List<TopicPartition> partitions) throws InterruptedException;
 
   /** Returns the last lines of a node's log, for diagnosing a failed restart. */
   List<String> logTail(int nodeId);

@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
  * says little about a broker. Waits, such as for a blocked node or a hook, are not predicted.
  *
  * @param batchInProgress whether the last batch of the report is still running
- * @param steps the batches that have not started, with measured durations where there are any
+ * @param steps the batches that have not started
  * @param blocked the nodes that require an action but are in no batch
  * @param timeLeft empty if nothing remains, the roll has halted, or no comparable batch has
  *     completed yet
@@ -68,18 +68,11 @@ public record RollForecast(
       var targets = new TreeMap<>(step.targets());
       targets.keySet().removeAll(scheduled);
       if (!targets.isEmpty()) {
-        var duration =
+        parts.add(
             step.stage() == RollStage.RECONFIGURE
-                ? Optional.of(step.estimatedDuration())
-                : times.perBatch(targets.keySet());
-        parts.add(duration);
-        steps.add(
-            new RollPlan.Step(
-                step.stage(),
-                targets,
-                duration.orElse(step.estimatedDuration()),
-                step.conflicts(),
-                step.outages()));
+                ? Optional.of(Duration.ZERO)
+                : times.perBatch(targets.keySet()));
+        steps.add(new RollPlan.Step(step.stage(), targets, step.conflicts(), step.outages()));
       }
     }
     steps.forEach(step -> scheduled.addAll(step.targets().keySet()));

@@ -1,9 +1,7 @@
 package dev.sluice.roller;
 
 import dev.sluice.planner.history.ManagedConfigs;
-import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RollHistory;
-import dev.sluice.planner.model.RollDecision;
 import java.io.Closeable;
 import java.time.Instant;
 import java.util.Optional;
@@ -25,25 +23,20 @@ public interface RollJournal extends Closeable {
   /** Atomically replaces the result of {@link #managedConfigs}. */
   void saveManagedConfigs(ManagedConfigs configs);
 
-  /** Records the start of a roll. */
-  void appendRequest(RollRequest request);
+  void append(JournalEntry entry);
 
-  /** Records a batch before it is executed. */
-  void appendBatch(RollDecision.Execute batch, RollHistory before, RollHistory after);
-
-  /** Records a maintenance step before its command starts or after it has ended. */
-  void appendStep(NodeMaintenance transition);
-
-  /** Records why a restart or config update failed. */
-  void appendFailure(int nodeId, String message, Instant at);
-
-  /** Records that a roll finished, halted or stopped. */
-  void appendOutcome(RollOutcome outcome, Instant at);
+  /** Records whatever a later run could not rebuild of the history from the entries so far. */
+  default void checkpoint(RollHistory history, Instant time) {
+    JournalEntry.Checkpoint.between(
+            unfinishedRoll().map(UnfinishedRoll::history).orElse(RollHistory.EMPTY), history, time)
+        .ifPresent(this::append);
+  }
 
   /**
    * A roll that can be resumed.
    *
    * @param history the history so far; see {@link RollHistory#afterHalt}
+   * @param updatedAt the time of its last entry
    */
-  record UnfinishedRoll(RollRequest request, RollHistory history) {}
+  record UnfinishedRoll(RollRequest request, RollHistory history, Instant updatedAt) {}
 }

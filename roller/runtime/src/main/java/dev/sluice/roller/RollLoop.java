@@ -8,16 +8,16 @@ import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.NodeAssessment;
-import dev.sluice.planner.model.NodeAssessment.RestartStatus;
+import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.planner.policy.MaintenanceWindow;
 import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.RollActionExecutor.ActionResult;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -26,6 +26,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.TopicPartition;
 
 /**
  * Runs a roll by repeatedly observing the cluster, planning, journaling and executing one batch.
@@ -36,14 +37,16 @@ public final class RollLoop {
 
   private static final int MAX_FAILURE_CHARS = 1_000;
 
+  /** The remaining partitions follow after the next observation. */
+  private static final int MAX_ELECTIONS = 10_000;
+
   private final ClusterStateSource observer;
   private final RollActionExecutor executor;
   private final RollJournal journal;
   private final RollListener listener;
   private final RollLoopConfig config;
   private final MaintenanceRunner maintenance;
-  private final ExternalRestartDetector externalRestartDetector;
-  private final Set<Integer> electedSinceRestart = new HashSet<>();
+  private final ExternalRestartDetector externalRestartDetector = new ExternalRestartDetector();
   private final CountDownLatch stopLatch = new CountDownLatch(1);
   private volatile String stopReason = "";
 
@@ -59,7 +62,6 @@ public final class RollLoop {
     this.listener = listener;
     this.config = config;
     this.maintenance = new MaintenanceRunner(executor.stepExecutor(), journal, listener);
-    this.externalRestartDetector = new ExternalRestartDetector(config.externalRestartCooldown());
   }
 
   /** Stops the roll once the current batch has completed. */
@@ -86,6 +88,7 @@ public final class RollLoop {
       // Polling first ensures that no step relies on an observation from before the last one ended.
       var stepResults = maintenance.poll(history);
       Observation observation = observe(history, policy);
+      history = Planner.track(observation.snapshot(), history, policy);
       history = maintenance.advance(stepResults, observation.snapshot(), history, policy);
       history = recordLateFailures(history, observation.snapshot().now());
       RollDecision decision =
@@ -94,7 +97,8 @@ public final class RollLoop {
       listener.onDecision(observation, decision);
       maybeElectPreferredLeaders(observation, decision);
       if (!(decision instanceof RollDecision.Execute)) {
-        maybeSaveManagedConfigs(history.after(decision));
+        history = history.after(decision);
+        save(history, decision.time());
       }
       switch (decision) {
         case RollDecision.Done done -> {
@@ -102,21 +106,22 @@ public final class RollLoop {
         }
         case RollDecision.Halt halt -> {
           return complete(
-              new RollOutcome.Halted(halt, collectLogTails(halt.reason().condition())),
+              new RollOutcome.Halted(
+                  halt, collectLogTails(halt.reason().condition()), history.health().incidents()),
               decision.time());
         }
         case RollDecision.Wait hold when canStop(hold) && shouldStop(decision.time()) -> {
           return complete(stopped(history), decision.time());
         }
-        case RollDecision.Wait hold -> {
-          history = history.after(hold);
-          awaitNextPoll(startNanos);
-        }
+        case RollDecision.Wait _ -> awaitNextPoll(startNanos);
         case RollDecision.Execute _ when shouldStop(decision.time()) -> {
+          save(history, decision.time());
           return complete(stopped(history), decision.time());
         }
         case RollDecision.Execute batch -> {
-          if (recheck(batch, history, policy)) {
+          ClusterSnapshot fresh = observe(history, policy).snapshot();
+          history = Planner.track(fresh, history, policy);
+          if (recheck(batch, fresh, history, policy)) {
             history = executeBatch(batch, history);
           } else {
             awaitNextPoll(startNanos);
@@ -148,23 +153,23 @@ public final class RollLoop {
     Observation observation = observer.observe(history, policy);
     listener.onObservation(Duration.ofNanos(System.nanoTime() - startNanos));
     return observation.withSnapshot(
-        externalRestartDetector.detect(observation.snapshot(), history));
+        externalRestartDetector.detect(
+            observation.snapshot(), history, policy.timeouts().idleReadyTime()));
   }
 
   /**
    * Returns whether a fresh observation still allows the batch. A dropped batch is not added to the
    * history.
    */
-  private boolean recheck(RollDecision.Execute batch, RollHistory history, RollPolicy policy)
-      throws InterruptedException {
-    Observation fresh = observe(history, policy);
+  private boolean recheck(
+      RollDecision.Execute batch, ClusterSnapshot fresh, RollHistory history, RollPolicy policy) {
     // The observation can take long enough for a stop request or a deadline to intervene.
-    Instant now = fresh.snapshot().now();
-    if (fresh.snapshot().concurrentRoll().isPresent()
+    Instant now = fresh.now();
+    if (fresh.obstacles().concurrentRoll().isPresent()
         || !MaintenanceWindow.permits(policy.maintenanceWindows(), now)) {
       return false;
     }
-    List<BlockedNode> blockedNodes = Planner.recheck(batch, fresh.snapshot(), history, policy);
+    List<BlockedNode> blockedNodes = Planner.recheck(batch, fresh, history, policy);
     if (!blockedNodes.isEmpty()) {
       listener.onBatchDropped(batch, blockedNodes);
     }
@@ -178,9 +183,8 @@ public final class RollLoop {
       return maintenance.apply(steps, before); // The batch is decided again after the hooks.
     }
     RollHistory after = before.after(batch);
-    maybeSaveManagedConfigs(after);
-    journal.appendBatch(batch, before, after);
-    electedSinceRestart.removeAll(batch.targets().keySet());
+    save(after, batch.time());
+    journal.append(JournalEntry.Batch.of(batch));
     listener.onBatchStarted(batch);
     after = maintenance.apply(steps, after);
     List<ActionResult> results =
@@ -211,7 +215,7 @@ public final class RollLoop {
     if (message.isEmpty()) {
       return history;
     }
-    journal.appendFailure(result.nodeId(), message.get(), now);
+    journal.append(new JournalEntry.Failure(now, result.nodeId(), message.get()));
     return history.withActionFailure(result.nodeId(), message.get());
   }
 
@@ -225,6 +229,7 @@ public final class RollLoop {
   private RollOutcome stopped(RollHistory history) {
     List<String> clauses = new ArrayList<>(List.of(stopReason));
     clauses.addAll(new TreeMap<>(history.actionFailures()).values());
+    history.health().incidents().forEach(incident -> clauses.add(incident.message()));
     history
         .maintenance()
         .unfinished()
@@ -233,30 +238,43 @@ public final class RollLoop {
     return new RollOutcome.Stopped(String.join("; ", clauses));
   }
 
-  private void maybeSaveManagedConfigs(RollHistory history) {
+  private void save(RollHistory history, Instant now) {
     if (!history.managedConfigs().equals(journal.managedConfigs())) {
       journal.saveManagedConfigs(history.managedConfigs());
     }
+    journal.checkpoint(history, now);
   }
 
-  /** Moves leadership back to brokers that have just returned from a restart. */
+  /** Moves leadership back to restarted brokers that are in sync, so that they can be verified. */
   private void maybeElectPreferredLeaders(Observation observation, RollDecision decision)
       throws InterruptedException {
-    Set<Integer> returnedBrokers =
+    Set<Integer> brokerIds =
         decision.nodes().stream()
-            .filter(node -> node.restartStatus() == RestartStatus.COMPLETED && node.isBroker())
+            .filter(
+                node ->
+                    node.state() instanceof NodeState.CatchingUp(var phase, _, _)
+                        && phase == NodeState.CatchingUp.Phase.LEADERSHIP)
             .map(NodeAssessment::nodeId)
-            .filter(id -> !electedSinceRestart.contains(id))
             .collect(Collectors.toSet());
-    // A node is reported as returned again whenever the next plan is dropped.
-    electedSinceRestart.addAll(returnedBrokers);
-    List<Observation.NonPreferredLeader> partitions =
-        observation.nonPreferredLeaders().stream()
-            .filter(partition -> returnedBrokers.contains(partition.preferredReplica()))
-            .toList();
-    if (!partitions.isEmpty()) {
-      executor.electPreferredLeaders(partitions);
+    if (brokerIds.isEmpty() || !(decision instanceof RollDecision.Wait)) {
+      return;
     }
+    List<TopicPartition> partitions = new ArrayList<>();
+    observation
+        .snapshot()
+        .partitions()
+        .toOptional()
+        .orElseThrow()
+        .forEach(
+            partition -> {
+              int preferred = partition.replica(0);
+              if (partition.awaitsPreferredLeader(preferred)
+                  && brokerIds.contains(preferred)
+                  && partitions.size() < MAX_ELECTIONS) {
+                partitions.add(new TopicPartition(partition.topic(), partition.partition()));
+              }
+            });
+    executor.electPreferredLeaders(partitions);
   }
 
   /** Defers a stop until restarted nodes have returned. */
@@ -288,28 +306,15 @@ public final class RollLoop {
 
   private SortedMap<Integer, List<String>> collectLogTails(HaltReason reason) {
     SortedMap<Integer, List<String>> logTails = new TreeMap<>();
-    switch (reason) {
-      case HaltReason.RestartTimedOut(int nodeId, _, _) ->
-          logTails.put(nodeId, executor.logTail(nodeId));
-      case HaltReason.UpToDateNodeDown(int nodeId, _) ->
-          logTails.put(nodeId, executor.logTail(nodeId));
-      case HaltReason.MissingAcls _,
-          HaltReason.PermanentErrors _,
-          HaltReason.OutageForbidden _,
-          HaltReason.StepsFailed _,
-          HaltReason.ActionsFailed _,
-          HaltReason.RestartLoop _,
-          HaltReason.UnmanagedNodes _,
-          HaltReason.TooManyRestarts _,
-          HaltReason.TooManyReconfigurations _,
-          HaltReason.ConfigRejected _,
-          HaltReason.BlockedTimeout _ -> {}
+    if (reason instanceof HaltReason.RestartFailed
+        || reason instanceof HaltReason.UpToDateNodeDown) {
+      reason.nodeIds().forEach(nodeId -> logTails.put(nodeId, executor.logTail(nodeId)));
     }
     return logTails;
   }
 
   private RollOutcome complete(RollOutcome outcome, Instant at) {
-    journal.appendOutcome(outcome, at);
+    journal.append(JournalEntry.Outcome.of(outcome, at));
     listener.onRollEnded(outcome);
     return outcome;
   }

@@ -9,16 +9,13 @@ import java.util.Optional;
  *
  * @param pollInterval the minimum delay between observations; a slower observation is followed by
  *     an equally long delay, to limit the load on large clusters
- * @param externalRestartCooldown how long to wait after a restart that this roll did not initiate
  * @param deadline the time after which no batch starts
  */
-public record RollLoopConfig(
-    Duration pollInterval, Duration externalRestartCooldown, Optional<Instant> deadline) {
-
+public record RollLoopConfig(Duration pollInterval, Optional<Instant> deadline) {
   public static final RollLoopConfig DEFAULT =
-      new RollLoopConfig(Duration.ofSeconds(1), Duration.ofMinutes(2), Optional.empty());
+      new RollLoopConfig(Duration.ofSeconds(1), Optional.empty());
 
   public RollLoopConfig withDeadline(Optional<Instant> instant) {
-    return new RollLoopConfig(pollInterval, externalRestartCooldown, instant);
+    return new RollLoopConfig(pollInterval, instant);
   }
 }

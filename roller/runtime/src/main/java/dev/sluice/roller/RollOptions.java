@@ -9,17 +9,41 @@ import java.util.Set;
  *
  * @param maxParallel overrides the configured value
  * @param until the time after which no batch starts
- * @param noResume whether to discard an unfinished roll
+ * @param noLock whether to roll without the lock in Kafka
  */
 public record RollOptions(
     Optional<String> reason,
     Set<Integer> nodeIds,
     Optional<Integer> maxParallel,
     Optional<Instant> until,
-    boolean noResume) {
+    Resume resume,
+    boolean noLock) {
+  /** What to do if an unfinished roll has the same reason and nodes. */
+  public enum Resume {
+    /** Resume it, unless it is so old that the operator may mean a new one. */
+    IF_RECENT,
+    ALWAYS,
+    /** Discard any unfinished roll. */
+    NEVER
+  }
+
+  public static RollOptions of(Optional<String> reason, Set<Integer> nodeIds) {
+    return new RollOptions(
+        reason, nodeIds, Optional.empty(), Optional.empty(), Resume.IF_RECENT, false);
+  }
+
+  public RollOptions withResume(Resume newResume) {
+    return new RollOptions(reason, nodeIds, maxParallel, until, newResume, noLock);
+  }
+
+  public boolean noResume() {
+    return resume == Resume.NEVER;
+  }
 
   /** Returns whether a roll with these options continues the given unfinished one. */
   public boolean resumes(RollRequest unfinished) {
-    return !noResume && reason.equals(unfinished.reason()) && nodeIds.equals(unfinished.nodeIds());
+    return !noResume()
+        && reason.equals(unfinished.reason())
+        && nodeIds.equals(unfinished.nodeIds());
   }
 }

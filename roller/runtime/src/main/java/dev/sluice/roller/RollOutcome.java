@@ -1,10 +1,13 @@
 package dev.sluice.roller;
 
+import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.RollDecision;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /** The outcome of a roll. */
 public sealed interface RollOutcome {
@@ -17,6 +20,8 @@ public sealed interface RollOutcome {
 
   /** No actions remain. */
   record Finished(RollDecision.Done done) implements RollOutcome {
+    public static final String LABEL = "finished";
+
     @Override
     public String message() {
       return done.message();
@@ -24,7 +29,7 @@ public sealed interface RollOutcome {
 
     @Override
     public String label() {
-      return "finished";
+      return LABEL;
     }
   }
 
@@ -32,21 +37,30 @@ public sealed interface RollOutcome {
    * The roll could not continue safely.
    *
    * @param logTails the log tails of the nodes that caused the halt, by node ID
+   * @param incidents the harm that the run saw
    */
-  record Halted(RollDecision.Halt halt, SortedMap<Integer, List<String>> logTails)
+  record Halted(
+      RollDecision.Halt halt, SortedMap<Integer, List<String>> logTails, List<Incident> incidents)
       implements RollOutcome {
+    public static final String LABEL = "halted";
+
     public Halted {
       logTails = Collections.unmodifiableSortedMap(new TreeMap<>(logTails));
     }
 
     @Override
     public String message() {
-      return halt.message();
+      return halt.reason().condition() instanceof HaltReason.Incidents || incidents.isEmpty()
+          ? halt.message()
+          : halt.message()
+              + " Also, "
+              + incidents.stream().map(Incident::message).collect(Collectors.joining("; "))
+              + ".";
     }
 
     @Override
     public String label() {
-      return "halted";
+      return LABEL;
     }
   }
 

@@ -30,6 +30,7 @@ public final class RollStatusTracker implements RollListener {
   private static final int MAX_BATCHES = 10_000;
 
   private static final int MAX_WAIT_REASONS = 50;
+  private static final int MAX_UNDER_MIN_ISR = 20;
 
   private final List<Batch> batches = new ArrayList<>();
   private final Map<Integer, Instant> pendingSince = new LinkedHashMap<>();
@@ -110,9 +111,20 @@ public final class RollStatusTracker implements RollListener {
     startedAt = startedAt == null ? now : startedAt;
     clusterNodes = observation.nodes();
     recordWaitTime(now);
-    observation.underMinIsr().stream()
-        .limit(Math.max(0, Observation.MAX_UNDER_MIN_ISR - underMinIsr.size()))
-        .forEach(underMinIsr::add);
+    observation
+        .snapshot()
+        .partitions()
+        .toOptional()
+        .ifPresent(
+            table ->
+                table.forEach(
+                    partition -> {
+                      if (partition.hasSpareReplica()
+                          && partition.isUnderMinIsr()
+                          && underMinIsr.size() < MAX_UNDER_MIN_ISR) {
+                        underMinIsr.add(partition.name());
+                      }
+                    }));
     for (NodeAssessment node : decision.nodes()) {
       if (node.restartStatus() == RestartStatus.COMPLETED) {
         onNodeReturned(node.nodeId(), now);
@@ -230,6 +242,7 @@ public final class RollStatusTracker implements RollListener {
               .map(BlockedNode::message)
               .orElse("all remaining actions are blocked");
       case WaitReason.MaintenanceInProgress _ -> reason.message();
+      case WaitReason.ClusterDegraded _ -> "the cluster is less healthy than before the roll";
       case WaitReason.OutOfWindow _ -> "no maintenance window is open";
       case WaitReason.ConcurrentRoll(String description) -> description;
     };

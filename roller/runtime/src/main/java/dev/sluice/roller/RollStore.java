@@ -1,10 +1,8 @@
 package dev.sluice.roller;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.planner.history.ManagedConfigs;
 import java.io.Closeable;
 import java.io.IOException;
-import java.time.DateTimeException;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -12,7 +10,7 @@ import java.util.function.Consumer;
 public interface RollStore {
 
   /**
-   * Acquires the exclusive right to roll the cluster.
+   * Acquires the exclusive right to this store.
    *
    * @param onLost called with the reason, on any thread, if the lock is lost before it is released
    * @return a handle that releases the lock when closed
@@ -20,21 +18,23 @@ public interface RollStore {
    */
   Closeable lock(Consumer<String> onLost) throws IOException, InterruptedException;
 
+  /**
+   * Returns the name under which a roller must also take the lock in Kafka, or empty if {@link
+   * #lock} already excludes the rollers on all machines. The caller must hold the store's lock.
+   */
+  Optional<String> kafkaLockOwner() throws IOException;
+
   /** Opens the journal for writing. The caller must hold the lock. */
   RollJournal openJournal() throws IOException;
 
   /** Passes all journal entries to the consumer, oldest first. Does not require the lock. */
-  void readJournal(Consumer<JsonNode> consumer) throws IOException;
+  void readJournal(Consumer<JournalEntry> consumer) throws IOException;
 
   /** Returns the latest roll unless it finished. Does not require the lock. */
   default Optional<RollJournal.UnfinishedRoll> readUnfinishedRoll() throws IOException {
-    var codec = new JournalCodec();
-    try {
-      readJournal(codec::replay);
-    } catch (DateTimeException | IllegalArgumentException e) {
-      throw new IOException("Invalid entry in the roll journal: " + e.getMessage(), e);
-    }
-    return codec.unfinishedRoll();
+    var replay = new JournalReplay();
+    readJournal(replay);
+    return replay.unfinishedRoll();
   }
 
   /** Returns the dynamic configs that earlier rolls set. Does not require the lock. */

@@ -9,6 +9,7 @@ import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.Obstacles;
 import dev.sluice.planner.snapshot.PartitionTable;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.PlatformStatus.RestartRequest;
@@ -17,6 +18,9 @@ import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.QuorumStatus.Replica;
 import dev.sluice.planner.snapshot.Reassignments;
+import dev.sluice.planner.snapshot.ReplicationStatus;
+import dev.sluice.planner.snapshot.ServerInfo;
+import dev.sluice.planner.snapshot.StartupConfig;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -26,6 +30,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.apache.kafka.common.TopicPartition;
 
 /**
  * Simulates three combined nodes that take time to restart. Each observation advances the clock.
@@ -54,6 +59,8 @@ final class FakeRollCluster implements ClusterStateSource, RollActionExecutor {
   List<String> missingAcls = List.of();
   Runnable beforeExecute = () -> {};
   Runnable afterObserve = () -> {};
+  int ignoredElections;
+  private int partitionLeader = 1;
 
   FakeRollCluster() {
     for (int id = 1; id <= NODE_COUNT; id++) {
@@ -68,16 +75,14 @@ final class FakeRollCluster implements ClusterStateSource, RollActionExecutor {
     SortedMap<Integer, NodeStatus> nodes = new TreeMap<>();
     startTimes.keySet().forEach(id -> nodes.put(id, nodeStatus(id)));
     Observation observation =
-        new Observation(
+        Observation.of(
             new ClusterSnapshot(
                 now,
                 nodes,
                 Observed.known(quorum(), now),
                 Observed.known(partitions(), now),
                 Observed.known(Reassignments.NONE, now),
-                Optional.empty()),
-            List.of(new Observation.NonPreferredLeader("t", 0, 1)),
-            List.of());
+                Obstacles.NONE));
     afterObserve.run();
     return observation;
   }
@@ -103,15 +108,16 @@ final class FakeRollCluster implements ClusterStateSource, RollActionExecutor {
                 "",
                 "",
                 "",
-                List.of(
-                    new RestartRequest(RestartTrigger.BY_HAND, "a test", request.requestedAt())),
+                List.of(new RestartRequest(RestartTrigger.ROLL, "a test", request.requestedAt())),
                 Optional.empty(),
                 reportsHostTime ? startTime(id) : startTime(id).minus(clockLag)),
             now),
         Observed.known(LogRecoveryStatus.NOT_RECOVERING, now),
         Observed.known(up, now),
         Observed.known(!up, now),
-        Observed.known(ConfigDiff.NONE, now));
+        Observed.known(ConfigDiff.NONE, now),
+        new ServerInfo(Optional.empty(), Observed.known(List.of(), now)),
+        StartupConfig.UNCHANGED);
   }
 
   private QuorumStatus quorum() {
@@ -129,7 +135,11 @@ final class FakeRollCluster implements ClusterStateSource, RollActionExecutor {
 
   private PartitionTable partitions() {
     int[] isr = startTimes.keySet().stream().filter(this::isUp).mapToInt(id -> id).toArray();
-    return PartitionTable.builder().topic("t", 2).partition(0, new int[] {1, 2, 3}, isr).build();
+    return PartitionTable.builder()
+        .topic("t", 2)
+        .partition(0, partitionLeader, new int[] {1, 2, 3}, isr, new int[0])
+        .replication(partitionLeader, ReplicationStatus.ADVANCING)
+        .build();
   }
 
   @Override
@@ -146,14 +156,18 @@ final class FakeRollCluster implements ClusterStateSource, RollActionExecutor {
             id -> {
               actions.add("restart " + id);
               startTimes.put(id, now);
+              partitionLeader = partitionLeader == id ? id % NODE_COUNT + 1 : partitionLeader;
               results.add(new ActionResult(id, Optional.empty()));
             });
     return results;
   }
 
   @Override
-  public void electPreferredLeaders(List<Observation.NonPreferredLeader> nonPreferredLeaders) {
-    nonPreferredLeaders.forEach(partition -> actions.add("elect " + partition.preferredReplica()));
+  public void electPreferredLeaders(List<TopicPartition> partitions) {
+    partitions.forEach(partition -> actions.add("elect " + partition));
+    if (ignoredElections-- <= 0) {
+      partitionLeader = 1;
+    }
   }
 
   @Override

@@ -1,36 +1,44 @@
 package dev.sluice.roller;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class FileRollStoreTest {
 
-  private final String clusterId = UUID.randomUUID().toString();
-
   @TempDir private Path dir;
 
   @Test
-  void shouldExcludeRollerWithAnotherStateDirectoryUntilReleased() throws IOException {
-    var other = new FileRollStore(dir.resolve("other"), clusterId);
-    try (var _ = new FileRollStore(dir, clusterId).lock(_ -> {})) {
+  void shouldExcludeRollerWithSameStateDirectoryUntilReleased() throws IOException {
+    var other = new FileRollStore(dir, "cluster");
+    try (var _ = new FileRollStore(dir, "cluster").lock(_ -> {})) {
       assertThatThrownBy(() -> other.lock(_ -> {}))
-          .isInstanceOf(RollFileLock.LockHeldException.class);
+          .isInstanceOf(LockHeldException.class)
+          .hasMessageContaining("process " + ProcessHandle.current().pid());
     }
     other.lock(_ -> {}).close();
   }
 
   @Test
-  void shouldReleaseHostLockWhenDirectoryIsLocked() throws IOException {
-    var store = new FileRollStore(dir, clusterId);
-    try (var _ = RollFileLock.acquire(dir.resolve(clusterId))) {
-      assertThatThrownBy(() -> store.lock(_ -> {}))
-          .isInstanceOf(RollFileLock.LockHeldException.class);
+  void shouldKeepLockOwnerForSameDirectoryButNotForCopy() throws IOException {
+    String owner = lockOwner(dir.resolve("a"));
+    Files.copy(
+        dir.resolve("a/cluster/owner-id"),
+        Files.createDirectories(dir.resolve("b/cluster")).resolve("owner-id"));
+
+    assertThat(lockOwner(dir.resolve("a"))).isEqualTo(owner);
+    assertThat(lockOwner(dir.resolve("b"))).isNotEqualTo(owner);
+  }
+
+  private static String lockOwner(Path stateDir) throws IOException {
+    var store = new FileRollStore(stateDir, "cluster");
+    try (var _ = store.lock(_ -> {})) {
+      return store.kafkaLockOwner().orElseThrow();
     }
-    store.lock(_ -> {}).close();
   }
 }

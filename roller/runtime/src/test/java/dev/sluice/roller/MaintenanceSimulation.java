@@ -2,7 +2,6 @@ package dev.sluice.roller;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.history.ManagedConfigs;
 import dev.sluice.planner.history.NodeMaintenance;
@@ -16,6 +15,7 @@ import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.Obstacles;
 import dev.sluice.planner.snapshot.PartitionTable;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.PlatformStatus.RestartRequest;
@@ -23,11 +23,16 @@ import dev.sluice.planner.snapshot.PlatformStatus.RestartTrigger;
 import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.Reassignments;
+import dev.sluice.planner.snapshot.ServerInfo;
+import dev.sluice.planner.snapshot.StartupConfig;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Random;
@@ -37,10 +42,12 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.TopicPartition;
 
 /**
  * Runs the real roll loop and journal codec against simulated nodes and commands. The roller can
- * crash around every journal write, and every command can fail or die with the roller.
+ * crash around every journal write, every command can fail or die with the roller, and a node can
+ * come back with a defect that only another restart repairs.
  *
  * <p>Nodes 1 to 3 are combined and nodes 4 to 9 are brokers. Each group of three shares a
  * partition.
@@ -54,12 +61,26 @@ final class MaintenanceSimulation
   private final Random random;
   private final List<MaintenanceStep> steps = new ArrayList<>(List.of(MaintenanceStep.values()));
   private final List<SimulatedNode> nodes = new ArrayList<>();
-  private final JournalCodec codec = new JournalCodec();
+  private final JournalReplay replay = new JournalReplay();
+  private final Mutant mutant;
   private final Instant requestedAt = Instant.parse("2026-01-01T00:00:00Z");
   private Instant now = requestedAt;
   private int observations;
   private int faultsLeft = 12;
   private int leader = 1;
+
+  /** A deliberate bug that an invariant must detect. */
+  enum Mutant {
+    NONE,
+    STARTS_COMMAND_WITHOUT_JOURNAL_ENTRY,
+    FORGETS_COMMAND_OF_EARLIER_ROLLER
+  }
+
+  private enum Defect {
+    OFFLINE_LOG_DIR,
+    /** The node is the only in-sync replica of its partition, until a healthy process leads it. */
+    UNREACHABLE_FOR_FOLLOWERS
+  }
 
   private static final class RollerCrashException extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -70,6 +91,11 @@ final class MaintenanceSimulation
     final List<MaintenanceStep> succeeded = new ArrayList<>();
     boolean running = true;
     int stops;
+    int defects;
+    Optional<Defect> defect = Optional.empty();
+    boolean haltedSinceDefect;
+    boolean repairing;
+    boolean lostFollowers;
     Instant since = Instant.parse("2025-01-01T00:00:00Z");
     Instant inSyncAt = since;
     Instant reachableAt = since;
@@ -86,26 +112,35 @@ final class MaintenanceSimulation
     }
   }
 
-  MaintenanceSimulation(long seed) {
+  MaintenanceSimulation(long seed, Mutant mutant) {
+    this.mutant = mutant;
     random = new Random(new SplittableRandom(seed).nextLong());
     steps.removeAll(
         oneIn(3)
             ? List.of(MaintenanceStep.STOP, MaintenanceStep.WHILE_STOPPED, MaintenanceStep.START)
             : List.of(MaintenanceStep.RESTART));
-    steps.removeIf(step -> step.isHook() && oneIn(4));
+    boolean noHooks = oneIn(3);
+    steps.removeIf(step -> step.isHook() && (noHooks || oneIn(4)));
     IntStream.rangeClosed(1, 9).mapToObj(SimulatedNode::new).forEach(nodes::add);
   }
 
   void run() throws InterruptedException {
-    appendRequest(new RollRequest(requestedAt, Optional.of("patch"), Set.of()));
+    replay.accept(new JournalEntry.Request(requestedAt, Optional.of("patch"), Set.of(), Map.of()));
+    var listener =
+        new RollListener() {
+          @Override
+          public void onDecision(Observation observation, RollDecision decision) {
+            if (decision instanceof RollDecision.Halt) {
+              nodes.forEach(node -> node.haltedSinceDefect = true);
+            }
+          }
+        };
     while (unfinishedRoll().isPresent()) {
-      var config = new RollLoopConfig(Duration.ZERO, Duration.ZERO, Optional.empty());
+      var config = new RollLoopConfig(Duration.ZERO, Optional.empty());
       try {
         var outcome =
-            new RollLoop(this, this, this, new RollListener() {}, config)
-                .run(
-                    unfinishedRoll().orElseThrow().history(),
-                    RollPolicy.DEFAULT.withMaxParallel(2));
+            new RollLoop(this, this, this, listener, config)
+                .run(recoverHistory(), RollPolicy.DEFAULT.withMaxParallel(2));
         if (outcome instanceof RollOutcome.Halted) {
           checkHalt(outcome.message());
         }
@@ -123,9 +158,19 @@ final class MaintenanceSimulation
       assertThat(node.succeeded.stream().filter(MaintenanceStep::isHook).toList())
           .as("hooks of node %d", node.id)
           .isEqualTo(hooks());
-      assertThat(node.stops).as("stops of node %d", node.id).isOne();
+      assertThat(node.stops).as("stops of node %d", node.id).isEqualTo(1 + node.defects);
       assertThat(node.running).isTrue();
     }
+  }
+
+  private RollHistory recoverHistory() {
+    RollHistory history = unfinishedRoll().orElseThrow().history();
+    for (NodeMaintenance step : history.maintenance().unfinished()) {
+      if (mutant == Mutant.FORGETS_COMMAND_OF_EARLIER_ROLLER && step.isRunning()) {
+        history = history.afterStep(step.pending(now));
+      }
+    }
+    return history;
   }
 
   private List<MaintenanceStep> hooks() {
@@ -133,7 +178,17 @@ final class MaintenanceSimulation
   }
 
   private void checkHalt(String message) {
-    assertThat(message).containsAnyOf("injected failure", "restart limit");
+    var causes = new ArrayList<>(List.of("injected failure", "after 3 attempts"));
+    for (SimulatedNode node : nodes) {
+      if (node.defect.isPresent()) {
+        causes.add("node " + node.id + " failed verification");
+        causes.add("node " + node.id + " did not become ready");
+      }
+      if (node.lostFollowers) {
+        causes.add("dropped below min.insync.replicas");
+      }
+    }
+    assertThat(message).containsAnyOf(causes.toArray(String[]::new));
     for (SimulatedNode node : nodes) {
       assertThat(node.runningStep()).isEmpty();
       if (!node.running) {
@@ -184,6 +239,19 @@ final class MaintenanceSimulation
     SimulatedNode node = nodes.get(command.nodeId() - 1);
     MaintenanceStep step = command.step();
     assertThat(node.runningStep()).as("concurrent command").isEmpty();
+    assertThat(unfinishedRoll().orElseThrow().history().maintenance().forNode(node.id))
+        .as("journal entry of the command")
+        .contains(command);
+    if (node.defect.isPresent() && !node.repairing) {
+      assertThat(step).as("first step of a repair").isEqualTo(steps.getFirst());
+      assertThat(node.haltedSinceDefect).as("a halt precedes the repair").isTrue();
+      node.repairing = true;
+      node.succeeded.clear();
+      covered.add("repair of " + node.defect.get() + (steps.size() == 2 ? " by one command" : ""));
+    }
+    if (step.stopsNode() && node.stops == 0) {
+      assertThat(nodes).as("repairs come first").allMatch(other -> other.defect.isEmpty());
+    }
     assertThat(node.succeeded).doesNotContain(step);
     assertThat(node.succeeded.stream().filter(MaintenanceStep::isHook).toList())
         .isEqualTo(hooks().stream().filter(hook -> hook.compareTo(step) < 0).toList());
@@ -191,7 +259,9 @@ final class MaintenanceSimulation
       case BEFORE_STOP ->
           assertThat(nodes)
               .as("earlier batches are complete")
-              .allMatch(other -> other.stops == 0 || other.succeeded.containsAll(hooks()));
+              .allMatch(
+                  other ->
+                      node.repairing || other.stops == 0 || other.succeeded.containsAll(hooks()));
       case STOP, RESTART ->
           assertThat(peers(node))
               .as("safe to stop")
@@ -206,7 +276,7 @@ final class MaintenanceSimulation
     if (step == MaintenanceStep.WHILE_STOPPED && oneIn(2)) {
       node.reachableAt = node.commandEndsAt.plusSeconds(120);
     }
-    maybeCrash("during " + step);
+    maybeCrash("during " + (steps.size() == 2 ? "the only command" : step));
   }
 
   private void endCommand(SimulatedNode node, MaintenanceStep step, StepResult result) {
@@ -226,8 +296,11 @@ final class MaintenanceSimulation
     boolean startedOnBoot = step == MaintenanceStep.WHILE_STOPPED && success && oneIn(3);
     if (step == MaintenanceStep.START || step == MaintenanceStep.RESTART || startedOnBoot) {
       startProcess(node);
+      maybeInjectDefect(node);
     }
-    if (step == MaintenanceStep.BEFORE_STOP) {
+    if (step == MaintenanceStep.BEFORE_STOP
+        && !node.repairing
+        && replicas((node.id - 1) / 3).stream().allMatch(this::isInSync)) {
       SimulatedNode peer = peers(node).get(random.nextInt(2));
       if (fault(10, "peer lags")) {
         peer.inSyncAt = now.plusSeconds(400);
@@ -237,6 +310,15 @@ final class MaintenanceSimulation
         leader = 1 + random.nextInt(3);
       }
     }
+  }
+
+  private void maybeInjectDefect(SimulatedNode node) {
+    boolean preferredLeader = node.id % 3 == 1;
+    Defect defect = preferredLeader ? Defect.UNREACHABLE_FOR_FOLLOWERS : Defect.OFFLINE_LOG_DIR;
+    node.defect = Optional.of(defect).filter(_ -> fault(6, defect.name()));
+    node.defects += node.defect.isPresent() ? 1 : 0;
+    node.haltedSinceDefect = false;
+    node.repairing = false;
   }
 
   private void startProcess(SimulatedNode node) {
@@ -273,10 +355,20 @@ final class MaintenanceSimulation
     nodes.forEach(node -> statuses.put(node.id, status(node)));
     var partitions = PartitionTable.builder().topic("orders", 2);
     for (int index = 0; index < 3; index++) {
-      partitions.partition(
-          index,
-          replicas(index).stream().mapToInt(node -> node.id).toArray(),
-          replicas(index).stream().filter(this::isInSync).mapToInt(node -> node.id).toArray());
+      SimulatedNode first = replicas(index).getFirst();
+      if (isInSync(first)) {
+        first.lostFollowers = first.defect.isPresent();
+      }
+      int[] ids = replicas(index).stream().mapToInt(node -> node.id).toArray();
+      if (first.lostFollowers) {
+        partitions.partition(
+            index, isInSync(first) ? first.id : -1, ids, new int[] {first.id}, new int[0]);
+      } else {
+        partitions.partition(
+            index,
+            ids,
+            replicas(index).stream().filter(this::isInSync).mapToInt(node -> node.id).toArray());
+      }
     }
     var voters =
         replicas(0).stream()
@@ -295,7 +387,7 @@ final class MaintenanceSimulation
             Observed.known(quorum, now),
             Observed.known(partitions.build(), now),
             Observed.known(Reassignments.NONE, now),
-            Optional.empty()));
+            Obstacles.NONE));
   }
 
   private NodeStatus status(SimulatedNode node) {
@@ -307,7 +399,9 @@ final class MaintenanceSimulation
             "",
             "",
             "",
-            List.of(new RestartRequest(RestartTrigger.BY_HAND, "patch", requestedAt)));
+            List.of(new RestartRequest(RestartTrigger.ROLL, "patch", requestedAt)));
+    List<String> offlineLogDirs =
+        node.defect.equals(Optional.of(Defect.OFFLINE_LOG_DIR)) ? List.of("/data") : List.of();
     return new NodeStatus(
         node.id,
         node.id <= 3 ? EnumSet.allOf(NodeRole.class) : Set.of(NodeRole.BROKER),
@@ -318,7 +412,9 @@ final class MaintenanceSimulation
         Observed.known(LogRecoveryStatus.NOT_RECOVERING, now),
         Observed.known(node.running, now),
         Observed.known(!isInSync(node), now),
-        Observed.known(ConfigDiff.NONE, now));
+        Observed.known(ConfigDiff.NONE, now),
+        new ServerInfo(Optional.empty(), Observed.known(offlineLogDirs, now)),
+        StartupConfig.UNCHANGED);
   }
 
   @Override
@@ -332,7 +428,7 @@ final class MaintenanceSimulation
   }
 
   @Override
-  public void electPreferredLeaders(List<Observation.NonPreferredLeader> partitions) {}
+  public void electPreferredLeaders(List<TopicPartition> partitions) {}
 
   @Override
   public List<String> logTail(int nodeId) {
@@ -341,7 +437,7 @@ final class MaintenanceSimulation
 
   @Override
   public Optional<UnfinishedRoll> unfinishedRoll() {
-    return codec.unfinishedRoll();
+    return replay.unfinishedRoll();
   }
 
   @Override
@@ -353,34 +449,24 @@ final class MaintenanceSimulation
   public void saveManagedConfigs(ManagedConfigs configs) {}
 
   @Override
-  public void appendRequest(RollRequest request) {
-    codec.replay(JournalCodec.encodeRequest(request));
-  }
-
-  @Override
-  public void appendBatch(RollDecision.Execute batch, RollHistory before, RollHistory after) {
-    append(JournalCodec.encodeBatch(batch, before, after), "batch " + batch.targets().keySet());
-  }
-
-  @Override
-  public void appendStep(NodeMaintenance transition) {
-    append(JournalCodec.encodeStep(transition), transition.message());
-  }
-
-  @Override
-  public void appendFailure(int nodeId, String message, Instant at) {
-    append(JournalCodec.encodeFailure(nodeId, message, at), message);
-  }
-
-  @Override
-  public void appendOutcome(RollOutcome outcome, Instant at) {
-    append(JournalCodec.encodeOutcome(outcome, at), outcome.message());
-  }
-
-  private void append(JsonNode entry, String message) {
+  public void append(JournalEntry entry) {
+    if (mutant == Mutant.STARTS_COMMAND_WITHOUT_JOURNAL_ENTRY
+        && entry instanceof JournalEntry.Step(_, var step)
+        && step.isRunning()) {
+      return;
+    }
     maybeCrash("before write");
-    codec.replay(entry);
-    trace.add(now + " " + message);
+    try {
+      replay.accept(JournalCodec.decode(JournalCodec.encode(entry)));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    switch (entry) {
+      case JournalEntry.Step(_, var step) -> trace.add(now + " " + step.message());
+      case JournalEntry.Batch batch -> trace.add(now + " batch " + batch.actions());
+      case JournalEntry.Outcome outcome -> trace.add(now + " " + outcome.message());
+      default -> {}
+    }
     maybeCrash("after write");
   }
 

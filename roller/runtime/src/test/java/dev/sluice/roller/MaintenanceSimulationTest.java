@@ -1,21 +1,27 @@
 package dev.sluice.roller;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.sluice.planner.model.MaintenanceStep;
+import dev.sluice.roller.MaintenanceSimulation.Mutant;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class MaintenanceSimulationTest {
   private static final long SEED_COUNT = Long.getLong("maintenanceSeeds", 150);
 
   @Test
-  void shouldRunEachHookAndStopEachNodeOnceDespiteCrashesAndFailures() throws Exception {
+  void shouldRunEachHookAndStopEachNodeOnceUnlessItNeedsRepair() throws Exception {
     Set<String> covered = new TreeSet<>();
     for (long seed = 0; seed < SEED_COUNT; seed++) {
-      var simulation = new MaintenanceSimulation(seed);
+      var simulation = new MaintenanceSimulation(seed, Mutant.NONE);
       try {
         simulation.run();
       } catch (AssertionError | RuntimeException e) {
@@ -25,11 +31,29 @@ class MaintenanceSimulationTest {
       }
       covered.addAll(simulation.covered);
     }
+
     assertThat(covered)
-        .contains(
-            "crash before write", "crash after write", "peer lags", "external restart", "election");
+        .contains("crash before write", "crash after write", "crash during the only command")
+        .contains("peer lags", "external restart", "election");
+    for (var defect : List.of("OFFLINE_LOG_DIR", "UNREACHABLE_FOR_FOLLOWERS")) {
+      assertThat(covered)
+          .contains("repair of " + defect, "repair of " + defect + " by one command");
+    }
     for (var step : EnumSet.complementOf(EnumSet.of(MaintenanceStep.AWAIT_READY))) {
       assertThat(covered).contains("crash during " + step, "failure of " + step);
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "STARTS_COMMAND_WITHOUT_JOURNAL_ENTRY, journal entry of the command",
+    "FORGETS_COMMAND_OF_EARLIER_ROLLER, concurrent command"
+  })
+  void shouldDetectMutant(Mutant mutant, String invariant) {
+    var failures =
+        LongStream.range(0, SEED_COUNT)
+            .mapToObj(seed -> catchThrowable(new MaintenanceSimulation(seed, mutant)::run));
+
+    assertThat(failures.anyMatch(failure -> String.valueOf(failure).contains(invariant))).isTrue();
   }
 }

@@ -13,6 +13,7 @@ import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.snapshot.ServerInfo;
 import dev.sluice.roller.RollReport.Batch;
 import dev.sluice.roller.RollReport.NodeAction;
 import java.time.Duration;
@@ -29,7 +30,6 @@ import org.junit.jupiter.api.Test;
 class RollForecastTest {
 
   private static final Instant NOW = Instant.parse("2026-01-01T10:00:00Z");
-  private static final Duration POLICY_ESTIMATE = Duration.ofHours(1);
 
   /** Nodes 1 to 8 are brokers, and the others are dedicated controllers. */
   private static final List<NodeAssessment> NODES =
@@ -61,9 +61,6 @@ class RollForecastTest {
     var forecast = forecast(restarting(4));
 
     assertThat(forecast.timeLeft()).hasValue(Duration.ofSeconds(45 + 60 + 60));
-    assertThat(forecast.steps())
-        .extracting(RollPlan.Step::estimatedDuration)
-        .containsOnly(Duration.ofSeconds(60));
   }
 
   @Test
@@ -124,7 +121,7 @@ class RollForecastTest {
     return RollForecast.of(
         decision,
         new RollReport(NOW, NOW, batches, Map.of(), List.of(), Duration.ZERO),
-        new RollPlan(decision, steps, POLICY_ESTIMATE, blocked, Optional.empty()));
+        new RollPlan(decision, steps, blocked, Optional.empty(), List.of()));
   }
 
   private static RollDecision restarting(int nodeId) {
@@ -155,7 +152,7 @@ class RollForecastTest {
     for (int id : nodeIds) {
       targets.put(id, new RequiredAction.None());
     }
-    steps.add(new RollPlan.Step(RollStage.BROKER, targets, POLICY_ESTIMATE, List.of(), List.of()));
+    steps.add(new RollPlan.Step(RollStage.BROKER, targets, List.of(), List.of()));
   }
 
   private static NodeAssessment node(int id) {
@@ -169,6 +166,7 @@ class RollForecastTest {
         Optional.empty(),
         0,
         false,
-        NodeAssessment.RestartStatus.NONE);
+        NodeAssessment.RestartStatus.NONE,
+        ServerInfo.UNKNOWN);
   }
 }

@@ -5,38 +5,30 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
 import dev.sluice.planner.history.ManagedConfigs;
-import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.planner.policy.MaintenanceWindow;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.snapshot.ClusterSnapshot;
-import dev.sluice.planner.snapshot.Observed;
-import dev.sluice.planner.snapshot.QuorumStatus;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.DayOfWeek;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.LocalTime;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class RollLoopTest {
 
   private static final RollLoopConfig FAST_POLLING =
-      new RollLoopConfig(Duration.ofMillis(1), Duration.ofMinutes(2), Optional.empty());
+      new RollLoopConfig(Duration.ZERO, Optional.empty());
 
   private static final RollActionExecutor.ActionResult SUDO_FAILURE =
       new RollActionExecutor.ActionResult(2, Optional.of("sudo: a password is required"));
@@ -65,7 +57,7 @@ class RollLoopTest {
     try (var journal = FileJournal.open(file())) {
       var unfinished = journal.unfinishedRoll();
       if (unfinished.isEmpty()) {
-        journal.appendRequest(cluster.request);
+        journal.append(JournalEntry.Request.of(cluster.request, RollHistory.EMPTY));
       }
       return loop(journal)
           .run(
@@ -92,7 +84,7 @@ class RollLoopTest {
   @Test
   void shouldElectPreferredLeaderAfterNodeReturns() throws Exception {
     roll();
-    assertThat(cluster.actions).endsWith("restart 1", "elect 1");
+    assertThat(cluster.actions).endsWith("restart 1", "elect t-0");
   }
 
   @Test
@@ -108,7 +100,7 @@ class RollLoopTest {
         };
     roll();
     assertThat(journaled).hasSize(3);
-    assertThat(journaled.get(0)).contains("\"kind\":\"acts\"", "\"2\":\"restart: on request");
+    assertThat(journaled.get(0)).contains("\"type\":\"batch\"", "\"2\":\"restart: on request");
     assertThat(journaled.get(2)).contains("\"1\":\"restart: on request");
   }
 
@@ -213,7 +205,7 @@ class RollLoopTest {
   @Test
   void shouldWaitForRestartedNodeBeforeStopping() throws Exception {
     try (var journal = FileJournal.open(file())) {
-      journal.appendRequest(cluster.request);
+      journal.append(JournalEntry.Request.of(cluster.request, RollHistory.EMPTY));
       var loop = loop(journal);
       cluster.beforeExecute = () -> loop.stopAfterBatch("a test");
 
@@ -227,7 +219,7 @@ class RollLoopTest {
   @Test
   void shouldNotStartBatchAfterDeadline() throws Exception {
     try (var journal = FileJournal.open(file())) {
-      journal.appendRequest(cluster.request);
+      journal.append(JournalEntry.Request.of(cluster.request, RollHistory.EMPTY));
       var config = FAST_POLLING.withDeadline(Optional.of(cluster.now));
       var loop = new RollLoop(cluster, cluster, journal, listener, config);
 
@@ -337,25 +329,11 @@ class RollLoopTest {
   }
 
   @Test
-  void shouldElectLeadersOnceWhilePlansAreDropped() throws Exception {
-    var polls = new AtomicInteger();
-    ClusterStateSource observer =
-        (history, policy) -> {
-          ClusterSnapshot snapshot = cluster.observe(history, policy).snapshot();
-          boolean fail =
-              cluster.actions.contains("elect 2")
-                  && polls.incrementAndGet() < 10
-                  && polls.get() % 2 == 1;
-          return new Observation(
-              fail ? withQuorum(snapshot, Observed.missing("timed out")) : snapshot,
-              List.of(new Observation.NonPreferredLeader("t", 0, 2)),
-              List.of());
-        };
-    try (var journal = FileJournal.open(file())) {
-      new RollLoop(observer, cluster, journal, listener, FAST_POLLING)
-          .run(RollHistory.EMPTY, RollPolicy.DEFAULT);
-    }
-    assertThat(cluster.actions).containsOnlyOnce("elect 2");
+  void shouldRepeatElectionUntilNodeLeads() throws Exception {
+    cluster.ignoredElections = 2;
+
+    assertThat(roll()).isInstanceOf(RollOutcome.Finished.class);
+    assertThat(cluster.actions).endsWith("restart 1", "elect t-0", "elect t-0", "elect t-0");
   }
 
   private List<String> restarts() {
@@ -365,7 +343,7 @@ class RollLoopTest {
   @Test
   void shouldNotActWhenJournalWriteFails() throws Exception {
     try (var journal = FileJournal.open(file())) {
-      journal.appendRequest(cluster.request);
+      journal.append(JournalEntry.Request.of(cluster.request, RollHistory.EMPTY));
       var failingJournal =
           new RollJournal() {
             @Override
@@ -384,28 +362,7 @@ class RollLoopTest {
             }
 
             @Override
-            public void appendRequest(RollRequest request) {
-              throw new UncheckedIOException(new IOException("No space left on device"));
-            }
-
-            @Override
-            public void appendBatch(
-                RollDecision.Execute batch, RollHistory before, RollHistory after) {
-              throw new UncheckedIOException(new IOException("No space left on device"));
-            }
-
-            @Override
-            public void appendStep(NodeMaintenance transition) {
-              throw new UncheckedIOException(new IOException("No space left on device"));
-            }
-
-            @Override
-            public void appendFailure(int nodeId, String message, Instant at) {
-              throw new UncheckedIOException(new IOException("No space left on device"));
-            }
-
-            @Override
-            public void appendOutcome(RollOutcome outcome, Instant at) {
+            public void append(JournalEntry entry) {
               throw new UncheckedIOException(new IOException("No space left on device"));
             }
 
@@ -419,57 +376,18 @@ class RollLoopTest {
     assertThat(cluster.actions).isEmpty();
   }
 
-  @Test
-  void shouldRejectSecondHostWideLock() throws Exception {
-    var cluster = UUID.randomUUID().toString();
-    try (var _ = RollFileLock.acquireHostWide(cluster)) {
-      assertThatThrownBy(() -> RollFileLock.acquireHostWide(cluster))
-          .isInstanceOf(RollFileLock.LockHeldException.class)
-          .hasMessageContaining("process " + ProcessHandle.current().pid());
-    }
-    RollFileLock.acquireHostWide(cluster).close();
-    Files.delete(Path.of(System.getProperty("java.io.tmpdir"), "sluice-roll-" + cluster + ".lock"));
-  }
-
-  @Test
-  void shouldRejectSecondDirectoryLock() throws Exception {
-    var first = RollFileLock.acquire(dir);
-    assertThatThrownBy(() -> RollFileLock.acquire(dir))
-        .isInstanceOf(RollFileLock.LockHeldException.class)
-        .hasMessageContaining("process " + ProcessHandle.current().pid());
-    first.close();
-    RollFileLock.acquire(dir).close();
-  }
-
   private static RollPolicy withMaintenanceWindows(
       RollPolicy policy, List<MaintenanceWindow> maintenanceWindows) {
     return new RollPolicy(
         policy.timeouts(),
         policy.maxParallel(),
         policy.minIsrMargin(),
-        policy.maxRestarts(),
-        policy.maxReconfigurations(),
         policy.continueWithNodesDown(),
         policy.forbidOutages(),
         policy.skippedNodes(),
         policy.exemptions(),
         maintenanceWindows,
-        policy.estimates(),
-        policy.configApprovals());
-  }
-
-  private static ClusterSnapshot withQuorum(
-      ClusterSnapshot snapshot, Observed<QuorumStatus> quorum) {
-    return new ClusterSnapshot(
-        snapshot.now(),
-        snapshot.nodes(),
-        quorum,
-        snapshot.partitions(),
-        snapshot.reassignments(),
-        snapshot.concurrentRoll(),
-        snapshot.missingAcls(),
-        snapshot.permanentErrors(),
-        snapshot.estimatedChanges(),
-        Map.of());
+        policy.configApprovals(),
+        policy.expectedVersion());
   }
 }

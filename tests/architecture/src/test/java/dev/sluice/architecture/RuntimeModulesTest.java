@@ -90,6 +90,9 @@ class RuntimeModulesTest {
           .that()
           .areStatic()
           .and(describe("are declared in source code", RuntimeModulesTest::isDeclaredInSource))
+          // RMI consults only the JVM-wide filter, so a thread has no other way to opt in.
+          .and()
+          .doNotHaveFullName("dev.sluice.roller.recovery.JmxDeserializationFilter.ENABLED")
           .should()
           .haveRawType(describe("that is mutable", RuntimeModulesTest::isMutable));
 

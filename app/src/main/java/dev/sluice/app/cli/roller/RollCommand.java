@@ -27,6 +27,6 @@ public final class RollCommand implements Runnable {
   public void run() {
     throw new ParameterException(
         commandSpec.commandLine(),
-        "Missing subcommand: plan, check, run, serve, status or forget.");
+        "Missing subcommand: plan, check, run, exec, serve, status or forget.");
   }
 }

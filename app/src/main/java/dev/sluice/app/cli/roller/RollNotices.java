@@ -1,14 +1,16 @@
 package dev.sluice.app.cli.roller;
 
 import dev.sluice.planner.history.NodeMaintenance;
+import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.roller.RollJournal.UnfinishedRoll;
 import dev.sluice.roller.RollOptions;
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** Messages about a run that continues an earlier roll, discards one or has nothing to do. */
+/** Messages about an earlier roll, a suspicious configuration or a run that has nothing to do. */
 final class RollNotices {
   private RollNotices() {}
 
@@ -39,17 +41,30 @@ final class RollNotices {
     var nodeIds = new TreeSet<>(roll.history().nodes().keySet());
     nodeIds.removeIf(id -> roll.history().forNode(id).pendingRestart().isEmpty());
     roll.history().maintenance().unfinished().forEach(node -> nodeIds.add(node.nodeId()));
-    return "This report covers only the batches that began in this run."
+    var earlier = new TreeSet<>(roll.history().nodes().keySet());
+    earlier.removeIf(id -> roll.history().forNode(id).lastRestart().isEmpty());
+    return RollTable.truncateTimestamps(
+            "This run resumed the roll requested at " + roll.request().requestedAt() + ".")
+        + (earlier.isEmpty() ? "" : " An earlier run restarted " + describe(earlier) + ".")
         + (nodeIds.isEmpty()
             ? ""
-            : " The run also resumed the restart of " + describe(nodeIds) + ".");
+            : " An earlier run began the restart of " + describe(nodeIds) + ".");
   }
 
   static String unchanged(RollOptions options) {
     return "No node was restarted or reconfigured. "
         + (options.reason().isEmpty()
             ? "To restart nodes that have no detected changes, pass --reason."
-            : "--reason does not apply to nodes that are skipped or have restarted since the request.");
+            : "--reason does not apply to nodes that are skipped.");
+  }
+
+  static List<String> configWarnings(List<NodeAssessment> nodes) {
+    return nodes.stream()
+        .flatMap(node -> node.configChanges().stream())
+        .flatMap(change -> change.warning().stream())
+        .distinct()
+        .map(warning -> "Warning: " + warning)
+        .toList();
   }
 
   private static String describe(Collection<Integer> nodeIds) {

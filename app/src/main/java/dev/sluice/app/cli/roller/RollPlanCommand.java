@@ -57,6 +57,7 @@ public final class RollPlanCommand implements Callable<Integer> {
             requestOptions.nodeIds(),
             requestOptions.maxParallel(),
             Optional.empty(),
+            RollOptions.Resume.ALWAYS,
             false);
     return plan(config, options, output, terminal);
   }

@@ -2,7 +2,9 @@ package dev.sluice.app.cli.roller;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.sluice.app.config.ConfigValueParser;
 import dev.sluice.roller.platform.SshSystemdCommands;
+import dev.sluice.roller.platform.StepCommand;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -105,7 +107,11 @@ final class RollPlatformOptions {
   private void overrideHook(ObjectNode platform, String name, @Nullable String script) {
     if (script != null) {
       var hook = platform.withObject("/hooks/" + name, JsonNode.OverwriteMode.ALL, false);
-      sshCommands().hook(script).arguments().forEach(hook.putArray("command")::add);
+      // An invalid timeout is reported when the document is validated.
+      var timeout =
+          ConfigValueParser.parseDuration(hook.path("timeout").asText())
+              .orElse(StepCommand.DEFAULT_HOOK_TIMEOUT);
+      sshCommands().hook(script, timeout).arguments().forEach(hook.putArray("command")::add);
     }
   }
 

@@ -6,149 +6,278 @@ import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeAssessment.RestartStatus;
 import dev.sluice.planner.model.NodeState;
+import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.RequiredAction;
+import dev.sluice.planner.model.RestartReason;
 import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollActionExecutor;
 import dev.sluice.roller.RollListener;
+import dev.sluice.roller.RollOutcome;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
- * Prints the progress of a roll: all nodes before each batch, and state changes and wait reasons in
- * between.
+ * Prints a line for each node that is done, with the time of each milestone since its restart
+ * began. A terminal shows the current wait in a last line that is updated in place.
  */
 public final class RollProgressPrinter implements RollListener {
+  /** How often a log gets a line about a wait whose details keep changing. */
+  private static final Duration STATUS_INTERVAL = Duration.ofSeconds(30);
 
-  private static final int BAR_WIDTH = 20;
-  private static final String SHUTTING_DOWN = "shutting down";
+  /** Keeps the status on one line of a terminal, so that it can be erased. */
+  private static final int STATUS_WIDTH = 79;
+
+  private static final String ERASE_LINE = "\r\u001b[K";
 
   private final Terminal terminal;
-
+  private final boolean verbose;
+  private final Map<Integer, Restart> restarts = new TreeMap<>();
   private final Map<Integer, String> nodeStates = new HashMap<>();
-  private String lastWaitKey = "";
+  private final Set<Integer> begunIds = new HashSet<>();
+  private final Set<String> printedWarnings = new HashSet<>();
   private int totalNodes;
+  private String statusKey = "";
+  private String waitMessage = "";
+  private Instant statusPrintedAt = Instant.MIN;
+  private boolean statusShown;
 
-  public RollProgressPrinter(Terminal terminal) {
+  /** A restart in progress, with the time from its start to each milestone that was seen. */
+  private record Restart(
+      Instant startedAt, Optional<Instant> oldProcess, Map<String, Duration> milestones) {}
+
+  public RollProgressPrinter(Terminal terminal, boolean verbose) {
     this.terminal = terminal;
+    this.verbose = verbose;
   }
 
   @Override
   public void onDecision(Observation observation, RollDecision decision) {
+    long remaining =
+        decision.nodes().stream()
+            .filter(
+                node ->
+                    !begunIds.contains(node.nodeId())
+                        && (node.restartStatus() != RestartStatus.NONE
+                            || (node.selected()
+                                && node.requiredAction() instanceof RequiredAction.Restart)))
+            .count();
+    totalNodes = Math.max(totalNodes, begunIds.size() + (int) remaining);
     for (var node : decision.nodes()) {
-      boolean shuttingDown = isShuttingDown(node, decision);
-      var key = shuttingDown ? SHUTTING_DOWN : deduplicationKey(node.state());
-      var previousKey = nodeStates.put(node.nodeId(), key);
-      if (previousKey != null && !previousKey.equals(key)) {
-        print(
-            decision,
-            "node "
-                + node.nodeId()
-                + " is "
-                + (shuttingDown ? SHUTTING_DOWN : node.state().message()));
+      var state = node.state().label();
+      if (verbose
+          && !state.equals(
+              Objects.requireNonNullElse(nodeStates.put(node.nodeId(), state), state))) {
+        onNodeEvent(decision.time(), "node " + node.nodeId() + " is " + node.state().message());
+      }
+      if (node.restartStatus() == RestartStatus.IN_PROGRESS
+          && !restarts.containsKey(node.nodeId())) {
+        begin(node, decision.time());
+      }
+      if (restarts.get(node.nodeId()) instanceof Restart restart) {
+        update(node, restart, decision.time());
       }
     }
-    if (decision instanceof RollDecision.Wait hold) {
-      var key = deduplicationKey(hold.reason());
-      if (!key.equals(lastWaitKey)) {
-        lastWaitKey = key;
-        print(decision, decision.message());
+    if (decision instanceof RollDecision.Wait wait) {
+      printWait(wait);
+    }
+  }
+
+  private void begin(NodeAssessment node, Instant time) {
+    begunIds.add(node.nodeId());
+    restarts.put(node.nodeId(), new Restart(time, node.processStartedAt(), new LinkedHashMap<>()));
+  }
+
+  private void update(NodeAssessment node, Restart restart, Instant now) {
+    boolean completed = node.restartStatus() == RestartStatus.COMPLETED;
+    boolean replaced =
+        node.processStartedAt().isPresent()
+            && !node.processStartedAt().equals(restart.oldProcess());
+    var milestones = new ArrayList<String>();
+    if (replaced) {
+      milestones.add("stopped");
+    }
+    if (replaced && node.state().isServing()) {
+      milestones.add("started");
+    }
+    if (replaced
+        && (completed
+            || (node.state() instanceof NodeState.CatchingUp(var phase, _, _)
+                && phase.compareTo(NodeState.CatchingUp.Phase.ISR) > 0))) {
+      milestones.add("in sync");
+    }
+    if (replaced && completed) {
+      milestones.add(node.isBroker() ? "leading" : "ready");
+    }
+    milestones.forEach(
+        name -> restart.milestones().putIfAbsent(name, Duration.between(restart.startedAt(), now)));
+    if (completed
+        || node.restartStatus() == RestartStatus.FAILED
+        || node.restartStatus() == RestartStatus.NOT_STARTED) {
+      restarts.remove(node.nodeId());
+      var times =
+          restart.milestones().entrySet().stream()
+              .map(
+                  milestone ->
+                      milestone.getKey()
+                          + " "
+                          + PlannerMessageFormat.duration(milestone.getValue()))
+              .collect(Collectors.joining(", "));
+      println(
+          prefix(node.nodeId())
+              + (times.isEmpty() ? "" : times + "  ")
+              + (completed ? "OK" : "FAILED"));
+    } else if (node.restartStatus() != RestartStatus.IN_PROGRESS) {
+      restarts.remove(node.nodeId());
+    }
+  }
+
+  private void printWait(RollDecision.Wait wait) {
+    var restarting =
+        wait.nodes().stream().filter(node -> restarts.containsKey(node.nodeId())).toList();
+    if (restarting.isEmpty()) {
+      var key =
+          wait.reason() instanceof WaitReason.AllBlocked(var blocked)
+              ? blocked.stream()
+                  .map(node -> node.nodeId() + " " + node.reason().getClass().getSimpleName())
+                  .toList()
+                  .toString()
+              : wait.reason().getClass().getSimpleName();
+      if (!key.equals(statusKey)
+          || (!wait.message().equals(waitMessage)
+              && !wait.time().isBefore(statusPrintedAt.plus(STATUS_INTERVAL)))) {
+        statusKey = key;
+        statusPrintedAt = wait.time();
+        waitMessage = wait.message();
+        println(waitMessage);
       }
+      return;
+    }
+    var node = restarting.getFirst();
+    var step =
+        wait.reason() instanceof WaitReason.MaintenanceInProgress(var steps)
+            ? Optional.ofNullable(steps.get(node.nodeId()))
+            : Optional.<MaintenanceStep>empty();
+    boolean recovering = node.state() instanceof NodeState.Recovering;
+    var status =
+        prefix(node.nodeId())
+            + step.filter(_ -> !recovering)
+                .map(current -> "running the " + current.description())
+                .orElse(node.isReady() ? "waiting for it to stop" : node.state().message());
+    if (terminal.interactive()) {
+      var line = RollTable.truncateTimestamps(status);
+      terminal.err().print(ERASE_LINE + line.substring(0, Math.min(line.length(), STATUS_WIDTH)));
+      terminal.err().flush();
+      statusShown = true;
+    } else if ((recovering && !statusKey.equals(node.state().label()))
+        || !wait.time().isBefore(statusPrintedAt.plus(STATUS_INTERVAL))) {
+      statusPrintedAt = wait.time();
+      statusKey = node.state().label();
+      println(status);
     }
   }
 
   @Override
-  public void onBatchDropped(RollDecision.Execute act, List<BlockedNode> blockedNodes) {
-    lastWaitKey = "";
-    print(act, "batch postponed by the final safety check: " + blockedNodes.getFirst().message());
+  public void onBatchDropped(RollDecision.Execute batch, List<BlockedNode> blockedNodes) {
+    onNodeEvent(
+        batch.time(),
+        "batch postponed by the final safety check: " + blockedNodes.getFirst().message());
   }
 
   @Override
-  public void onBatchStarted(RollDecision.Execute act) {
-    lastWaitKey = "";
-    terminal.err().println();
-    RollTable.format(act.nodes()).forEach(terminal.err()::println);
-    print(act, act.message());
-    act.blocked().forEach(node -> RollTable.format(node).forEach(terminal.err()::println));
+  public void onBatchStarted(RollDecision.Execute batch) {
+    statusKey = "";
+    statusPrintedAt = batch.time();
+    if (verbose) {
+      RollTable.format(batch.nodes()).forEach(this::println);
+    }
+    RollNotices.configWarnings(batch.nodes()).stream()
+        .filter(printedWarnings::add)
+        .forEach(this::println);
+    onNodeEvent(batch.time(), batch.message());
+    if (verbose) {
+      batch.blocked().forEach(node -> RollTable.format(node).forEach(this::println));
+    }
+    for (var node : batch.nodes()) {
+      switch (batch.targets().get(node.nodeId())) {
+        case RequiredAction.Restart restart -> {
+          begin(node, batch.time());
+          // On a terminal, the status line already shows a restart that was simply requested.
+          if (!terminal.interactive()
+              || !restart.reasons().stream().allMatch(RestartReason.Requested.class::isInstance)) {
+            println(
+                prefix(node.nodeId())
+                    + (batch.stage() == RollStage.ACTIVE_CONTROLLER ? "(active controller)  " : "")
+                    + restart.message());
+          }
+        }
+        case RequiredAction.Reconfigure update ->
+            println("node " + node.nodeId() + "  " + update.message());
+        case null, default -> {}
+      }
+    }
+    batch.warnings().forEach(warning -> println("  warning: " + warning.message()));
+    batch
+        .exempted()
+        .forEach(
+            exemption ->
+                println("  safety check bypassed by an exemption: " + exemption.message()));
   }
 
   @Override
   public void onBatchExecuted(
-      RollDecision.Execute act, List<RollActionExecutor.ActionResult> results) {
-    for (var result : results) {
-      result
-          .failure()
-          .ifPresent(
-              reason -> print(act, "action on node " + result.nodeId() + " failed: " + reason));
-    }
+      RollDecision.Execute batch, List<RollActionExecutor.ActionResult> results) {
+    results.forEach(
+        result ->
+            result
+                .failure()
+                .ifPresent(
+                    reason -> println("action on node " + result.nodeId() + " failed: " + reason)));
   }
 
   @Override
   public void onNodeEvent(Instant time, String message) {
-    terminal.err().println(RollTable.truncateTimestamps(time + " " + message));
+    if (verbose) {
+      println(time + " " + message);
+    }
   }
 
-  private void print(RollDecision decision, String message) {
-    terminal
-        .err()
-        .println(
-            RollTable.truncateTimestamps(
-                decision.time() + " " + progressBar(decision) + " " + message));
+  @Override
+  public void onRollEnded(RollOutcome outcome) {
+    eraseStatus();
+    restarts.clear();
+    begunIds.clear();
+    totalNodes = 0;
   }
 
-  /** Formats the share of nodes that needed an action and have completed it. */
-  private String progressBar(RollDecision decision) {
-    int remaining =
-        (int)
-            decision.nodes().stream()
-                .filter(
-                    node ->
-                        !(node.requiredAction() instanceof RequiredAction.None)
-                            || node.restartStatus() == RestartStatus.IN_PROGRESS)
-                .count();
-    totalNodes = Math.max(totalNodes, remaining);
-    int filledWidth =
-        totalNodes == 0 ? BAR_WIDTH : BAR_WIDTH * (totalNodes - remaining) / totalNodes;
-    return "["
-        + "#".repeat(filledWidth)
-        + "-".repeat(BAR_WIDTH - filledWidth)
-        + "] "
-        + (totalNodes - remaining)
-        + "/"
-        + totalNodes;
+  private String prefix(int nodeId) {
+    return "[%d/%d] node %d  "
+        .formatted(begunIds.size(), Math.max(totalNodes, begunIds.size()), nodeId);
   }
 
-  /** A broker leaves the ISR during a controlled shutdown, so it is classified as catching up. */
-  private static boolean isShuttingDown(NodeAssessment node, RollDecision decision) {
-    return node.state() instanceof NodeState.CatchingUp
-        && decision instanceof RollDecision.Wait(_, _, WaitReason.MaintenanceInProgress(var steps))
-        && steps.get(node.nodeId()) == MaintenanceStep.STOP;
+  private void println(String line) {
+    eraseStatus();
+    terminal.err().println(RollTable.truncateTimestamps(line));
   }
 
-  /** Includes the log count during recovery, so that each recovered log is reported. */
-  private static String deduplicationKey(NodeState state) {
-    return state instanceof NodeState.Recovering recovering
-        ? state.label() + recovering.remainingLogs()
-        : state.label();
-  }
-
-  /** Excludes timestamps, which change with every observation. */
-  private static String deduplicationKey(WaitReason reason) {
-    return switch (reason) {
-      case WaitReason.RestartInProgress(var nodes) ->
-          nodes.stream().map(NodeAssessment::nodeId).toList().toString();
-      case WaitReason.AllBlocked(var blocked) ->
-          blocked.stream()
-              .map(node -> node.nodeId() + node.reason().getClass().getSimpleName())
-              .toList()
-              .toString();
-      case WaitReason.MaintenanceInProgress _,
-          WaitReason.OutOfWindow _,
-          WaitReason.ConcurrentRoll _ ->
-          reason.message();
-    };
+  private void eraseStatus() {
+    if (statusShown) {
+      statusShown = false;
+      terminal.err().print(ERASE_LINE);
+      terminal.err().flush();
+    }
   }
 }

@@ -22,6 +22,7 @@ final class RollRequestOptions {
 
   @Mixin private final RollConfigAndApprovalOptions configOptions;
   @Mixin private final ForbidOutagesOption forbidOutages = new ForbidOutagesOption();
+  @Mixin private final ExpectVersionOption expectVersion = new ExpectVersionOption();
   @Mixin private final RollPlatformOptions platformOptions = new RollPlatformOptions();
 
   @Spec(Target.MIXEE)
@@ -53,7 +54,8 @@ final class RollRequestOptions {
 
   RollConfig loadConfig(Terminal terminal) {
     platformOptions.checkHooksHaveReason(reason());
-    return forbidOutages.applyTo(configOptions.loadConfig(terminal, platformOptions::override));
+    return expectVersion.applyTo(
+        forbidOutages.applyTo(configOptions.loadConfig(terminal, platformOptions::override)));
   }
 
   Optional<String> reason() {

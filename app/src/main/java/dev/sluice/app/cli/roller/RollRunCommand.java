@@ -1,17 +1,13 @@
 package dev.sluice.app.cli.roller;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ConfirmationPrompt;
 import dev.sluice.app.console.ExitStatus;
-import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Signals;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.console.TokenFileOption;
-import dev.sluice.app.http.Json;
 import dev.sluice.app.roller.ClusterStarter;
 import dev.sluice.app.roller.api.MetricsFileWriter;
-import dev.sluice.app.roller.api.RollJson;
 import dev.sluice.app.roller.api.RollMetrics;
 import dev.sluice.app.roller.api.RollStatusServer;
 import dev.sluice.app.roller.config.RollConfig;
@@ -52,7 +48,7 @@ import picocli.CommandLine.Spec;
     description = {
       "Restart or reconfigure nodes until all are up to date. Halt if it is unsafe to continue.",
       "To resume an interrupted roll, run the same command again; no node is restarted twice. The first SIGINT or SIGTERM stops the roll after the current batch.",
-      "Exit status: 0 if the roll completed, 1 if it failed or was stopped early, 3 if it halted for safety."
+      "Exit status: 0 if every requested node restarted and the cluster is as healthy as before, 1 if it failed or was stopped early, 3 if it halted for safety."
     },
     footer = {
       "",
@@ -67,7 +63,7 @@ public final class RollRunCommand implements Callable<Integer> {
   private final Terminal terminal;
   @Mixin private final RollRequestOptions requestOptions;
   @Mixin private final TokenFileOption tokenFile = new TokenFileOption();
-  @Mixin private final OutputOption output = new OutputOption();
+  @Mixin private final RollExecutionOptions execution = new RollExecutionOptions();
   @Spec private CommandSpec commandSpec = CommandSpec.create();
 
   @Option(
@@ -86,11 +82,6 @@ public final class RollRunCommand implements Callable<Integer> {
       paramLabel = "HH:MM",
       description = "Do not start a batch after this local time.")
   private @Nullable String until;
-
-  @Option(
-      names = "--no-resume",
-      description = "Start a new roll instead of resuming an unfinished one.")
-  private boolean noResume;
 
   @Option(
       names = "--management-port",
@@ -114,12 +105,11 @@ public final class RollRunCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     var options =
-        new RollOptions(
+        execution.toOptions(
             requestOptions.reason(),
             requestOptions.nodeIds(),
             requestOptions.maxParallel(),
-            Optional.ofNullable(until).map(this::nextOccurrence),
-            noResume);
+            Optional.ofNullable(until).map(this::nextOccurrence));
     var config = requestOptions.loadConfig(terminal);
     if (config.platform() instanceof RollConfig.PlatformConfig.None) {
       throw new ParameterException(
@@ -127,7 +117,7 @@ public final class RollRunCommand implements Callable<Integer> {
           "Specify how to restart nodes: pass --ssh --systemd-unit UNIT, or --config with a file that sets 'platform'.");
     }
     if (dryRun) {
-      return RollPlanCommand.plan(config, options, output, terminal);
+      return RollPlanCommand.plan(config, options, execution.output(), terminal);
     }
     var starter = new ClusterStarter(config, options, terminal.err()::println, this::confirmStart);
     try (var session = starter.open()) {
@@ -140,7 +130,14 @@ public final class RollRunCommand implements Callable<Integer> {
   private int run(RollRunner runner, ClusterStarter starter)
       throws IOException, InterruptedException {
     var options = starter.options();
-    terminal.err().println("Kafka cluster " + runner.clusterId() + ", " + runner.platformName());
+    terminal
+        .err()
+        .println(
+            "Kafka cluster "
+                + runner.clusterId()
+                + ", "
+                + runner.platformName()
+                + options.reason().map(" (%s)"::formatted).orElse(""));
     runner.verifyPlatform(options);
     var earlier = runner.unfinishedRoll().filter(_ -> !starter.hasRecordedRequest());
     var resumed = earlier.filter(roll -> options.resumes(roll.request()));
@@ -157,7 +154,7 @@ public final class RollRunCommand implements Callable<Integer> {
     if (metricsFile != null) {
       listeners.add(new MetricsFileWriter(metricsFile, registry::scrape));
     }
-    listeners.add(new RollProgressPrinter(terminal));
+    listeners.add(new RollProgressPrinter(terminal, execution.verbose()));
 
     var server = maybeStartServer(tracker, registry);
     server.ifPresent(listeners::add);
@@ -177,14 +174,13 @@ public final class RollRunCommand implements Callable<Integer> {
           resumed
               .map(RollNotices::reportScope)
               .or(() -> unchanged ? Optional.of(RollNotices.unchanged(options)) : Optional.empty());
-      int status = printOutcome(outcome, tracker, notice);
+      int status =
+          execution.printOutcome(outcome, tracker.status().orElseThrow(), notice, terminal);
       if (status == ExitStatus.SUCCESS) {
-        RollPlanCommand.printMetadataVersionNotice(runner, output, terminal);
+        RollPlanCommand.printMetadataVersionNotice(runner, execution.output(), terminal);
       }
       Optional<String> omission =
-          outcome instanceof RollOutcome.Finished finished
-              ? starter.findOmission(finished.done())
-              : Optional.empty();
+          outcome instanceof RollOutcome.Finished ? starter.findOmission() : Optional.empty();
       omission.ifPresent(terminal.err()::println);
       return omission.isPresent() ? ExitStatus.HALTED_FOR_SAFETY : status;
     } finally {
@@ -237,44 +233,6 @@ public final class RollRunCommand implements Callable<Integer> {
   private void onRollStarted(Optional<RollJournal.UnfinishedRoll> resumed, RollLoop loop) {
     Signals.onTermination(name -> loop.stopAfterBatch("received " + name));
     resumed.map(RollNotices::resuming).ifPresent(terminal.err()::println);
-  }
-
-  private int printOutcome(
-      RollOutcome outcome, RollStatusTracker tracker, Optional<String> notice) {
-    var current = tracker.status();
-    if (output.format() == OutputOption.Format.table) {
-      current.ifPresent(
-          status -> {
-            RollTable.format(status.decision().nodes()).forEach(terminal.out()::println);
-            RollTable.formatConfigChanges(status.decision().nodes())
-                .forEach(terminal.out()::println);
-            RollTable.format(status.report()).forEach(terminal.out()::println);
-          });
-      notice.ifPresent(terminal.out()::println);
-      terminal.out().println(outcome.message());
-      if (outcome instanceof RollOutcome.Halted(_, var logTail)) {
-        logTail.forEach(
-            (id, lines) -> {
-              terminal.out().println("Last log lines of node " + id + ":");
-              lines.forEach(line -> terminal.out().println("  " + line));
-            });
-      }
-    } else {
-      notice.ifPresent(terminal.err()::println);
-      terminal
-          .out()
-          .println(
-              output.serialize(
-                  current
-                      .map(RollJson::of)
-                      .map(Json::toTree)
-                      .orElseGet(JsonNodeFactory.instance::objectNode)));
-    }
-    return switch (outcome) {
-      case RollOutcome.Finished _ -> ExitStatus.SUCCESS;
-      case RollOutcome.Halted _ -> ExitStatus.HALTED_FOR_SAFETY;
-      case RollOutcome.Stopped _ -> ExitStatus.FAILURE;
-    };
   }
 
   private Instant nextOccurrence(String text) {

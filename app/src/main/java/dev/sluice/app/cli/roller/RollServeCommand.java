@@ -142,7 +142,8 @@ public final class RollServeCommand implements Callable<Integer> {
             config,
             health,
             new CompositeRollListener(
-                List.of(health, tracker, metrics, new RollProgressPrinter(terminal), server)));
+                List.of(
+                    health, tracker, metrics, new RollProgressPrinter(terminal, false), server)));
       }
       return ExitStatus.SUCCESS;
     } catch (IOException e) {

@@ -1,7 +1,6 @@
 package dev.sluice.app.cli.roller;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.app.cli.client.ManagementClient;
@@ -19,6 +18,8 @@ import dev.sluice.app.roller.api.RollJson;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.FileRollStore;
+import dev.sluice.roller.JournalCodec;
+import dev.sluice.roller.JournalEntry;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -113,7 +114,7 @@ public final class RollStatusCommand implements Callable<Integer> {
   /** Returns the journal entries of the most recent roll. */
   private ObjectNode readLastRoll() throws InterruptedException {
     var config = clusterOptions.loadConfig(terminal);
-    var entries = new ArrayList<JsonNode>();
+    var entries = new ArrayList<JournalEntry>();
     try {
       if (clusterId == null) {
         clusterId = discoverClusterId(config);
@@ -122,16 +123,18 @@ public final class RollStatusCommand implements Callable<Integer> {
           config,
           clusterId,
           entry -> {
-            if (entry.path("kind").asText().equals("asked")) {
+            if (entry instanceof JournalEntry.Request) {
               entries.clear();
             }
-            entries.add(withoutField(entry, "remembered"));
+            if (!(entry instanceof JournalEntry.Checkpoint || entry instanceof JournalEntry.Halt)) {
+              entries.add(entry);
+            }
           });
     } catch (IOException e) {
       throw new CommandFailedException(String.valueOf(e.getMessage()), e);
     }
     var node = JsonNodeFactory.instance.objectNode();
-    entries.forEach(node.putArray("journal")::add);
+    entries.stream().map(JournalCodec::toJson).forEach(node.putArray("journal")::add);
     return node;
   }
 
@@ -161,14 +164,6 @@ public final class RollStatusCommand implements Callable<Integer> {
     }
   }
 
-  private static JsonNode withoutField(JsonNode entry, String key) {
-    ObjectNode copy = new ObjectMapper().createObjectNode();
-    entry.properties().stream()
-        .filter(field -> !field.getKey().equals(key))
-        .forEach(field -> copy.set(field.getKey(), field.getValue()));
-    return copy;
-  }
-
   private static List<String> format(JsonNode status) {
     var lines = new ArrayList<String>();
     if (!status.has("journal")) {
@@ -193,26 +188,28 @@ public final class RollStatusCommand implements Callable<Integer> {
       lines.add("The journal contains no roll of this cluster.");
     }
     for (var entry : status.path("journal")) {
-      lines.add(RollTable.truncateTimestamps(entry.path("at").asText() + " " + formatEntry(entry)));
+      lines.add(
+          RollTable.truncateTimestamps(entry.path("time").asText() + " " + formatEntry(entry)));
     }
     return lines;
   }
 
   private static String formatEntry(JsonNode entry) {
-    return switch (entry.path("kind").asText()) {
-      case "asked" -> "roll requested: " + entry.path("reason").asText("apply the desired state");
-      case "acts" -> {
+    return switch (entry.path("type").asText()) {
+      case "request" -> "roll requested: " + entry.path("reason").asText("apply the desired state");
+      case "batch" -> {
         var targets = new ArrayList<String>();
         entry
-            .path("targets")
+            .path("actions")
             .properties()
             .forEach(
                 field -> targets.add("node " + field.getKey() + ": " + field.getValue().asText()));
         yield String.join("; ", targets);
       }
-      case "step", "failure" -> entry.path("message").asText();
-      case "ended" -> withState(entry.path("how").asText(), entry.path("sentence").asText());
-      default -> entry.path("kind").asText();
+      case "step" -> entry.path("step").path("message").asText();
+      case "failure" -> entry.path("message").asText();
+      case "outcome" -> withState(entry.path("result").asText(), entry.path("message").asText());
+      default -> entry.path("type").asText();
     };
   }
 

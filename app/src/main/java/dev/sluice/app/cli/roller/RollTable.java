@@ -15,6 +15,7 @@ import dev.sluice.planner.model.StopCheckResult;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollOptions;
+import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollReport;
 import dev.sluice.roller.RollRequest;
 import java.util.ArrayList;
@@ -54,8 +55,8 @@ public final class RollTable {
     var rows = new ArrayList<List<String>>();
     rows.add(
         locations.isEmpty()
-            ? List.of("NODE", "ROLES", "STATE", "ACTION")
-            : List.of("NODE", "ROLES", "HOST", "RACK", "STATE", "ACTION"));
+            ? List.of("NODE", "ROLES", "VERSION", "STATE", "ACTION")
+            : List.of("NODE", "ROLES", "HOST", "RACK", "VERSION", "STATE", "ACTION"));
     for (var node : nodes) {
       var row = new ArrayList<String>();
       row.add(Integer.toString(node.nodeId()));
@@ -66,6 +67,7 @@ public final class RollTable {
       if (!locations.isEmpty()) {
         row.addAll(locations.getOrDefault(node.nodeId(), List.of("-", "-")));
       }
+      row.add(node.server().version().orElse("-"));
       row.add(truncateTimestamps(node.state().message()));
       row.add(truncateTimestamps(formatAction(node)));
       rows.add(row);
@@ -178,6 +180,7 @@ public final class RollTable {
       lines.add(
           "  A restart loads the value, so this does not block a plan that restarts the node. Otherwise, the roll exits with status 3.");
     }
+    lines.addAll(RollNotices.configWarnings(nodes));
     var uncompared =
         nodes.stream()
             .filter(NodeAssessment::lacksDesiredConfig)
@@ -195,6 +198,7 @@ public final class RollTable {
   static List<String> format(RollPlan plan, List<RollNode> clusterNodes) {
     var lines = new ArrayList<>(formatNodes(plan.nextDecision().nodes(), clusterNodes));
     lines.addAll(formatConfigChanges(plan.nextDecision().nodes()));
+    lines.addAll(formatWarnings(plan));
     lines.add("");
     switch (plan.nextDecision()) {
       case RollDecision.Done _ -> lines.add("Next: nothing to do");
@@ -213,27 +217,45 @@ public final class RollTable {
     int number = 1;
     for (var step : plan.steps()) {
       lines.add(
-          "%3d. %s: %s (about %s)"
+          "%3d. %s: %s"
               .formatted(
                   number++,
                   step.stage().description(),
                   step.targets().keySet().stream()
                       .map(id -> "node " + id)
-                      .collect(Collectors.joining(", ")),
-                  PlannerMessageFormat.duration(step.estimatedDuration())));
+                      .collect(Collectors.joining(", "))));
       step.outages().forEach(outage -> lines.add("     outage: " + outage.message()));
       step.conflicts().forEach(constraint -> lines.add("     " + constraint.message()));
     }
     plan.blocked().forEach(blocked -> lines.addAll(format(blocked)));
-    if (!plan.steps().isEmpty()) {
-      lines.add(
-          "%s, about %s"
-              .formatted(
-                  formatBatchCount(plan.steps().size()),
-                  PlannerMessageFormat.duration(plan.estimatedDuration())));
-    }
+
     plan.parallelismHint().map(RollTable::formatHint).ifPresent(lines::add);
     return lines;
+  }
+
+  static List<String> formatWarnings(RollPlan plan) {
+    return plan.warnings().stream().map(warning -> "Warning: " + warning).toList();
+  }
+
+  /** Formats the last lines of a run. */
+  public static List<String> formatSummary(RollOutcome outcome, RollReport report) {
+    var message = truncateTimestamps(outcome.message());
+    if (!(outcome instanceof RollOutcome.Finished) || report.batches().isEmpty()) {
+      return List.of(message);
+    }
+    boolean announced = report.batches().stream().anyMatch(batch -> !batch.outages().isEmpty());
+    return List.of(
+        "%s in %s. %s"
+            .formatted(
+                formatBatchCount(report.batches().size()),
+                PlannerMessageFormat.duration(report.duration()),
+                report.underMinIsr().isEmpty()
+                    ? (announced
+                        ? "No outage was seen other than those announced above."
+                        : "No partition was seen below min.insync.replicas.")
+                    : "Partitions seen below min.insync.replicas: "
+                        + String.join(", ", report.underMinIsr())),
+        message);
   }
 
   private static String formatHint(RollPlan.ParallelismHint hint) {
@@ -241,7 +263,7 @@ public final class RollTable {
         .formatted(hint.maxParallel(), hint.brokerCount(), formatBatchCount(hint.batchCount()));
   }
 
-  public static List<String> format(RollReport report) {
+  static List<String> format(RollReport report) {
     var lines = new ArrayList<String>();
     var rows = new ArrayList<List<String>>();
     rows.add(List.of("BATCH", "STARTED", "NODE", "DURATION", "ACTION"));
@@ -274,16 +296,8 @@ public final class RollTable {
             (reason, duration) ->
                 lines.add("Waited " + PlannerMessageFormat.duration(duration) + ": " + reason));
     lines.add(
-        report.underMinIsr().isEmpty()
-            ? "No partition with replication factor > min ISR was seen below min.insync.replicas."
-            : "Partitions seen below min.insync.replicas: "
-                + String.join(", ", report.underMinIsr()));
-    lines.add(
-        "%s in %s; reading the cluster state took at most %s"
-            .formatted(
-                formatBatchCount(report.batches().size()),
-                PlannerMessageFormat.duration(report.duration()),
-                PlannerMessageFormat.duration(report.maxObservationTime())));
+        "Reading the cluster state took at most "
+            + PlannerMessageFormat.duration(report.maxObservationTime()));
     return lines;
   }
 

@@ -24,7 +24,9 @@ public record NodeJson(
     boolean configCompared,
     List<Config> configs,
     @Nullable String host,
-    @Nullable String rack) {
+    @Nullable String rack,
+    @Nullable String version,
+    List<String> offlineLogDirs) {
 
   /** A difference between the current and desired value of a config. */
   @JsonInclude(Include.ALWAYS)
@@ -93,6 +95,8 @@ public record NodeJson(
         node.configDiff().filter(ConfigDiff::compared).isPresent(),
         node.configChanges().stream().map(Config::of).toList(),
         match.flatMap(RollNode::host).orElse(null),
-        match.flatMap(RollNode::rack).orElse(null));
+        match.flatMap(RollNode::rack).orElse(null),
+        node.server().version().orElse(null),
+        node.server().knownOfflineLogDirs());
   }
 }

@@ -50,6 +50,7 @@ public record RollJson(
             case WaitReason.RestartInProgress _ -> "restart";
             case WaitReason.MaintenanceInProgress _ -> "maintenance_step";
             case WaitReason.AllBlocked _ -> "safety_check";
+            case WaitReason.ClusterDegraded _ -> "cluster_health";
             case WaitReason.OutOfWindow _ -> "maintenance_window";
             case WaitReason.ConcurrentRoll _ -> "concurrent_roll";
           };
@@ -60,13 +61,19 @@ public record RollJson(
     }
   }
 
-  /** The outcome of the roll, with log tails by node ID if it halted. */
+  /** The outcome of the roll, with the nodes that caused a halt and their log tails. */
   public record Result(
-      String outcome, String message, @Nullable Map<Integer, List<String>> logTail) {
+      String outcome,
+      String message,
+      List<Integer> failedNodeIds,
+      @Nullable Map<Integer, List<String>> logTail) {
     static Result of(RollOutcome outcome) {
       return new Result(
           outcome.label(),
           outcome.message(),
+          outcome instanceof RollOutcome.Halted halted
+              ? halted.halt().reason().nodeIds()
+              : List.of(),
           outcome instanceof RollOutcome.Halted halted ? halted.logTails() : null);
     }
   }

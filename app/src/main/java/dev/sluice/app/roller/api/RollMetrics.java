@@ -24,7 +24,16 @@ public final class RollMetrics implements RollListener {
 
   private static final List<String> NODE_STATES =
       List.of(
-          "unknown", "not_running", "starting", "recovering", "not_ready", "catching_up", "ready");
+          "unknown",
+          "not_running",
+          "stopping",
+          "stopped",
+          "starting",
+          "recovering",
+          "not_ready",
+          "catching_up",
+          "faulty",
+          "ready");
 
   private static final List<String> ROLL_STATES =
       List.of("idle", "rolling", "waiting", "halted", "out_of_window");

@@ -9,7 +9,6 @@ import dev.sluice.planner.model.RollState;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollRequest;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -17,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The output of {@code sluice roll plan -o json}. */
@@ -26,6 +26,7 @@ public record RollPlanJson(
     String next,
     List<NodeJson> nodes,
     @JsonUnwrapped Schedule schedule,
+    List<String> warnings,
     @Nullable Unfinished unfinishedRoll) {
 
   /**
@@ -47,17 +48,13 @@ public record RollPlanJson(
   }
 
   /** The batches that have not started, and the nodes that cannot be scheduled. */
-  public record Schedule(long estimateSeconds, List<Step> steps, List<NodeJson.Blocked> blocked) {
+  public record Schedule(List<Step> steps, List<NodeJson.Blocked> blocked) {
     static Schedule of(RollPlan plan) {
       return of(plan.steps(), plan.blocked());
     }
 
     static Schedule of(List<RollPlan.Step> steps, List<BlockedNode> blocked) {
       return new Schedule(
-          steps.stream()
-              .map(RollPlan.Step::estimatedDuration)
-              .reduce(Duration.ZERO, Duration::plus)
-              .toSeconds(),
           steps.stream().map(Step::of).toList(),
           blocked.stream().map(NodeJson.Blocked::of).toList());
     }
@@ -66,7 +63,6 @@ public record RollPlanJson(
   /** A planned batch, with the required actions by node ID. */
   public record Step(
       String stage,
-      long estimateSeconds,
       Map<Integer, String> targets,
       List<String> conflicts,
       List<OutageJson> outages) {
@@ -75,7 +71,6 @@ public record RollPlanJson(
       step.targets().forEach((nodeId, action) -> targets.put(nodeId, action.message()));
       return new Step(
           Json.label(step.stage()),
-          step.estimatedDuration().toSeconds(),
           targets,
           step.conflicts().stream().map(conflict -> conflict.message()).toList(),
           step.outages().stream().map(OutageJson::of).toList());
@@ -91,23 +86,31 @@ public record RollPlanJson(
         decision.message(),
         decision.nodes().stream().map(node -> NodeJson.of(node, clusterNodes)).toList(),
         Schedule.of(plan),
+        Stream.concat(
+                plan.warnings().stream(),
+                decision.nodes().stream()
+                    .flatMap(node -> node.configChanges().stream())
+                    .flatMap(change -> change.warning().stream())
+                    .distinct())
+            .toList(),
         unfinishedRoll.orElse(null));
   }
 
-  /** Returns the plan for a cluster that is down, which has no node states or estimates. */
+  /** Returns the plan for a cluster that is down, which has no node states. */
   public static RollPlanJson ofColdStart(List<List<Integer>> batches, String message, Instant at) {
     var steps = new ArrayList<Step>();
     for (var batch : batches) {
       var targets = new LinkedHashMap<Integer, String>();
       batch.forEach(nodeId -> targets.put(nodeId, "start"));
-      steps.add(new Step(Json.label(RollStage.NOT_RUNNING), 0, targets, List.of(), List.of()));
+      steps.add(new Step(Json.label(RollStage.NOT_RUNNING), targets, List.of(), List.of()));
     }
     return new RollPlanJson(
         new RollState.Rolling(batches.getFirst()).label(),
         at.toString(),
         message,
         List.of(),
-        new Schedule(0, steps, List.of()),
+        new Schedule(steps, List.of()),
+        List.of(),
         null);
   }
 }

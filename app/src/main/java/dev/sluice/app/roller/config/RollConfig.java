@@ -3,9 +3,9 @@ package dev.sluice.app.roller.config;
 import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.planner.config.ConfigApprovals;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.roller.RollLoopConfig;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.platform.CommandPlatform;
+import dev.sluice.roller.platform.StepCommand;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -19,8 +19,8 @@ import java.util.SortedMap;
  *
  * @param nodes the configured nodes that have roles; all others are discovered
  * @param variables the values of placeholders in commands and addresses, by node ID
- * @param observationTimeout the timeout for one observation of the cluster
  * @param stateDir holds one directory per cluster with its journal and lock
+ * @param restartCommand replaces the restart that the platform would perform
  */
 public record RollConfig(
     PlatformConfig platform,
@@ -30,9 +30,25 @@ public record RollConfig(
     RecoveryConfig recovery,
     ComparisonConfig comparison,
     RollPolicy policy,
-    RollLoopConfig loop,
-    Duration observationTimeout,
-    Path stateDir) {
+    Path stateDir,
+    Optional<StepCommand> restartCommand) {
+
+  public Duration observationTimeout() {
+    return policy.timeouts().observationTimeout();
+  }
+
+  public RollConfig withRestartCommand(StepCommand command) {
+    return new RollConfig(
+        platform,
+        kafka,
+        nodes,
+        variables,
+        recovery,
+        comparison,
+        policy,
+        stateDir,
+        Optional.of(command));
+  }
 
   public RollConfig withConfigApprovals(ConfigApprovals approvals) {
     return withPolicy(policy.withConfigApprovals(approvals));
@@ -47,9 +63,8 @@ public record RollConfig(
         recovery,
         comparison,
         newPolicy,
-        loop,
-        observationTimeout,
-        stateDir);
+        stateDir,
+        restartCommand);
   }
 
   /** Selects the platform that runs the Kafka processes. */

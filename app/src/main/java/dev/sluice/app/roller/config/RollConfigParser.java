@@ -8,7 +8,6 @@ import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
 import dev.sluice.app.roller.config.RollConfig.RecoveryConfig;
 import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.snapshot.NodeRole;
-import dev.sluice.roller.RollLoopConfig;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.platform.CommandPlatform;
 import dev.sluice.roller.platform.CommandPlatform.Commands;
@@ -33,8 +32,6 @@ final class RollConfigParser {
 
   private static final Duration DEFAULT_SHUTDOWN_TIMEOUT = Duration.ofMinutes(10);
   private static final Duration DEFAULT_STATUS_TIMEOUT = Duration.ofSeconds(8);
-  private static final Duration DEFAULT_OBSERVATION_TIMEOUT = Duration.ofSeconds(10);
-  private static final Duration DEFAULT_HOOK_TIMEOUT = Duration.ofMinutes(30);
   private static final Duration DEFAULT_PROBE_TIMEOUT = Duration.ofSeconds(3);
 
   private final ConfigTreeNode root;
@@ -70,7 +67,7 @@ final class RollConfigParser {
                           + reason
                           + "; use {id} or a node variable"));
     }
-    var policySection = root.child("policy");
+
     return Optional.of(
         new RollConfig(
             platform.get(),
@@ -80,16 +77,8 @@ final class RollConfigParser {
             parseRecovery(),
             parseComparison(),
             policy,
-            new RollLoopConfig(
-                policySection
-                    .getDuration("pollInterval")
-                    .orElse(RollLoopConfig.DEFAULT.pollInterval()),
-                policySection
-                    .getDuration("externalRestartCooldown")
-                    .orElse(RollLoopConfig.DEFAULT.externalRestartCooldown()),
-                Optional.empty()),
-            policySection.getDuration("observationTimeout").orElse(DEFAULT_OBSERVATION_TIMEOUT),
-            root.getPath("stateDir", directory).orElseGet(this::defaultStateDir)));
+            root.getPath("stateDir", directory).orElseGet(this::defaultStateDir),
+            Optional.empty()));
   }
 
   private Path defaultStateDir() {
@@ -160,7 +149,7 @@ final class RollConfigParser {
   }
 
   private static Optional<StepCommand> parseHook(ConfigTreeNode hook) {
-    var timeout = hook.getDuration("timeout").orElse(DEFAULT_HOOK_TIMEOUT);
+    var timeout = hook.getDuration("timeout").orElse(StepCommand.DEFAULT_HOOK_TIMEOUT);
     return parseTemplate(hook, "command").map(template -> new StepCommand(template, timeout));
   }
 

@@ -3,7 +3,6 @@ package dev.sluice.app.roller.config;
 import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.planner.config.ConfigApprovals;
 import dev.sluice.planner.model.SafetyRule;
-import dev.sluice.planner.policy.ActionDurationEstimates;
 import dev.sluice.planner.policy.Exemption;
 import dev.sluice.planner.policy.MaintenanceWindow;
 import dev.sluice.planner.policy.RollPolicy;
@@ -39,31 +38,22 @@ final class RollPolicyConfigParser {
         parseTimeouts(),
         policy.getInt("maxParallel").orElse(defaults.maxParallel()),
         policy.getInt("minIsrMargin").orElse(defaults.minIsrMargin()),
-        policy.getInt("maxRestarts").orElse(defaults.maxRestarts()),
-        policy.getInt("maxReconfigurations").orElse(defaults.maxReconfigurations()),
         policy.getBoolean("continueWithNodesDown").orElse(defaults.continueWithNodesDown()),
         policy.getBoolean("forbidOutages").orElse(defaults.forbidOutages()),
         skippedNodeIds,
         parseExemptions(),
         parseMaintenanceWindows(),
-        new ActionDurationEstimates(
-            duration(
-                "estimatedControllerRestartTime", ActionDurationEstimates.DEFAULT.controller()),
-            duration("estimatedBrokerRestartTime", ActionDurationEstimates.DEFAULT.broker()),
-            ActionDurationEstimates.DEFAULT.reconfiguration()),
-        ConfigApprovals.NONE);
+        ConfigApprovals.NONE,
+        Optional.empty());
   }
 
   private RollTimeouts parseTimeouts() {
     var defaults = RollTimeouts.DEFAULT;
     return new RollTimeouts(
-        duration("maxObservationAge", defaults.maxObservationAge()),
+        duration("observationTimeout", defaults.observationTimeout()),
         duration("startupTimeout", defaults.startupTimeout()),
-        duration("recoveryStallTimeout", defaults.recoveryStallTimeout()),
         duration("minReadyTime", defaults.minReadyTime()),
         duration("restartProgressTimeout", defaults.restartProgressTimeout()),
-        duration("actionStartTimeout", defaults.actionStartTimeout()),
-        duration("reconfigurationTimeout", defaults.reconfigurationTimeout()),
         duration("blockedTimeout", defaults.blockedTimeout()));
   }
 

@@ -47,7 +47,7 @@ class RollNoticesTest {
   @Test
   void shouldNameResumedNodes() {
     assertThat(RollNotices.reportScope(roll(NodeMaintenance.Status.FAILED, MaintenanceStep.START)))
-        .contains("resumed the restart of node 3");
+        .contains("began the restart of node 3");
   }
 
   @Test
@@ -59,6 +59,7 @@ class RollNoticesTest {
     return new UnfinishedRoll(
         REQUEST,
         RollHistory.EMPTY.afterStep(
-            new NodeMaintenance(3, List.of(steps), status, NOW, Optional.empty(), "")));
+            new NodeMaintenance(3, List.of(steps), status, NOW, Optional.empty(), "")),
+        NOW);
   }
 }

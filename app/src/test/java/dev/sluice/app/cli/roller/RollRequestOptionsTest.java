@@ -58,6 +58,7 @@ class RollRequestOptionsTest {
             "--controller-command-config="
                 + Files.writeString(dir.resolve("c"), "client.id=controller"),
             "--state-dir=state",
+            "--expect-version=4.4",
             "--ssh",
             "--systemd-unit=kafka",
             "--ssh-user=ops");
@@ -72,6 +73,7 @@ class RollRequestOptionsTest {
         .isEqualTo(Map.of("client.id", "controller"));
     assertThat(config.stateDir()).isEqualTo(Path.of("state").toAbsolutePath());
     assertThat(config.policy().maxParallel()).isEqualTo(7);
+    assertThat(config.policy().expectedVersion()).contains("4.4");
     var commands = ((RollConfig.PlatformConfig.Command) config.platform()).commands();
     assertThat(commands.restartTimeout()).hasHours(1);
     assertThat(commands.start().arguments()).startsWith("ssh").containsSequence("-l", "ops");

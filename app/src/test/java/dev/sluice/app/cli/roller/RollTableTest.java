@@ -2,19 +2,29 @@ package dev.sluice.app.cli.roller;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.app.console.Terminal;
+import dev.sluice.planner.config.ConfigChange;
+import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.config.CurrentConfigEntry.Source;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.PartitionIsrStatus;
 import dev.sluice.planner.model.RequiredAction;
+import dev.sluice.planner.model.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
+import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.planner.snapshot.NodeRole;
-import java.time.Duration;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.ServerInfo;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -27,12 +37,75 @@ class RollTableTest {
 
     assertThat(
             RollTable.format(
-                new RollPlan(done, List.of(), Duration.ZERO, List.of(), Optional.empty()),
-                List.of()))
+                new RollPlan(done, List.of(), List.of(), Optional.empty(), List.of()), List.of()))
         .contains(
-            "1     broker  ready  no action required",
-            "2     broker  ready  not selected",
+            "1     broker  4.4      ready  no action required",
+            "2     broker  -        ready  not selected",
             "Next: nothing to do");
+  }
+
+  @Test
+  void shouldWarnOnceAboutUnknownKeyInPlanAndRun() {
+    var change =
+        new ConfigChange(
+            "num.io.thread",
+            "num.io.thread",
+            ConfigChange.Action.RESTART,
+            Source.STATIC,
+            Source.STATIC,
+            null,
+            null,
+            null,
+            false,
+            true);
+    var diff =
+        new ConfigDiff(
+            List.of(),
+            List.of(),
+            List.of(change),
+            Set.of(),
+            Map.of(),
+            List.of(),
+            Optional.empty(),
+            true);
+    var node =
+        new NodeAssessment(
+            1,
+            Set.of(NodeRole.BROKER),
+            true,
+            new NodeState.Ready(),
+            new RequiredAction.None(),
+            Optional.of(diff),
+            Optional.empty(),
+            0,
+            false,
+            NodeAssessment.RestartStatus.NONE,
+            ServerInfo.UNKNOWN);
+    var output = new StringWriter();
+    var printer =
+        new RollProgressPrinter(
+            new Terminal(new PrintWriter(output), new PrintWriter(output), false), false);
+    var batch =
+        new RollDecision.Execute(
+            Instant.EPOCH,
+            List.of(node),
+            RollStage.BROKER,
+            new TreeMap<>(
+                Map.of(
+                    1,
+                    new RequiredAction.Restart(
+                        List.of(new RestartReason.StaticConfigChanged(List.of(change.key())))))),
+            List.of(),
+            List.of(),
+            List.of());
+
+    printer.onBatchStarted(batch);
+    printer.onBatchStarted(batch);
+
+    var warning = "Kafka does not know the key num.io.thread";
+    assertThat(String.join("\n", RollTable.formatConfigChanges(List.of(node, node))))
+        .containsOnlyOnce(warning);
+    assertThat(output.toString()).containsOnlyOnce(warning);
   }
 
   @Test
@@ -46,7 +119,7 @@ class RollTableTest {
     for (var planBlocked : List.of(blocked, List.<BlockedNode>of())) {
       assertThat(
               RollTable.format(
-                  new RollPlan(wait, List.of(), Duration.ZERO, planBlocked, Optional.empty()),
+                  new RollPlan(wait, List.of(), planBlocked, Optional.empty(), List.of()),
                   List.of()))
           .endsWith(
               "Next: wait, because all remaining actions are blocked",
@@ -61,8 +134,7 @@ class RollTableTest {
     var hint = Optional.of(new RollPlan.ParallelismHint(2, 6, 3));
 
     assertThat(
-            RollTable.format(
-                    new RollPlan(done, List.of(), Duration.ZERO, List.of(), hint), List.of())
+            RollTable.format(new RollPlan(done, List.of(), List.of(), hint, List.of()), List.of())
                 .getLast())
         .startsWith("With --max-parallel 2, the 6 brokers restart in 3 batches.");
   }
@@ -78,6 +150,7 @@ class RollTableTest {
         Optional.empty(),
         0,
         false,
-        NodeAssessment.RestartStatus.NONE);
+        NodeAssessment.RestartStatus.NONE,
+        new ServerInfo(Optional.of("4.4").filter(_ -> id == 1), Observed.missing("not observed")));
   }
 }

@@ -17,11 +17,14 @@ import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.Obstacles;
 import dev.sluice.planner.snapshot.PartitionTable;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.Reassignments;
+import dev.sluice.planner.snapshot.ServerInfo;
+import dev.sluice.planner.snapshot.StartupConfig;
 import dev.sluice.proxy.metrics.MetricDefinition;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollActionExecutor.ActionResult;
@@ -45,6 +48,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -78,7 +82,9 @@ class RollStatusServerTest {
             Observed.known(LogRecoveryStatus.NOT_RECOVERING, NOW),
             Observed.known(true, NOW),
             Observed.known(false, NOW),
-            Observed.known(ConfigDiff.NONE, NOW));
+            Observed.known(ConfigDiff.NONE, NOW),
+            new ServerInfo(Optional.of("4.4"), Observed.known(List.of(), NOW)),
+            StartupConfig.UNCHANGED);
     var quorum = new QuorumStatus(OptionalInt.of(9), List.of(), List.of(), Duration.ofSeconds(2));
     return new ClusterSnapshot(
         NOW,
@@ -86,7 +92,7 @@ class RollStatusServerTest {
         Observed.known(quorum, NOW),
         Observed.known(PartitionTable.EMPTY, NOW),
         Observed.known(Reassignments.NONE, NOW),
-        Optional.empty());
+        Obstacles.NONE);
   }
 
   private void simulateFailedRestart() {
@@ -180,6 +186,7 @@ class RollStatusServerTest {
       assertThat(get(server, "/api/v1/rolls/current").body())
           .contains("\"state\":\"rolling\"")
           .contains("\"state\":\"ready\"")
+          .contains("\"version\":\"4.4\"")
           .contains("revision changed from 'a' to 'b'")
           .contains("\"failure\":\"refused\"");
     }
@@ -245,8 +252,10 @@ class RollStatusServerTest {
   void shouldDefineLabelForEveryNodeAndRollState() {
     assertThat(labelValues("state", RollMetrics.METRICS.getFirst()))
         .containsExactlyInAnyOrderElementsOf(names(RollState.class));
+    var nodeStates = new ArrayList<>(names(NodeState.class));
+    nodeStates.add(new NodeState.Stopping(true, NOW).label());
     assertThat(labelValues("state", RollMetrics.METRICS.get(2)))
-        .containsExactlyInAnyOrderElementsOf(names(NodeState.class));
+        .containsExactlyInAnyOrderElementsOf(nodeStates);
   }
 
   private static List<String> labelValues(String name, MetricDefinition metric) {

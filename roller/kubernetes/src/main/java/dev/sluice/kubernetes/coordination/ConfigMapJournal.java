@@ -2,35 +2,29 @@ package dev.sluice.kubernetes.coordination;
 
 import static java.util.Objects.requireNonNull;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.model.ResourceNames;
 import dev.sluice.planner.history.HaltSnapshot;
 import dev.sluice.planner.history.ManagedConfigs;
-import dev.sluice.planner.history.NodeMaintenance;
+import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.RollHistory;
-import dev.sluice.planner.model.RollDecision;
 import dev.sluice.roller.JournalCodec;
-import dev.sluice.roller.ManagedConfigsCodec;
+import dev.sluice.roller.JournalEntry;
+import dev.sluice.roller.JournalReplay;
 import dev.sluice.roller.RollJournal;
+import dev.sluice.roller.RollJournal.UnfinishedRoll;
 import dev.sluice.roller.RollOutcome;
-import dev.sluice.roller.RollRequest;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -48,17 +42,13 @@ public final class ConfigMapJournal implements RollJournal {
   /** Stays well below etcd's 1.5 MB object limit, including metadata added by the API server. */
   static final int MAX_BYTES = 900_000;
 
-  /** Older entries can be dropped because the latest batch entry holds the complete history. */
+  /** Older entries can be dropped because the latest checkpoint holds the complete history. */
   static final int MAX_ENTRIES = 300;
 
   private static final String JOURNAL_KEY = "journal.jsonl";
-  private static final String HISTORY_FIELD = "remembered";
-  private static final String KIND_FIELD = "kind";
-  private static final String HALT_SNAPSHOT_KIND = "mark";
 
-  private final ObjectMapper mapper = new ObjectMapper();
-  private final JournalCodec codec = new JournalCodec();
-  private final List<ObjectNode> entries = new ArrayList<>();
+  private final JournalReplay replay = new JournalReplay();
+  private final List<JournalEntry> entries = new ArrayList<>();
   private final NamespacedApi api;
   private final String name;
   private @Nullable ConfigMap configMap;
@@ -70,16 +60,16 @@ public final class ConfigMapJournal implements RollJournal {
     this.configMap = api.get(ConfigMap.class, name).orElse(null);
     Map<String, String> data =
         configMap == null || configMap.getData() == null ? Map.of() : configMap.getData();
+    String configs = data.get(JournalCodec.MANAGED_CONFIGS_FILE);
     this.managedConfigs =
-        ManagedConfigsCodec.decode(data.getOrDefault(ManagedConfigsCodec.FILE_NAME, "[]"));
+        configs == null ? ManagedConfigs.NONE : JournalCodec.decodeManagedConfigs(configs);
     String text = data.getOrDefault(JOURNAL_KEY, "");
     try {
       for (String line : text.lines().toList()) {
-        ObjectNode entry = (ObjectNode) mapper.readTree(line);
-        entries.add(entry);
-        codec.replay(entry);
+        entries.add(JournalCodec.decode(line));
+        replay.accept(entries.getLast());
       }
-    } catch (JsonProcessingException | ClassCastException | DateTimeException e) {
+    } catch (IOException e) {
       throw new IOException(
           "Corrupt roll journal in ConfigMap %s/%s (%s). Delete the ConfigMap to start a new roll."
               .formatted(api.namespace(), name, e.getMessage()),
@@ -92,13 +82,13 @@ public final class ConfigMapJournal implements RollJournal {
   }
 
   /** Returns all entries, oldest first. */
-  public List<JsonNode> entries() {
+  public List<JournalEntry> entries() {
     return List.copyOf(entries);
   }
 
   @Override
   public Optional<UnfinishedRoll> unfinishedRoll() {
-    return codec.unfinishedRoll();
+    return replay.unfinishedRoll();
   }
 
   @Override
@@ -109,7 +99,7 @@ public final class ConfigMapJournal implements RollJournal {
   @Override
   public void saveManagedConfigs(ManagedConfigs configs) {
     try {
-      configMap = write(ManagedConfigsCodec.FILE_NAME, ManagedConfigsCodec.encode(configs));
+      configMap = write(JournalCodec.MANAGED_CONFIGS_FILE, JournalCodec.encode(configs));
     } catch (IOException e) {
       throw new UncheckedIOException(
           "Failed to update ConfigMap %s/%s: %s".formatted(api.namespace(), name, e.getMessage()),
@@ -118,84 +108,68 @@ public final class ConfigMapJournal implements RollJournal {
     managedConfigs = configs;
   }
 
-  @Override
-  public void appendRequest(RollRequest request) {
-    entries.clear();
-    append(JournalCodec.encodeRequest(request));
-  }
-
-  @Override
-  public void appendBatch(RollDecision.Execute batch, RollHistory before, RollHistory after) {
-    entries.forEach(entry -> entry.remove(HISTORY_FIELD));
-    append(JournalCodec.encodeBatch(batch, RollHistory.EMPTY, after));
-  }
-
-  @Override
-  public void appendStep(NodeMaintenance transition) {
-    append(JournalCodec.encodeStep(transition));
-  }
-
-  @Override
-  public void appendFailure(int nodeId, String message, Instant at) {
-    append(JournalCodec.encodeFailure(nodeId, message, at));
-  }
-
-  @Override
-  public void appendOutcome(RollOutcome outcome, Instant at) {
-    append(JournalCodec.encodeOutcome(outcome, at));
-  }
-
-  /** Returns whether the latest roll halted. */
+  /** Returns whether the latest roll halted and has not been resumed since. */
   public boolean isHalted() {
-    return entries.stream()
-        .filter(entry -> entry.path(KIND_FIELD).asText().equals("ended"))
-        .reduce((_, later) -> later)
-        .filter(entry -> entry.path("how").asText().equals("halted"))
-        .isPresent();
+    return haltMessage().isPresent();
+  }
+
+  /** Returns the message of the outcome if the roll {@linkplain #isHalted is halted}. */
+  public Optional<String> haltMessage() {
+    return entries.reversed().stream()
+        .filter(entry -> !(entry instanceof JournalEntry.Halt))
+        .findFirst()
+        .map(
+            entry ->
+                entry instanceof JournalEntry.Outcome outcome
+                        && outcome.result().equals(RollOutcome.Halted.LABEL)
+                    ? outcome.message()
+                    : null);
   }
 
   /** Returns the state at the time of the halt, if it was recorded. */
   public Optional<HaltSnapshot> haltSnapshot() {
-    return entries.stream()
-        .filter(entry -> entry.path(KIND_FIELD).asText().equals(HALT_SNAPSHOT_KIND))
-        .reduce((_, later) -> later)
-        // Earlier versions stored messages, which would look like a change and end the halt.
-        .filter(entry -> entry.has("actionCodes"))
-        .map(ConfigMapJournal::decodeHaltSnapshot);
+    return !entries.isEmpty() && entries.getLast() instanceof JournalEntry.Halt halt
+        ? Optional.of(halt.snapshot())
+        : Optional.empty();
   }
 
-  private static HaltSnapshot decodeHaltSnapshot(JsonNode entry) {
-    SortedMap<Integer, String> requiredActions = new TreeMap<>();
-    entry
-        .path("actionCodes")
-        .properties()
-        .forEach(
-            field ->
-                requiredActions.put(Integer.valueOf(field.getKey()), field.getValue().asText()));
-    return new HaltSnapshot(
-        Optional.ofNullable(entry.get("culprit")).map(JsonNode::asInt),
-        entry.path("blocked").asBoolean(),
-        requiredActions);
+  /** Replaces the earlier checkpoints with a complete one. */
+  @Override
+  public void checkpoint(RollHistory history, Instant time) {
+    RollHistory journaled = unfinishedRoll().map(UnfinishedRoll::history).orElse(RollHistory.EMPTY);
+    JournalEntry.Checkpoint.between(journaled, history, time)
+        .ifPresent(
+            change -> {
+              Map<Integer, NodeHistory> nodes = new TreeMap<>();
+              for (JournalEntry entry : entries) {
+                if (entry instanceof JournalEntry.Checkpoint earlier) {
+                  earlier
+                      .nodes()
+                      .keySet()
+                      .forEach(id -> nodes.put(id, history.forNode(id).withoutProgress()));
+                }
+              }
+              nodes.putAll(change.nodes());
+              entries.removeIf(JournalEntry.Checkpoint.class::isInstance);
+              append(
+                  new JournalEntry.Checkpoint(
+                      time,
+                      nodes,
+                      change.lastActionAt(),
+                      change.baseline().or(journaled.health()::baseline),
+                      change.incidents()));
+            });
   }
 
-  public void appendHaltSnapshot(HaltSnapshot snapshot) {
-    ObjectNode entry =
-        mapper
-            .createObjectNode()
-            .put(KIND_FIELD, HALT_SNAPSHOT_KIND)
-            .put("blocked", snapshot.blocked());
-    snapshot.failedNodeId().ifPresent(nodeId -> entry.put("culprit", nodeId));
-    ObjectNode requiredActions = entry.putObject("actionCodes");
-    snapshot
-        .requiredActions()
-        .forEach((id, action) -> requiredActions.put(Integer.toString(id), action));
-    append(entry);
-  }
-
-  private void append(ObjectNode entry) {
+  @Override
+  public void append(JournalEntry entry) {
+    if (entry instanceof JournalEntry.Request) {
+      entries.clear();
+    }
     entries.add(entry);
-    while (entries.size() > MAX_ENTRIES) {
-      entries.remove(1); // Entry 0 holds the request.
+    if (entries.size() > MAX_ENTRIES) {
+      // Entry 0 holds the request.
+      entries.remove(entries.get(1) instanceof JournalEntry.Checkpoint ? 2 : 1);
     }
     try {
       configMap = write(JOURNAL_KEY, serialize());
@@ -205,13 +179,13 @@ public final class ConfigMapJournal implements RollJournal {
               .formatted(api.namespace(), name, e.getMessage()),
           e);
     }
-    codec.replay(entry);
+    replay.accept(entry);
   }
 
   private String serialize() throws IOException {
     StringBuilder text = new StringBuilder();
-    for (ObjectNode entry : entries) {
-      text.append(mapper.writeValueAsString(entry)).append('\n');
+    for (JournalEntry entry : entries) {
+      text.append(JournalCodec.encode(entry)).append('\n');
     }
     if (text.toString().getBytes(StandardCharsets.UTF_8).length > MAX_BYTES) {
       throw new IOException(

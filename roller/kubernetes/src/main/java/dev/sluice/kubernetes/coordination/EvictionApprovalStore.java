@@ -10,27 +10,36 @@ import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
 import java.io.IOException;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
-/** Stores the {@link EvictionApprovals} of one Kafka cluster in a ConfigMap. Thread-safe. */
+/**
+ * Stores the {@link EvictionApprovals} of one Kafka cluster. Thread-safe.
+ *
+ * <p>The clusters of a namespace share one ConfigMap, with a key for each. Its name is fixed so
+ * that a Role can grant access to it alone.
+ */
 public final class EvictionApprovalStore {
 
-  private static final String KEY = "approvals.json";
+  public static final String CONFIG_MAP = "sluice-evictions";
+
   private static final ObjectMapper MAPPER = new ObjectMapper();
 
   private final NamespacedApi api;
-  private final String name;
+  private final String key;
 
   /**
    * The approvals as they were read or written.
    *
    * @param resourceVersion empty if the ConfigMap does not exist
+   * @param data all entries of the ConfigMap
    */
-  public record Versioned(EvictionApprovals approvals, Optional<String> resourceVersion) {}
+  public record Versioned(
+      EvictionApprovals approvals, Optional<String> resourceVersion, Map<String, String> data) {}
 
   public EvictionApprovalStore(NamespacedApi api, String clusterId) {
     this.api = api;
-    this.name = ResourceNames.forCluster(clusterId) + "-evictions";
+    this.key = ResourceNames.forCluster(clusterId) + ".json";
   }
 
   /**
@@ -39,37 +48,38 @@ public final class EvictionApprovalStore {
    * @throws IOException if the request fails or the ConfigMap is corrupt
    */
   public Versioned read() throws IOException {
-    Optional<ConfigMap> configMap = api.get(ConfigMap.class, name);
+    Optional<ConfigMap> configMap = api.get(ConfigMap.class, CONFIG_MAP);
     if (configMap.isEmpty()) {
-      return new Versioned(EvictionApprovals.NONE, Optional.empty());
+      return new Versioned(EvictionApprovals.NONE, Optional.empty(), Map.of());
     }
-    Map<String, String> data = configMap.get().getData();
+    String json = data(configMap.get()).get(key);
     try {
       return versioned(
-          MAPPER.readValue(data == null ? "" : data.getOrDefault(KEY, ""), EvictionApprovals.class),
+          json == null ? EvictionApprovals.NONE : MAPPER.readValue(json, EvictionApprovals.class),
           configMap.get());
     } catch (JsonProcessingException e) {
       throw new IOException(
           "ConfigMap %s/%s is corrupt. Delete it while no Kafka pod is being evicted."
-              .formatted(api.namespace(), name),
+              .formatted(api.namespace(), CONFIG_MAP),
           e);
     }
   }
 
   /**
-   * Replaces the approvals unless they have changed since they were read.
+   * Replaces the approvals unless the ConfigMap has changed since they were read.
    *
-   * @return the new version, or empty if they have changed
+   * @return the new version, or empty if the ConfigMap has changed
    */
   public Optional<Versioned> compareAndSet(Versioned expected, EvictionApprovals updated)
       throws IOException {
     var configMap =
         new ConfigMapBuilder()
             .withNewMetadata()
-            .withName(name)
+            .withName(CONFIG_MAP)
             .withResourceVersion(expected.resourceVersion().orElse(null))
             .endMetadata()
-            .addToData(KEY, MAPPER.writeValueAsString(updated))
+            .addToData(expected.data())
+            .addToData(key, MAPPER.writeValueAsString(updated))
             .build();
     try {
       return Optional.of(
@@ -89,6 +99,11 @@ public final class EvictionApprovalStore {
   }
 
   private static Versioned versioned(EvictionApprovals approvals, ConfigMap configMap) {
-    return new Versioned(approvals, Optional.of(configMap.getMetadata().getResourceVersion()));
+    return new Versioned(
+        approvals, Optional.of(configMap.getMetadata().getResourceVersion()), data(configMap));
+  }
+
+  private static Map<String, String> data(ConfigMap configMap) {
+    return Objects.requireNonNullElse(configMap.getData(), Map.of());
   }
 }

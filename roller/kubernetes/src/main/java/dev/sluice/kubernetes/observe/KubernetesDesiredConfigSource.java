@@ -11,6 +11,7 @@ import dev.sluice.kubernetes.model.PodSetSnapshot;
 import dev.sluice.kubernetes.model.TextExcerpts;
 import dev.sluice.planner.config.DesiredConfig;
 import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.roller.Placeholders;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.DesiredConfigSource;
 import io.fabric8.kubernetes.api.model.ConfigMap;
@@ -136,14 +137,16 @@ public final class KubernetesDesiredConfigSource implements DesiredConfigSource 
         source.secret(), expand(source.name(), node, pod), expand(source.key(), node, pod));
   }
 
-  private static String expand(String text, RollNode node, Optional<String> pod) {
+  private static String expand(String text, RollNode node, Optional<String> pod)
+      throws IOException {
     String role =
         !node.isBroker()
             ? "controller"
             : node.roles().contains(NodeRole.CONTROLLER) ? "combined" : "broker";
-    return text.replace("{id}", Integer.toString(node.id()))
-        .replace("{role}", role)
-        .replace("{pod}", pod.orElse(""));
+    return Placeholders.expand(
+        text,
+        node.id(),
+        Map.of("id", Integer.toString(node.id()), "role", role, "pod", pod.orElse("")));
   }
 
   private DesiredConfig read(ConfigLocation source) throws IOException {

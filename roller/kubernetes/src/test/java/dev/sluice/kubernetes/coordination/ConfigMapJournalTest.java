@@ -8,20 +8,20 @@ import dev.sluice.kubernetes.SimKubelet;
 import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.planner.config.ManagedConfig;
 import dev.sluice.planner.config.NodeConfigFingerprint;
+import dev.sluice.planner.history.ClusterHealth;
 import dev.sluice.planner.history.HaltSnapshot;
+import dev.sluice.planner.history.HealthHistory;
 import dev.sluice.planner.history.ManagedConfigs;
 import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.RollHistory;
-import dev.sluice.planner.model.HaltReason;
-import dev.sluice.planner.model.RequiredAction;
+import dev.sluice.planner.model.PartitionSet;
 import dev.sluice.planner.model.RestartReason;
-import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
+import dev.sluice.roller.JournalEntry;
 import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollRequest;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.io.UncheckedIOException;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -36,8 +36,13 @@ import org.junit.jupiter.api.Test;
 class ConfigMapJournalTest {
 
   private static final Instant NOW = Instant.parse("2026-01-01T10:00:00Z");
-  private static final RollRequest REQUEST =
-      new RollRequest(NOW, Optional.of("new disks"), Set.of(1, 2));
+  private static final JournalEntry.Request REQUEST =
+      new JournalEntry.Request(NOW, Optional.of("new disks"), Set.of(1, 2), Map.of());
+  private static final JournalEntry BATCH =
+      new JournalEntry.Batch(NOW, RollStage.BROKER, Map.of(1, "restart"), List.of());
+  private static final ClusterHealth BASELINE =
+      new ClusterHealth(
+          Set.of(1, 2), Set.of(), Map.of(2, 7), PartitionSet.EMPTY, PartitionSet.EMPTY);
 
   private final SimApiServer apiServer = new SimApiServer();
   private final KubernetesClient client = apiServer.client();
@@ -50,15 +55,28 @@ class ConfigMapJournalTest {
   }
 
   @Test
-  void shouldRestoreRequestAndHistoryWhenReopened() throws Exception {
+  void shouldRestoreWholeHistoryFromOneCheckpoint() throws Exception {
     var journal = open();
-    journal.appendRequest(REQUEST);
-    journal.appendBatch(restartBatch(1), RollHistory.EMPTY, history(1));
-    journal.appendBatch(restartBatch(2), history(1), history(2));
+    journal.append(REQUEST);
+    journal.checkpoint(history(1), NOW);
+    journal.append(BATCH);
+    journal.checkpoint(history(1, 2), NOW);
 
     var unfinished = open().unfinishedRoll().orElseThrow();
-    assertThat(unfinished.request()).isEqualTo(REQUEST);
-    assertThat(unfinished.history()).isEqualTo(history(2));
+    assertThat(unfinished.request())
+        .isEqualTo(new RollRequest(NOW, REQUEST.reason(), REQUEST.nodeIds()));
+    assertThat(unfinished.history()).isEqualTo(history(1, 2));
+    assertThat(open().entries()).filteredOn(JournalEntry.Checkpoint.class::isInstance).hasSize(1);
+  }
+
+  @Test
+  void shouldNotReviveInheritedRestartWhenCompacting() throws Exception {
+    var journal = open();
+    journal.append(new JournalEntry.Request(NOW, Optional.empty(), Set.of(), history(1).nodes()));
+    journal.checkpoint(history(), NOW);
+    journal.checkpoint(history(2), NOW);
+
+    assertThat(open().unfinishedRoll().orElseThrow().history()).isEqualTo(history(2));
   }
 
   @Test
@@ -71,19 +89,18 @@ class ConfigMapJournalTest {
                 new NodeConfigFingerprint(
                     Instant.ofEpochSecond(5, 7), Map.of("super.users", "digest"))));
     var journal = open();
-    journal.appendRequest(REQUEST);
+    journal.append(REQUEST);
     journal.saveManagedConfigs(configs);
     assertThat(open().unfinishedRoll()).isPresent();
-    open().appendRequest(REQUEST);
+    open().append(REQUEST);
     assertThat(open().managedConfigs()).isEqualTo(configs);
   }
 
   @Test
   void shouldNotResumeFinishedRoll() throws Exception {
     var journal = open();
-    journal.appendRequest(REQUEST);
-    journal.appendOutcome(
-        new RollOutcome.Finished(new RollDecision.Done(NOW, List.of(), List.of())), NOW);
+    journal.append(REQUEST);
+    journal.append(new JournalEntry.Outcome(NOW, RollOutcome.Finished.LABEL, "done"));
 
     assertThat(open().unfinishedRoll()).isEmpty();
     assertThat(open().entries()).hasSize(2);
@@ -92,11 +109,11 @@ class ConfigMapJournalTest {
   @Test
   void shouldRejectWriteAfterConcurrentUpdate() throws Exception {
     var first = open();
-    first.appendRequest(REQUEST);
+    first.append(REQUEST);
     var second = open();
-    first.appendBatch(restartBatch(1), RollHistory.EMPTY, history(1));
+    first.append(BATCH);
 
-    assertThatThrownBy(() -> second.appendBatch(restartBatch(1), RollHistory.EMPTY, history(1)))
+    assertThatThrownBy(() -> second.append(BATCH))
         .isInstanceOf(UncheckedIOException.class)
         .hasMessageContaining("the roll cannot continue without it");
   }
@@ -104,27 +121,29 @@ class ConfigMapJournalTest {
   @Test
   void shouldKeepHaltAndSnapshotUntilNextRequest() throws Exception {
     var journal = open();
-    var reason = new HaltReason.RestartLoop(1, new RestartReason.RevisionChanged("a", "b"));
-    journal.appendRequest(REQUEST);
-    journal.appendOutcome(
-        new RollOutcome.Halted(new RollDecision.Halt(NOW, List.of(), reason), new TreeMap<>()),
-        NOW);
-    var snapshot = new HaltSnapshot(Optional.of(1), true, new TreeMap<>(Map.of(1, "restart: x")));
-    journal.appendHaltSnapshot(snapshot);
+    journal.append(REQUEST);
+    journal.append(new JournalEntry.Outcome(NOW, RollOutcome.Halted.LABEL, "halted: disk"));
+    assertThat(open().haltSnapshot()).isEmpty();
+    var snapshot =
+        new HaltSnapshot(
+            Optional.of(1), Optional.of(NOW), true, new TreeMap<>(Map.of(1, "repair:")));
+    journal.append(new JournalEntry.Halt(NOW, snapshot));
 
+    assertThat(open().haltMessage()).hasValue("halted: disk");
     assertThat(open().isHalted()).isTrue();
     assertThat(open().haltSnapshot()).hasValue(snapshot);
-    open().appendRequest(REQUEST);
+    open().append(REQUEST);
     assertThat(open().isHalted()).isFalse();
     assertThat(open().haltSnapshot()).isEmpty();
   }
 
   @Test
-  void shouldLimitEntriesAndKeepRequest() throws Exception {
+  void shouldLimitEntriesAndKeepRequestAndCheckpoint() throws Exception {
     var journal = open();
-    journal.appendRequest(REQUEST);
+    journal.append(REQUEST);
+    journal.checkpoint(history(1), NOW);
     for (int i = 0; i < ConfigMapJournal.MAX_ENTRIES + 5; i++) {
-      journal.appendBatch(restartBatch(1), RollHistory.EMPTY, history(1));
+      journal.append(BATCH);
     }
 
     assertThat(open().entries()).hasSize(ConfigMapJournal.MAX_ENTRIES);
@@ -135,31 +154,21 @@ class ConfigMapJournalTest {
     return ConfigMapJournal.open(api, "c");
   }
 
-  private static RollDecision.Execute restartBatch(int nodeId) {
-    var action = new RequiredAction.Restart(List.of(new RestartReason.RevisionChanged("a", "b")));
-    return new RollDecision.Execute(
-        NOW,
-        List.of(),
-        RollStage.BROKER,
-        new TreeMap<>(Map.of(nodeId, action)),
-        List.of(),
-        List.of(),
-        List.of());
-  }
-
-  private static RollHistory history(int nodeId) {
-    var nodeHistory =
-        new NodeHistory(
-            Optional.empty(),
-            new TreeMap<>(Map.of("RevisionDiffers", nodeId)),
-            List.of(),
-            0,
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            0,
-            Duration.ZERO);
-    return new RollHistory(
-        new TreeMap<>(Map.of(nodeId, nodeHistory)), Optional.of(NOW), Optional.empty());
+  /** Returns a history with a baseline, in which the nodes are restarting. */
+  private static RollHistory history(int... nodeIds) {
+    var restart =
+        new NodeHistory.Restart(
+            NOW,
+            Optional.of(Instant.EPOCH),
+            List.of(new RestartReason.RevisionChanged("a", "b")),
+            true);
+    var history =
+        RollHistory.EMPTY
+            .withNodes(Map.of(), Optional.of(NOW))
+            .withHealth(new HealthHistory(Optional.of(BASELINE), Optional.empty(), List.of()));
+    for (int nodeId : nodeIds) {
+      history = history.withPendingRestart(nodeId, restart);
+    }
+    return history;
   }
 }

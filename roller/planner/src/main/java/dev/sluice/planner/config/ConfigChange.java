@@ -1,6 +1,7 @@
 package dev.sluice.planner.config;
 
 import dev.sluice.planner.config.CurrentConfigEntry.Source;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param desired the value that the desired configuration implies
  * @param resulting the effective value after the roll
  * @param destructive whether the change can delete data or weaken durability
+ * @param unknownKey whether the node restarts to load a key that Kafka does not know
  */
 public record ConfigChange(
     String key,
@@ -26,7 +28,17 @@ public record ConfigChange(
     @Nullable String current,
     @Nullable String desired,
     @Nullable String resulting,
-    boolean destructive) {
+    boolean destructive,
+    boolean unknownKey) {
+
+  /** Returns a warning if the key may be misspelled. */
+  public Optional<String> warning() {
+    return unknownKey
+        ? Optional.of(
+            "Kafka does not know the key %s in the desired configuration. Unless a plugin reads it, check its spelling."
+                .formatted(key))
+        : Optional.empty();
+  }
 
   /** Returns the effect on a node that the roll excludes. */
   public ConfigChange skipped() {
@@ -41,7 +53,8 @@ public record ConfigChange(
               current,
               desired,
               current,
-              destructive);
+              destructive,
+              false);
       case DRIFT, SHADOWED, CONFLICT, UNRESOLVED, UNVERIFIED, SKIPPED -> this;
     };
   }

@@ -126,6 +126,7 @@ final class ConfigDiffCalculator {
               null,
               null,
               null,
+              false,
               false));
     } else {
       compareWithoutValue(key)
@@ -141,7 +142,10 @@ final class ConfigDiffCalculator {
                           null,
                           null,
                           null,
-                          mayBeDestructive(key, action))));
+                          mayBeDestructive(key, action),
+                          restartKeys.contains(key)
+                              && desired.values().containsKey(key)
+                              && !catalog.isKnown(key))));
     }
   }
 
@@ -383,7 +387,8 @@ final class ConfigDiffCalculator {
               null,
               null,
               null,
-              destructive));
+              destructive,
+              false));
     }
 
     private void report(Action action, Source scope, @Nullable String resulting) {
@@ -392,7 +397,16 @@ final class ConfigDiffCalculator {
               && DestructiveConfigs.isDestructive(key, current, resulting);
       changes.add(
           new ConfigChange(
-              key, desiredKey(), action, scope, source(), current, target, resulting, destructive));
+              key,
+              desiredKey(),
+              action,
+              scope,
+              source(),
+              current,
+              target,
+              resulting,
+              destructive,
+              false));
     }
 
     private String desiredKey() {

@@ -4,6 +4,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -11,18 +12,28 @@ import java.util.TreeMap;
  * The broker config definitions of one Kafka release.
  *
  * @param keys the definitions by config name
+ * @param bundledNames the config names of the bundled release, which a node may be upgraded to
  */
-public record ConfigKeyCatalog(SortedMap<String, ConfigKeyInfo> keys) {
+public record ConfigKeyCatalog(SortedMap<String, ConfigKeyInfo> keys, Set<String> bundledNames) {
+
+  /** Kafka's own authorizer reads these, but the broker does not define them. */
+  private static final Set<String> AUTHORIZER_KEYS =
+      Set.of("super.users", "allow.everyone.if.no.acl.found");
+
+  /** Kafka passes the keys with these prefixes to config providers and tiered storage plugins. */
+  private static final List<String> PLUGIN_PREFIXES =
+      List.of("config.providers.", "rsm.config.", "rlmm.config.");
 
   private static final String LISTENER_PREFIX = "listener.name.";
   private static final String NO_DEFAULT = "-";
 
   public ConfigKeyCatalog {
     keys = Collections.unmodifiableSortedMap(new TreeMap<>(keys));
+    bundledNames = Set.copyOf(bundledNames);
   }
 
   public static ConfigKeyCatalog of(Map<String, ConfigKeyInfo> keys) {
-    return new ConfigKeyCatalog(new TreeMap<>(keys));
+    return new ConfigKeyCatalog(new TreeMap<>(keys), keys.keySet());
   }
 
   /**
@@ -52,7 +63,7 @@ public record ConfigKeyCatalog(SortedMap<String, ConfigKeyInfo> keys) {
               columns[4].contains("c"),
               columns[4].contains("b")));
     }
-    return new ConfigKeyCatalog(keys);
+    return of(keys);
   }
 
   /**
@@ -82,7 +93,15 @@ public record ConfigKeyCatalog(SortedMap<String, ConfigKeyInfo> keys) {
                         info.forBrokers()));
               }
             });
-    return new ConfigKeyCatalog(adapted);
+    return new ConfigKeyCatalog(adapted, bundledNames);
+  }
+
+  /** Returns whether Kafka reads a key or passes it on. A plugin may read any other key, too. */
+  boolean isKnown(String key) {
+    return find(key).isPresent()
+        || bundledNames.contains(baseKey(key, bundledNames))
+        || AUTHORIZER_KEYS.contains(key)
+        || PLUGIN_PREFIXES.stream().anyMatch(key::startsWith);
   }
 
   /** Returns whether a config is a password or, like a plugin's config, of unknown type. */
@@ -107,11 +126,15 @@ public record ConfigKeyCatalog(SortedMap<String, ConfigKeyInfo> keys) {
 
   /** Strips a prefix such as {@code listener.name.internal.scram-sha-512.} from a known key. */
   String baseKey(String key) {
+    return baseKey(key, keys.keySet());
+  }
+
+  private static String baseKey(String key, Set<String> names) {
     if (key.startsWith(LISTENER_PREFIX)) {
       for (int dot = key.indexOf('.', LISTENER_PREFIX.length());
           dot >= 0;
           dot = key.indexOf('.', dot + 1)) {
-        if (keys.containsKey(key.substring(dot + 1))) {
+        if (names.contains(key.substring(dot + 1))) {
           return key.substring(dot + 1);
         }
       }

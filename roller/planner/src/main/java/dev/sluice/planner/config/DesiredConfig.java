@@ -8,6 +8,8 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +28,10 @@ public record DesiredConfig(
 
   /** Kafka copies whichever of these is set to the other. */
   static final Set<String> ID_KEYS = Set.of("node.id", "broker.id");
+
+  public static final String VOTERS_KEY = "controller.quorum.voters";
+
+  private static final Pattern VOTER_ID = Pattern.compile("(\\d{1,9})@");
 
   public DesiredConfig {
     values = Collections.unmodifiableSortedMap(new TreeMap<>(values));
@@ -54,6 +60,32 @@ public record DesiredConfig(
           }
         });
     return selected;
+  }
+
+  /** Returns the IDs in {@code controller.quorum.voters}, or empty if the file does not tell. */
+  public Optional<Set<Integer>> voterIds() {
+    return managedValue(VOTERS_KEY)
+        .filter(voters -> !voters.isBlank())
+        .map(
+            voters ->
+                VOTER_ID
+                    .matcher(voters)
+                    .results()
+                    .map(id -> Integer.valueOf(id.group(1)))
+                    .collect(Collectors.toSet()));
+  }
+
+  /** Returns the default min ISR, or empty if the file does not tell. */
+  public Optional<Integer> minIsr() {
+    return managedValue("min.insync.replicas")
+        .filter(value -> value.matches("\\d{1,9}"))
+        .map(Integer::valueOf);
+  }
+
+  private Optional<String> managedValue(String key) {
+    return Optional.ofNullable(values.get(key))
+        .filter(value -> !ignores(key) && !isPlaceholder(value))
+        .map(String::strip);
   }
 
   static boolean isPlaceholder(@Nullable String value) {

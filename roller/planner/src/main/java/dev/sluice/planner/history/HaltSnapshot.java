@@ -3,6 +3,7 @@ package dev.sluice.planner.history;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RestartReason;
 import dev.sluice.planner.model.RollDecision;
@@ -20,12 +21,16 @@ import java.util.stream.Stream;
  * is resolved or the required actions change.
  *
  * @param failedNodeId the node that caused the halt; empty if no node's recovery would resolve it
+ * @param failedProcess the start time of that node's process, if only another process can recover
  * @param blocked whether the roll halted because all actions were blocked
  * @param requiredActions the codes of the required actions by node ID, omitting nodes that require
  *     none
  */
 public record HaltSnapshot(
-    Optional<Integer> failedNodeId, boolean blocked, SortedMap<Integer, String> requiredActions) {
+    Optional<Integer> failedNodeId,
+    Optional<Instant> failedProcess,
+    boolean blocked,
+    SortedMap<Integer, String> requiredActions) {
 
   public HaltSnapshot {
     requiredActions = Collections.unmodifiableSortedMap(new TreeMap<>(requiredActions));
@@ -40,12 +45,28 @@ public record HaltSnapshot(
     HaltReason reason = haltReason.condition();
     Optional<Integer> failedNodeId =
         switch (reason) {
-          case HaltReason.RestartTimedOut(int nodeId, _, _) -> Optional.of(nodeId);
+          case HaltReason.RestartFailed(int nodeId, _, _) -> Optional.of(nodeId);
           case HaltReason.UpToDateNodeDown(int nodeId, _) -> Optional.of(nodeId);
           default -> Optional.empty();
         };
-    boolean blocked = reason instanceof HaltReason.BlockedTimeout || endsWithItsCause(reason);
-    return new HaltSnapshot(failedNodeId, blocked, requiredActions(decision));
+    // Without the roll's history, a failed node looks ready if it is unfenced and in the ISR.
+    boolean looksReady =
+        reason instanceof HaltReason.RestartFailed(_, NodeState state, _)
+            && (state instanceof NodeState.Faulty
+                || (state instanceof NodeState.CatchingUp(var phase, _, _)
+                    && phase != NodeState.CatchingUp.Phase.FENCED
+                    && phase != NodeState.CatchingUp.Phase.PARTITIONS_UNKNOWN
+                    && phase != NodeState.CatchingUp.Phase.ISR));
+    Optional<Instant> failedProcess =
+        decision.nodes().stream()
+            .filter(node -> looksReady && failedNodeId.equals(Optional.of(node.nodeId())))
+            .flatMap(node -> node.processStartedAt().stream())
+            .findFirst();
+    boolean blocked =
+        reason instanceof HaltReason.BlockedTimeout
+            || reason instanceof HaltReason.ClusterDegraded
+            || endsWithItsCause(reason);
+    return new HaltSnapshot(failedNodeId, failedProcess, blocked, requiredActions(decision));
   }
 
   /**
@@ -57,7 +78,12 @@ public record HaltSnapshot(
     boolean recovered =
         failedNodeId.isPresent()
             && decision.nodes().stream()
-                .anyMatch(node -> node.nodeId() == failedNodeId.get() && node.isReady());
+                .anyMatch(
+                    node ->
+                        node.nodeId() == failedNodeId.get()
+                            && node.isReady()
+                            && node.outOfSyncCount() == 0
+                            && !node.processStartedAt().equals(failedProcess));
     boolean unblocked =
         blocked
             && !(decision instanceof RollDecision.Wait)
@@ -134,7 +160,7 @@ public record HaltSnapshot(
           case RestartReason.ReconfigurationFailed(var keys) ->
               String.join(",", new TreeSet<>(keys));
           case RestartReason.Requested(_, _, Instant at) -> at.toString();
-          case RestartReason.NotServing _ -> "";
+          case RestartReason.NotServing _, RestartReason.Repair _ -> "";
         };
   }
 

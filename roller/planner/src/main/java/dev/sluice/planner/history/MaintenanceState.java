@@ -57,19 +57,6 @@ public record MaintenanceState(
   }
 
   /**
-   * Returns whether a running node has satisfied the roll's restart request. A restart outside the
-   * roll does not count if there are hooks, because it did not run them.
-   *
-   * @param restarted whether the node's process appears to have started after the request
-   */
-  public boolean fulfillsRequest(int nodeId, boolean restarted) {
-    NodeMaintenance node = nodes.get(nodeId);
-    return node == null
-        ? restarted && steps.stream().noneMatch(MaintenanceStep::isHook)
-        : restarted || node.isComplete();
-  }
-
-  /**
    * Explains why a roll would abandon a node in the middle of its maintenance, if it would.
    *
    * @param resuming whether the roll continues the one that this state belongs to

@@ -5,7 +5,6 @@ import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RestartReason;
 import dev.sluice.planner.snapshot.PlatformStatus;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
@@ -16,115 +15,78 @@ import java.util.TreeMap;
 /**
  * The history of one node in a roll.
  *
- * @param pendingRestart the restart that has not completed yet
+ * @param pendingRestart the restart that has not been verified yet
+ * @param failedProcess if the pending restart halted a run, the start time of the node's process at
+ *     that moment
  * @param restarts the number of restarts by kind of reason
- * @param lastRestartReasons the reasons for the last restart, once it has completed
+ * @param lastRestart the last restart, once it has been verified
  * @param reconfigurations the number of dynamic updates attempted in this roll
  * @param reconfiguredAt the time of the last update; empty once it has taken effect
  * @param progress the furthest progress since the node was restarted or last ready
  * @param healthySince when the node became healthy, while the minimum ready time is running
- * @param completedRestarts the number of completed restarts
- * @param totalRestartTime the total duration of the completed restarts
  */
 public record NodeHistory(
-    Optional<PendingRestart> pendingRestart,
+    Optional<Restart> pendingRestart,
+    Optional<Instant> failedProcess,
     SortedMap<String, Integer> restarts,
-    List<RestartReason> lastRestartReasons,
+    Optional<Restart> lastRestart,
     int reconfigurations,
     Optional<Instant> reconfiguredAt,
     Optional<RestartProgress> progress,
-    Optional<Instant> healthySince,
-    int completedRestarts,
-    Duration totalRestartTime) {
-
-  static final NodeHistory EMPTY =
+    Optional<Instant> healthySince) {
+  public static final NodeHistory EMPTY =
       new NodeHistory(
           Optional.empty(),
+          Optional.empty(),
           new TreeMap<>(),
-          List.of(),
-          0,
-          Optional.empty(),
-          Optional.empty(),
           Optional.empty(),
           0,
-          Duration.ZERO);
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty());
 
   public NodeHistory {
     restarts = Collections.unmodifiableSortedMap(new TreeMap<>(restarts));
-    lastRestartReasons = List.copyOf(lastRestartReasons);
   }
 
   /**
-   * A restart that has not completed.
+   * A restart that the roller initiated.
    *
    * @param processStartedAt identifies the process before the restart
-   * @param outOfSyncCount the number of replicas that were already out of sync before the restart
+   * @param wasActive whether the node was serving before the restart
    */
-  public record PendingRestart(
+  public record Restart(
       Instant startedAt,
       Optional<Instant> processStartedAt,
       List<RestartReason> reasons,
-      int outOfSyncCount) {
-    public PendingRestart {
+      boolean wasActive) {
+    public Restart {
       reasons = List.copyOf(reasons);
     }
-  }
 
-  NodeHistory after(NodeAssessment node, Instant time) {
-    NodeHistory next =
-        switch (node.restartStatus()) {
-          case COMPLETED -> withRestartCompleted(time);
-          case NOT_STARTED -> withProgress(Optional.empty(), progress, healthySince);
-          case NONE, IN_PROGRESS, TIMED_OUT -> this;
-        };
-    Optional<RestartProgress> newProgress =
-        RestartProgress.after(next.progress, node.state(), time);
-    if (node.isReady() && next.pendingRestart.isEmpty()) {
-      newProgress = Optional.empty();
-    } else if (node.isReady() && next.isReplacing(node.processStartedAt())) {
-      // If the old process counted as progress, the new one could never get further.
-      newProgress = next.progress;
+    /** Returns whether the node runs a process that started after the restart began. */
+    public boolean hasReplacedProcess(PlatformStatus platform) {
+      return platform.isRunning()
+          && processStartedAt
+              .map(original -> !original.equals(platform.since()))
+              .orElseGet(() -> !platform.localSince().isBefore(startedAt));
     }
-    Optional<Instant> newHealthySince =
-        node.state() instanceof NodeState.CatchingUp catchingUp
-            ? catchingUp.healthySince()
-            : Optional.empty();
-    next = next.withProgress(next.pendingRestart, newProgress, newHealthySince);
-    boolean tookEffect = node.operations().map(List::isEmpty).orElse(false);
-    return tookEffect && reconfiguredAt.isPresent()
-        ? next.withReconfigurations(reconfigurations, Optional.empty())
-        : next;
+
+    public boolean isRepair() {
+      return reasons.contains(new RestartReason.Repair());
+    }
   }
 
-  NodeHistory afterAction(NodeAssessment node, RequiredAction requiredAction, Instant time) {
-    return switch (requiredAction) {
-      case RequiredAction.Restart(List<RestartReason> reasons) ->
-          withRestartStarted(node, reasons, time);
-      case RequiredAction.Reconfigure _ ->
-          withReconfigurations(reconfigurations + 1, Optional.of(time));
-      case RequiredAction.None _, RequiredAction.Undetermined _ -> this;
-    };
+  /** Returns whether the pending restart has halted a run. */
+  public boolean hasFailed() {
+    return failedProcess.isPresent();
   }
 
-  /** Returns whether the node made progress, which resets the blocked timeout. */
-  boolean hasProgressedSince(NodeHistory previous) {
-    return !progress
-            .map(RestartProgress::reachedAt)
-            .equals(previous.progress.map(RestartProgress::reachedAt))
-        && progress.isPresent();
-  }
-
-  /**
-   * Returns whether the roller restarted the node for this request. Compares process identity, so
-   * it is not affected by clock skew.
-   */
-  public boolean wasRestartedFor(RestartReason.Requested reason, PlatformStatus platform) {
+  /** Returns the latest restart that has replaced the node's process. */
+  public Optional<Restart> latestRestart(PlatformStatus platform) {
     return pendingRestart
-        .map(
-            restart ->
-                restart.reasons().contains(reason)
-                    && !restart.processStartedAt().equals(Optional.of(platform.since())))
-        .orElseGet(() -> lastRestartReasons.contains(reason));
+        .filter(restart -> restart.hasReplacedProcess(platform))
+        .or(() -> lastRestart);
   }
 
   /** Returns whether a pending restart has yet to replace the process with this start time. */
@@ -134,77 +96,128 @@ public record NodeHistory(
         .isPresent();
   }
 
-  Optional<Duration> averageRestartTime() {
-    return completedRestarts == 0
-        ? Optional.empty()
-        : Optional.of(totalRestartTime.dividedBy(completedRestarts));
+  /** Returns the part that stays valid while no roller observes the node. */
+  public NodeHistory withoutProgress() {
+    return withProgress(Optional.empty(), Optional.empty());
   }
 
-  /** Replaces the pending restart and measures its progress from the given time. */
-  NodeHistory withPendingRestart(Optional<PendingRestart> restart, Instant time) {
-    return withProgress(restart, Optional.of(RestartProgress.none(time)), Optional.empty());
+  NodeHistory after(NodeAssessment node, Instant time) {
+    NodeHistory next =
+        switch (node.restartStatus()) {
+          case COMPLETED -> withRestarts(Optional.empty(), Optional.empty(), pendingRestart);
+          case NOT_STARTED -> withRestarts(Optional.empty(), Optional.empty(), lastRestart);
+          case NONE, IN_PROGRESS, FAILED, NEEDS_REPAIR -> this;
+        };
+    Optional<RestartProgress> newProgress = RestartProgress.after(progress, node.state(), time);
+    if (next.pendingRestart.isEmpty()) {
+      newProgress = newProgress.filter(_ -> !node.isReady());
+    } else if (next.isReplacing(node.processStartedAt()) || newProgress.isEmpty()) {
+      // If the old process counted as progress, the new one could never get further.
+      newProgress = progress.or(() -> Optional.of(RestartProgress.none(time)));
+    }
+    next =
+        next.withProgress(
+            newProgress,
+            node.state() instanceof NodeState.CatchingUp catchingUp
+                ? catchingUp.healthySince()
+                : Optional.empty());
+    boolean tookEffect = node.operations().map(List::isEmpty).orElse(false);
+    return tookEffect && reconfiguredAt.isPresent()
+        ? next.withReconfigurations(reconfigurations, Optional.empty())
+        : next;
   }
 
-  private NodeHistory withRestartStarted(
-      NodeAssessment node, List<RestartReason> reasons, Instant time) {
+  NodeHistory afterAction(NodeAssessment node, RequiredAction requiredAction, Instant time) {
+    return switch (requiredAction) {
+      case RequiredAction.Restart(List<RestartReason> reasons) ->
+          withRestartStarted(new Restart(time, node.processStartedAt(), reasons, node.isActive()));
+      case RequiredAction.Reconfigure _ ->
+          withReconfigurations(reconfigurations + 1, Optional.of(time));
+      case RequiredAction.None _, RequiredAction.Undetermined _ -> this;
+    };
+  }
+
+  /** Marks a pending restart as failed, which allows a later run to repair the node. */
+  NodeHistory afterHaltDecision(NodeAssessment node) {
+    return withRestarts(
+        pendingRestart,
+        pendingRestart.map(_ -> node.processStartedAt().orElse(PlatformStatus.UNKNOWN_SINCE)),
+        lastRestart);
+  }
+
+  /** Resets the attempt counts and timeouts. */
+  NodeHistory withoutAttempts() {
+    return EMPTY.withRestarts(pendingRestart, failedProcess, lastRestart);
+  }
+
+  /** Restart timeouts count from the latest step. */
+  NodeHistory afterStep(NodeMaintenance step) {
+    boolean startsOver = step.isRunning() && !step.step().isHook();
+    if (hasFailed() && !startsOver) {
+      return this;
+    }
+    // A node whose repair did not begin is still broken.
+    Optional<Restart> pending =
+        step.restart()
+            .filter(_ -> !step.awaitsBatch())
+            .or(() -> pendingRestart.filter(Restart::isRepair));
+    return withRestarts(pending, Optional.empty(), lastRestart)
+        .withProgress(Optional.of(RestartProgress.none(step.since())), Optional.empty());
+  }
+
+  /** Returns whether the node made progress, which resets the blocked timeout. */
+  boolean hasProgressedSince(NodeHistory previous) {
+    return progress.isPresent()
+        && !progress
+            .map(RestartProgress::reachedAt)
+            .equals(previous.progress.map(RestartProgress::reachedAt));
+  }
+
+  NodeHistory withRestarts(
+      Optional<Restart> pending, Optional<Instant> failed, Optional<Restart> last) {
+    return new NodeHistory(
+        pending, failed, restarts, last, reconfigurations, reconfiguredAt, progress, healthySince);
+  }
+
+  private NodeHistory withRestartStarted(Restart restart) {
     SortedMap<String, Integer> counts = new TreeMap<>(restarts);
-    reasons.stream()
+    restart.reasons().stream()
         .map(RestartReason::kind)
         .distinct()
         .forEach(kind -> counts.merge(kind, 1, Integer::sum));
     return new NodeHistory(
-        Optional.of(
-            new PendingRestart(time, node.processStartedAt(), reasons, node.outOfSyncCount())),
+        Optional.of(restart),
+        Optional.empty(),
         counts,
-        List.of(),
+        lastRestart,
         reconfigurations,
         reconfiguredAt,
-        Optional.of(RestartProgress.none(time)),
-        Optional.empty(),
-        completedRestarts,
-        totalRestartTime);
-  }
-
-  private NodeHistory withRestartCompleted(Instant time) {
-    PendingRestart restart = pendingRestart.orElseThrow();
-    return new NodeHistory(
-        Optional.empty(),
-        restarts,
-        restart.reasons(),
-        reconfigurations,
-        reconfiguredAt,
-        Optional.empty(),
-        Optional.empty(),
-        completedRestarts + 1,
-        totalRestartTime.plus(Duration.between(restart.startedAt(), time)));
+        Optional.of(RestartProgress.none(restart.startedAt())),
+        Optional.empty());
   }
 
   private NodeHistory withReconfigurations(int attempts, Optional<Instant> time) {
     return new NodeHistory(
         pendingRestart,
+        failedProcess,
         restarts,
-        lastRestartReasons,
+        lastRestart,
         attempts,
         time,
         progress,
-        healthySince,
-        completedRestarts,
-        totalRestartTime);
+        healthySince);
   }
 
   private NodeHistory withProgress(
-      Optional<PendingRestart> newPendingRestart,
-      Optional<RestartProgress> newProgress,
-      Optional<Instant> newHealthySince) {
+      Optional<RestartProgress> newProgress, Optional<Instant> newHealthySince) {
     return new NodeHistory(
-        newPendingRestart,
+        pendingRestart,
+        failedProcess,
         restarts,
-        lastRestartReasons,
+        lastRestart,
         reconfigurations,
         reconfiguredAt,
         newProgress,
-        newHealthySince,
-        completedRestarts,
-        totalRestartTime);
+        newHealthySince);
   }
 }

@@ -1,6 +1,5 @@
 package dev.sluice.planner.history;
 
-import dev.sluice.planner.history.NodeHistory.PendingRestart;
 import dev.sluice.planner.model.MaintenanceStep;
 import java.time.Instant;
 import java.util.List;
@@ -21,7 +20,7 @@ public record NodeMaintenance(
     List<MaintenanceStep> remaining,
     Status status,
     Instant since,
-    Optional<PendingRestart> restart,
+    Optional<NodeHistory.Restart> restart,
     String message) {
 
   /** The status of a step. The names are journaled. */

@@ -14,6 +14,8 @@ import java.util.Optional;
  */
 public record RestartProgress(int stage, long remaining, Instant reachedAt) {
 
+  private static final int CATCHING_UP_STAGE = 3;
+
   static RestartProgress none(Instant time) {
     return new RestartProgress(0, Long.MAX_VALUE, time);
   }
@@ -33,27 +35,31 @@ public record RestartProgress(int stage, long remaining, Instant reachedAt) {
     return stage > other.stage || (stage == other.stage && remaining < other.remaining);
   }
 
+  /** Returns whether the node has responded to requests. */
+  public boolean hasServed() {
+    return stage >= CATCHING_UP_STAGE;
+  }
+
   private static int stage(NodeState state) {
     return switch (state) {
-      case NodeState.Unknown _, NodeState.NotRunning _, NodeState.NotReady _ -> 0;
+      case NodeState.Unknown _,
+          NodeState.NotRunning _,
+          NodeState.Stopping _,
+          NodeState.NotReady _ ->
+          0;
       case NodeState.Starting _ -> 1;
       case NodeState.Recovering _ -> 2;
-      case NodeState.CatchingUp _ -> 3;
-      case NodeState.Ready _ -> 4;
+      case NodeState.Faulty _ -> CATCHING_UP_STAGE;
+      case NodeState.CatchingUp catchingUp -> CATCHING_UP_STAGE + catchingUp.phase().ordinal();
+      case NodeState.Ready _ -> Integer.MAX_VALUE;
     };
   }
 
   private static long remaining(NodeState state) {
     return switch (state) {
       case NodeState.Recovering(int logs, int segments, _) -> ((long) logs << 32) + segments;
-      case NodeState.CatchingUp(boolean fenced, int outOfSyncCount, _) ->
-          fenced || outOfSyncCount < 0 ? Long.MAX_VALUE - 1 : outOfSyncCount;
-      case NodeState.Unknown _,
-          NodeState.NotRunning _,
-          NodeState.Starting _,
-          NodeState.NotReady _,
-          NodeState.Ready _ ->
-          0;
+      case NodeState.CatchingUp catchingUp -> catchingUp.remaining();
+      default -> 0;
     };
   }
 }

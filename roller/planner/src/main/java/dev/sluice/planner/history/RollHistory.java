@@ -1,19 +1,21 @@
 package dev.sluice.planner.history;
 
+import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeAssessment.RestartStatus;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * The immutable state that the planner carries between decisions. Its size depends only on the
@@ -31,25 +33,41 @@ public record RollHistory(
     Optional<Instant> blockedSince,
     ManagedConfigs managedConfigs,
     MaintenanceState maintenance,
-    Map<Integer, String> actionFailures) {
-
+    Map<Integer, String> actionFailures,
+    HealthHistory health) {
   public static final RollHistory EMPTY =
-      new RollHistory(new TreeMap<>(), Optional.empty(), Optional.empty());
+      new RollHistory(
+          new TreeMap<>(),
+          Optional.empty(),
+          Optional.empty(),
+          ManagedConfigs.NONE,
+          MaintenanceState.NONE,
+          Map.of(),
+          HealthHistory.NONE);
 
   public RollHistory {
     actionFailures = Map.copyOf(actionFailures);
     nodes = Collections.unmodifiableSortedMap(new TreeMap<>(nodes));
   }
 
-  public RollHistory(
-      SortedMap<Integer, NodeHistory> nodes,
-      Optional<Instant> lastActionAt,
-      Optional<Instant> blockedSince) {
-    this(nodes, lastActionAt, blockedSince, ManagedConfigs.NONE, MaintenanceState.NONE, Map.of());
+  public RollHistory withHealth(HealthHistory newHealth) {
+    return new RollHistory(
+        nodes, lastActionAt, blockedSince, managedConfigs, maintenance, actionFailures, newHealth);
+  }
+
+  /** Returns a copy in which the given nodes have the given histories. */
+  public RollHistory withNodes(
+      Map<Integer, NodeHistory> changed, Optional<Instant> newLastActionAt) {
+    var next = new TreeMap<>(nodes);
+    next.putAll(changed);
+    next.values().removeIf(NodeHistory.EMPTY::equals);
+    return new RollHistory(
+        next, newLastActionAt, blockedSince, managedConfigs, maintenance, actionFailures, health);
   }
 
   public RollHistory withManagedConfigs(ManagedConfigs configs) {
-    return new RollHistory(nodes, lastActionAt, blockedSince, configs, maintenance, actionFailures);
+    return new RollHistory(
+        nodes, lastActionAt, blockedSince, configs, maintenance, actionFailures, health);
   }
 
   public RollHistory withMaintenanceSteps(List<MaintenanceStep> steps) {
@@ -59,38 +77,77 @@ public record RollHistory(
         blockedSince,
         managedConfigs,
         new MaintenanceState(steps, maintenance.nodes()),
-        actionFailures);
+        actionFailures,
+        health);
   }
 
   public RollHistory withActionFailure(int nodeId, String message) {
     var failures = new HashMap<>(actionFailures);
     failures.put(nodeId, message);
     return new RollHistory(
-        nodes, lastActionAt, blockedSince, managedConfigs, maintenance, failures);
+        nodes, lastActionAt, blockedSince, managedConfigs, maintenance, failures, health);
   }
 
-  /** Resets the attempt counts and timeouts, because the operator is expected to intervene. */
+  /**
+   * Resets the attempt counts and timeouts, and drops the incidents, because the halt has reported
+   * them and the operator is expected to intervene.
+   */
   public RollHistory afterHalt() {
+    var next = new TreeMap<>(nodes);
+    next.replaceAll((_, node) -> node.withoutAttempts());
     return new RollHistory(
-        new TreeMap<>(),
-        Optional.empty(),
+        next,
+        lastActionAt,
         Optional.empty(),
         managedConfigs,
         maintenance,
-        actionFailures);
+        actionFailures,
+        new HealthHistory(health.baseline(), Optional.empty(), List.of()));
+  }
+
+  /**
+   * Returns the history that a different roll starts with. It inherits the restarts that were never
+   * verified, so that it stops no other node while one of them is still broken.
+   */
+  public RollHistory forNextRoll() {
+    var inherited = new TreeMap<>(nodes);
+    inherited.replaceAll(
+        (_, node) ->
+            NodeHistory.EMPTY.withRestarts(
+                node.pendingRestart(), node.failedProcess(), Optional.empty()));
+    return EMPTY.withManagedConfigs(managedConfigs).withNodes(inherited, Optional.empty());
+  }
+
+  /** Returns a copy that no longer verifies the restarts of the given nodes. */
+  public RollHistory withoutNodes(Set<Integer> nodeIds) {
+    return withNodes(
+        nodeIds.stream().collect(Collectors.toMap(id -> id, _ -> NodeHistory.EMPTY)), lastActionAt);
+  }
+
+  /** Returns a copy that includes a restart which the planner did not decide on but must verify. */
+  public RollHistory withPendingRestart(int nodeId, NodeHistory.Restart restart) {
+    return withNodes(
+        Map.of(
+            nodeId,
+            NodeHistory.EMPTY.withRestarts(
+                Optional.of(restart), Optional.empty(), Optional.empty())),
+        lastActionAt);
   }
 
   /** Returns the history that includes a transition. Restart timeouts count from the latest one. */
   public RollHistory afterStep(NodeMaintenance node) {
     var next = new TreeMap<>(nodes);
     if (node.remaining().contains(MaintenanceStep.AWAIT_READY)) {
-      next.put(
-          node.nodeId(),
-          forNode(node.nodeId())
-              .withPendingRestart(node.restart().filter(_ -> !node.awaitsBatch()), node.since()));
+      next.put(node.nodeId(), forNode(node.nodeId()).afterStep(node));
     }
     return new RollHistory(
-        next, lastActionAt, blockedSince, managedConfigs, maintenance.with(node), actionFailures);
+        next,
+        lastActionAt,
+        blockedSince,
+        managedConfigs,
+        maintenance.with(node),
+        actionFailures,
+        health);
   }
 
   public NodeHistory forNode(int nodeId) {
@@ -111,6 +168,9 @@ public record RollHistory(
           && action.targets().containsKey(node.nodeId())) {
         after = after.afterAction(node, action.actionFor(node.nodeId()), decision.time());
       }
+      if (decision instanceof RollDecision.Halt halt && mayHaveCaused(node, halt.reason())) {
+        after = after.afterHaltDecision(node);
+      }
       if (node.isReady() && node.requiredAction() instanceof RequiredAction.None) {
         failures.remove(node.nodeId());
       }
@@ -129,25 +189,24 @@ public record RollHistory(
         blocked || halted ? blockedSince.or(() -> Optional.of(decision.time())) : Optional.empty(),
         managedConfigs.after(decision),
         maintenance,
-        failures);
+        failures,
+        health);
   }
 
-  /** Returns the node's average restart time, or empty if no restart has completed. */
-  public Optional<Duration> averageRestartTime(int nodeId) {
-    return forNode(nodeId).averageRestartTime();
+  /** A node that was merely catching up when something else failed needs no repair. */
+  private static boolean mayHaveCaused(NodeAssessment node, HaltReason reason) {
+    return node.restartStatus() == RestartStatus.FAILED
+        || node.needsRepair()
+        || reason.condition() instanceof HaltReason.PermanentErrors
+        || reason.condition() instanceof HaltReason.MissingAcls;
   }
 
-  /**
-   * Returns when this roll restarted a node that now runs the given process. After the restart has
-   * completed, this is an upper bound.
-   */
+  /** Returns when this roll restarted a node that now runs the given process. */
   public Optional<Instant> restartedAt(int nodeId, Instant processStartedAt) {
     NodeHistory node = forNode(nodeId);
     if (node.isReplacing(Optional.of(processStartedAt))) {
       return Optional.empty();
     }
-    return node.pendingRestart()
-        .map(NodeHistory.PendingRestart::startedAt)
-        .or(() -> lastActionAt.filter(_ -> node.completedRestarts() > 0));
+    return node.pendingRestart().or(node::lastRestart).map(NodeHistory.Restart::startedAt);
   }
 }

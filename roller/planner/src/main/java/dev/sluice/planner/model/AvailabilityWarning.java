@@ -1,17 +1,15 @@
 package dev.sluice.planner.model;
 
-import java.time.Duration;
-
 /** An availability impact of an action that is nevertheless allowed. */
 public sealed interface AvailabilityWarning {
 
   String message();
 
   /** The restart causes an outage that the policy allows. */
-  record ExpectedOutage(Outage outage, Duration estimatedDuration) implements AvailabilityWarning {
+  record ExpectedOutage(Outage outage) implements AvailabilityWarning {
     @Override
     public String message() {
-      return outage.message(" for about " + PlannerMessageFormat.duration(estimatedDuration));
+      return outage.message();
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.sluice.planner.model;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** The reason why a node's required action cannot be taken now. */
@@ -85,6 +86,33 @@ public sealed interface BlockReason {
       }
       return "is needed by the quorum: of %d voters only %s are caught up and healthy"
           .formatted(voterCount, PlannerMessageFormat.set(caughtUpVoters));
+    }
+  }
+
+  /** The restart would load a static voter set with which the quorum can fail or split. */
+  record UnsafeVoterChange(List<Integer> current, List<Integer> desired) implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.QUORUM;
+    }
+
+    @Override
+    public String message() {
+      return "would change controller.quorum.voters from %s to %s. Add or remove one voter at a time, start a new voter first, and keep a majority of the new voters running"
+          .formatted(PlannerMessageFormat.set(current), PlannerMessageFormat.set(desired));
+    }
+  }
+
+  /** Another roller could stop a node at the same time. */
+  record LockNotHeld(String reason) implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.PLATFORM;
+    }
+
+    @Override
+    public String message() {
+      return "is blocked until this roller holds the lock: " + reason;
     }
   }
 
@@ -186,13 +214,29 @@ public sealed interface BlockReason {
 
   /** The node's own state does not allow the action. */
   record UnsafeState(NodeState state) implements BlockReason {
+    /** Returns the reason if the node's own state does not allow it to be stopped. */
+    public static Optional<BlockReason> of(NodeAssessment node) {
+      return switch (node.state()) {
+        case NodeState.Ready _, NodeState.NotReady _, NodeState.NotRunning _, NodeState.Faulty _ ->
+            Optional.empty();
+        case NodeState.CatchingUp _ when node.needsRepair() -> Optional.empty();
+        case NodeState.Unknown _,
+            NodeState.Stopping _,
+            NodeState.Starting _,
+            NodeState.Recovering _,
+            NodeState.CatchingUp _ ->
+            Optional.of(new UnsafeState(node.state()));
+      };
+    }
+
     @Override
     public SafetyRule rule() {
       return switch (state) {
         case NodeState.Unknown _ -> SafetyRule.UNKNOWN;
         case NodeState.Recovering _ -> SafetyRule.RECOVERING;
-        case NodeState.Starting _, NodeState.CatchingUp _ -> SafetyRule.STARTING;
-        case NodeState.NotRunning _, NodeState.NotReady _, NodeState.Ready _ ->
+        case NodeState.Stopping _, NodeState.Starting _, NodeState.CatchingUp _ ->
+            SafetyRule.STARTING;
+        case NodeState.Faulty _, NodeState.NotRunning _, NodeState.NotReady _, NodeState.Ready _ ->
             throw new IllegalArgumentException("State does not block actions: " + state);
       };
     }
@@ -256,7 +300,7 @@ public sealed interface BlockReason {
     }
   }
 
-  /** The nodes of the batch can restart individually, but no longer together. */
+  /** The brokers of the batch may share partitions that cannot be described. */
   record UnsafeBatch() implements BlockReason {
     @Override
     public SafetyRule rule() {
@@ -265,7 +309,7 @@ public sealed interface BlockReason {
 
     @Override
     public String message() {
-      return "can no longer restart safely with the rest of its batch";
+      return "may share hidden partitions with the rest of its batch";
     }
   }
 

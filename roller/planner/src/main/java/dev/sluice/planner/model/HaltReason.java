@@ -5,6 +5,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /** The reason why a roll halted. */
 public sealed interface HaltReason {
@@ -16,8 +17,40 @@ public sealed interface HaltReason {
     return this;
   }
 
+  /** Returns the nodes that caused the halt; empty if the cause lies elsewhere. */
+  default List<Integer> nodeIds() {
+    return switch (this) {
+      case ActionsFailed failed -> failed.condition().nodeIds();
+      case RestartFailed failed -> List.of(failed.nodeId());
+      case RestartLoop loop -> List.of(loop.nodeId());
+      case TooManyRestarts limit -> List.of(limit.nodeId());
+      case TooManyReconfigurations limit -> List.of(limit.nodeId());
+      case UpToDateNodeDown down -> List.of(down.nodeId());
+      case Incidents(var incidents) ->
+          incidents.stream().flatMap(incident -> incident.nodeIds().stream()).distinct().toList();
+      default -> List.of();
+    };
+  }
+
+  /** The roll saw outages that it had not announced, or shutdowns that were not controlled. */
+  record Incidents(List<Incident> incidents) implements HaltReason {
+    @Override
+    public String message() {
+      return incidents.stream().map(Incident::message).collect(Collectors.joining("; "))
+          + ". Find the cause, and run the same command again to continue.";
+    }
+  }
+
+  /** All actions are done, but the cluster is less healthy than before the roll. */
+  record ClusterDegraded(List<String> problems) implements HaltReason {
+    @Override
+    public String message() {
+      return "all nodes are done, but " + String.join("; ", problems);
+    }
+  }
+
   /** Hooks or other maintenance steps failed. */
-  record StepsFailed(List<String> failures) implements HaltReason {
+  record StepsFailed(List<Integer> nodeIds, List<String> failures) implements HaltReason {
     public StepsFailed {
       failures = List.copyOf(failures);
     }
@@ -52,12 +85,17 @@ public sealed interface HaltReason {
     }
   }
 
-  /** A restarted node stopped making progress before it became ready. */
-  record RestartTimedOut(int nodeId, NodeState state, Duration stalledFor) implements HaltReason {
+  /** A restarted node is faulty, or stopped making progress before it became ready. */
+  record RestartFailed(int nodeId, NodeState state, Duration stalledFor) implements HaltReason {
     @Override
     public String message() {
-      return "node %d did not become ready after its restart (no progress for %s); it is %s"
-          .formatted(nodeId, PlannerMessageFormat.duration(stalledFor), state.message());
+      String problem =
+          state instanceof NodeState.Faulty(String defect)
+              ? "node %d failed verification: %s".formatted(nodeId, defect)
+              : "node %d did not become ready after its restart (no progress for %s); it is %s"
+                  .formatted(nodeId, PlannerMessageFormat.duration(stalledFor), state.message());
+      return problem
+          + ". Fix the cause, and run a roll that includes the node to restart it again.";
     }
   }
 
@@ -74,7 +112,7 @@ public sealed interface HaltReason {
   record TooManyRestarts(int nodeId, RestartReason reason, int restarts) implements HaltReason {
     @Override
     public String message() {
-      return "node %d reached the restart limit (%d) for this reason: %s"
+      return "node %d still needs a restart after %d attempts: %s"
           .formatted(nodeId, restarts, reason.message());
     }
   }
@@ -157,6 +195,9 @@ public sealed interface HaltReason {
           + ". To exclude a node, set 'skip: true' under 'nodes' or select the others with --node.";
     }
   }
+
+  /** An earlier roll halted with this message, and an unattended roller may not continue yet. */
+  record Unresolved(String message) implements HaltReason {}
 
   /** A config change lacks the operator's approval or cannot be applied as requested. */
   record ConfigRejected(String message) implements HaltReason {}

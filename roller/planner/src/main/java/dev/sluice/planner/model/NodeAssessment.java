@@ -5,6 +5,7 @@ import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.model.NodeState.Ready;
 import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.snapshot.ServerInfo;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -32,7 +33,8 @@ public record NodeAssessment(
     Optional<Instant> processStartedAt,
     int outOfSyncCount,
     boolean fenced,
-    RestartStatus restartStatus) {
+    RestartStatus restartStatus,
+    ServerInfo server) {
 
   /** The status of a restart that the roller initiated. */
   public enum RestartStatus {
@@ -40,8 +42,10 @@ public record NodeAssessment(
     NONE,
     /** The node is not ready yet. */
     IN_PROGRESS,
-    /** The node made no progress within the timeout. */
-    TIMED_OUT,
+    /** The node is faulty, or made no progress within the timeout. */
+    FAILED,
+    /** The restart failed and halted an earlier run, and the node has not recovered since. */
+    NEEDS_REPAIR,
     /** The restart was recorded but never started, for example because the roller crashed. */
     NOT_STARTED,
     /** The node restarted and is ready. */
@@ -63,6 +67,15 @@ public record NodeAssessment(
 
   public boolean isController() {
     return roles.contains(NodeRole.CONTROLLER);
+  }
+
+  public boolean needsRepair() {
+    return restartStatus == RestartStatus.NEEDS_REPAIR;
+  }
+
+  /** Returns whether the node serves clients or votes. */
+  public boolean isActive() {
+    return state.isServing() && !fenced;
   }
 
   public boolean isReady() {

@@ -16,10 +16,12 @@ public sealed interface NodeState {
     return switch (this) {
       case Unknown _ -> "unknown";
       case NotRunning _ -> "not_running";
+      case Stopping(boolean exited, _) -> exited ? "stopped" : "stopping";
       case Starting _ -> "starting";
       case Recovering _ -> "recovering";
       case NotReady _ -> "not_ready";
       case CatchingUp _ -> "catching_up";
+      case Faulty _ -> "faulty";
       case Ready _ -> "ready";
     };
   }
@@ -27,8 +29,8 @@ public sealed interface NodeState {
   /** Returns whether the safety checks can rely on the node's replicas and vote. */
   default boolean isServing() {
     return switch (this) {
-      case Ready _, CatchingUp _ -> true;
-      case Unknown _, NotRunning _, Starting _, Recovering _, NotReady _ -> false;
+      case Ready _, CatchingUp _, Faulty _ -> true;
+      case Unknown _, NotRunning _, Stopping _, Starting _, Recovering _, NotReady _ -> false;
     };
   }
 
@@ -50,11 +52,38 @@ public sealed interface NodeState {
     }
   }
 
-  /** The node is starting and the startup timeout has not expired. */
-  record Starting(Instant since) implements NodeState {
+  /**
+   * The node is shutting down, or has exited so recently that it may be about to start again.
+   *
+   * @param since when the process exited, or else when it started
+   */
+  record Stopping(boolean exited, Instant since) implements NodeState {
     @Override
     public String message() {
-      return "starting (since " + since + ")";
+      return exited
+          ? "stopped (since " + since + "); left alone until startupTimeout has passed"
+          : "shutting down";
+    }
+  }
+
+  /**
+   * The node is starting and the startup timeout has not expired.
+   *
+   * @param recoveryProbeFailure why the progress of a log recovery cannot be shown; may be empty
+   */
+  record Starting(Instant since, String recoveryProbeFailure) implements NodeState {
+    public Starting(Instant since) {
+      this(since, "");
+    }
+
+    @Override
+    public String message() {
+      return "starting (since "
+          + since
+          + ")"
+          + (recoveryProbeFailure.isEmpty()
+              ? ""
+              : "; log recovery unknown: " + recoveryProbeFailure);
     }
   }
 
@@ -93,30 +122,69 @@ public sealed interface NodeState {
   /**
    * The node responds to requests but has not fully rejoined the cluster.
    *
-   * @param fenced whether the broker is fenced
-   * @param outOfSyncCount the number of ISRs that the node has yet to rejoin, or {@link
-   *     #UNKNOWN_COUNT}
+   * @param phase the first condition that it does not meet
+   * @param remaining the number of partitions or replicas that do not meet the condition
    * @param healthySince when the node became healthy, if only the minimum ready time remains
    */
-  record CatchingUp(boolean fenced, int outOfSyncCount, Optional<Instant> healthySince)
+  record CatchingUp(Phase phase, int remaining, Optional<Instant> healthySince)
       implements NodeState {
+    /** The conditions for being ready, in the order in which a node meets them. */
+    public enum Phase {
+      FENCED,
+      QUORUM,
+      LOG_DIRECTORIES_UNKNOWN,
+      PARTITIONS_UNKNOWN,
+      ISR,
+      OFFLINE_PARTITIONS,
+      LEADERSHIP,
+      FOLLOWERS,
+      REPLICATION,
+      MIN_READY_TIME
+    }
 
-    /** Indicates that the partitions could not be described. */
-    public static final int UNKNOWN_COUNT = -1;
+    public CatchingUp(Phase phase, int remaining) {
+      this(phase, remaining, Optional.empty());
+    }
+
+    public static CatchingUp healthySince(Instant since) {
+      return new CatchingUp(Phase.MIN_READY_TIME, 0, Optional.of(since));
+    }
+
+    /** Describes what the node is waiting for, in a clause. */
+    public String condition() {
+      String partitions = PlannerMessageFormat.count(remaining, "partition");
+      return switch (phase) {
+        case FENCED -> "still fenced";
+        case QUORUM -> "not yet caught up with the metadata quorum";
+        case LOG_DIRECTORIES_UNKNOWN -> "its log directories cannot be described";
+        case PARTITIONS_UNKNOWN -> "ISR membership unknown";
+        case ISR -> "not yet in the ISR of " + partitions;
+        case OFFLINE_PARTITIONS -> "no leader for " + partitions;
+        case LEADERSHIP -> "not yet the leader of " + partitions;
+        case FOLLOWERS ->
+            PlannerMessageFormat.count(remaining, "follower replica")
+                + " of its partitions out of sync";
+        case REPLICATION -> "its followers do not fetch new records";
+        case MIN_READY_TIME ->
+            "healthy since " + healthySince.orElseThrow() + ", waiting for minReadyTime";
+      };
+    }
 
     @Override
     public String message() {
-      if (fenced) {
-        return "catching up: still fenced";
-      }
-      if (outOfSyncCount == UNKNOWN_COUNT) {
-        return "catching up: ISR membership unknown";
-      }
-      return healthySince
-          .map(since -> "catching up: healthy since " + since + ", waiting for minReadyTime")
-          .orElse(
-              "catching up: not yet in the ISR of "
-                  + PlannerMessageFormat.count(outOfSyncCount, "partition"));
+      return "catching up: " + condition();
+    }
+  }
+
+  /**
+   * A restarted node serves, but has a defect that waiting does not resolve.
+   *
+   * @param defect a clause that starts with "it" or "its"
+   */
+  record Faulty(String defect) implements NodeState {
+    @Override
+    public String message() {
+      return "faulty: " + defect;
     }
   }
 

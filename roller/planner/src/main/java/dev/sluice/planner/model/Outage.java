@@ -28,21 +28,15 @@ public record Outage(Type type, List<String> partitions, int partitionCount) {
   }
 
   public String message() {
-    return message("");
-  }
 
-  String message(String durationClause) {
     String subject = PlannerMessageFormat.count(partitionCount, "partition");
     return switch (type) {
-      case QUORUM ->
-          "the metadata quorum will be unavailable%s because it has fewer than 3 voters"
-              .formatted(durationClause);
+      case QUORUM -> "the metadata quorum will be unavailable because it has fewer than 3 voters";
       case OFFLINE ->
-          "%s with no other in-sync replica will be offline%s: %s"
-              .formatted(subject, durationClause, examples());
+          "%s with no other in-sync replica will be offline: %s".formatted(subject, examples());
       case UNDER_MIN_ISR ->
-          "%s with replication factor <= min ISR will be below min ISR%s: %s"
-              .formatted(subject, durationClause, examples());
+          "%s with replication factor <= min ISR will be below min ISR: %s"
+              .formatted(subject, examples());
     };
   }
 

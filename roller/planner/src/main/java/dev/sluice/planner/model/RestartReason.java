@@ -4,6 +4,7 @@ import dev.sluice.planner.snapshot.PlatformStatus.RestartTrigger;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 
 /** The reason why a node must be restarted. */
 public sealed interface RestartReason {
@@ -11,16 +12,15 @@ public sealed interface RestartReason {
   /** Describes the reason in one clause. */
   String message();
 
-  /**
-   * Returns the key under which the journal counts attempts. It is persisted and must not change.
-   */
+  /** Returns the key under which the journal counts attempts. */
   default String kind() {
     return switch (this) {
-      case RevisionChanged _ -> "RevisionDiffers";
-      case StaticConfigChanged _ -> "KeysDiffer";
-      case ReconfigurationFailed _ -> "ChangeHadNoEffect";
-      case Requested _ -> "Asked";
-      case NotServing _ -> "DoesNotServe";
+      case RevisionChanged _ -> "revision_changed";
+      case StaticConfigChanged _ -> "static_config_changed";
+      case ReconfigurationFailed _ -> "reconfiguration_failed";
+      case Requested _ -> "requested";
+      case NotServing _ -> "not_serving";
+      case Repair _ -> "repair";
     };
   }
 
@@ -37,7 +37,7 @@ public sealed interface RestartReason {
           previous instanceof ReconfigurationFailed(List<String> previousKeys)
               && !Collections.disjoint(keys, previousKeys);
       // The node served in between, so this is not a loop. The restart limit still applies.
-      case NotServing _ -> false;
+      case NotServing _, Repair _ -> false;
       case RevisionChanged _, Requested _ -> equals(previous);
     };
   }
@@ -79,13 +79,13 @@ public sealed interface RestartReason {
       implements RestartReason {
     @Override
     public String kind() {
-      return "Asked " + trigger;
+      return "requested_" + trigger.name().toLowerCase(Locale.ROOT);
     }
 
     @Override
     public String message() {
       return switch (trigger) {
-        case BY_HAND -> "on request (" + detail + ")";
+        case ROLL, BY_HAND -> "on request (" + detail + ")";
         case CERTIFICATE -> "certificate changed: " + detail;
         case VOLUME -> "volume resize pending: " + detail;
       };
@@ -97,6 +97,14 @@ public sealed interface RestartReason {
     @Override
     public String message() {
       return "not ready: " + reason;
+    }
+  }
+
+  /** The previous restart left the node unhealthy and halted the roll. */
+  record Repair() implements RestartReason {
+    @Override
+    public String message() {
+      return "repair after a failed restart";
     }
   }
 }

@@ -1,6 +1,5 @@
 package dev.sluice.planner.model;
 
-import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -13,16 +12,16 @@ import java.util.stream.Collectors;
  *
  * @param nextDecision the current decision, which may be a halt even if there are steps
  * @param steps the steps in execution order
- * @param estimatedDuration the estimated duration of all steps
  * @param blocked the nodes that require an action but are in no step
  * @param parallelismHint present if brokers restart one at a time only because of the policy
+ * @param warnings the offline log directories and unavailable partitions that the cluster has now
  */
 public record RollPlan(
     RollDecision nextDecision,
     List<Step> steps,
-    Duration estimatedDuration,
     List<BlockedNode> blocked,
-    Optional<ParallelismHint> parallelismHint) {
+    Optional<ParallelismHint> parallelismHint,
+    List<String> warnings) {
 
   public RollPlan {
     steps = List.copyOf(steps);
@@ -39,14 +38,12 @@ public record RollPlan(
   /**
    * A batch of actions that run concurrently.
    *
-   * @param estimatedDuration the estimated time until all target nodes are ready
    * @param conflicts the nodes that could not join, fewest conflicts first; empty if the batch is
    *     full or no nodes remain
    */
   public record Step(
       RollStage stage,
       SortedMap<Integer, RequiredAction> targets,
-      Duration estimatedDuration,
       List<BatchConflict> conflicts,
       List<Outage> outages) {
     public Step {

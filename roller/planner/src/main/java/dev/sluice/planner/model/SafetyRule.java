@@ -20,7 +20,13 @@ public enum SafetyRule {
   UNKNOWN,
   /** The node is starting or catching up. */
   STARTING,
-  /** The platform would reject the restart. No exemption applies. */
+  /** The roll stopped the broker, but it exited without handing over its partitions. */
+  CONTROLLED_SHUTDOWN,
+  /** A restarted broker has an offline log directory. */
+  LOG_DIRECTORY,
+  /** A restarted broker does not lead the partitions that prefer it. */
+  LEADERSHIP,
+  /** The platform would reject the restart, or the roller lacks the lock. No exemption applies. */
   PLATFORM,
   /** The operator excluded the node from the roll. */
   SKIPPED

@@ -14,7 +14,7 @@ public sealed interface WaitReason {
 
   /** Returns whether the wait counts toward the blocked timeout. */
   default boolean isBlocked() {
-    return this instanceof AllBlocked;
+    return this instanceof AllBlocked || this instanceof ClusterDegraded;
   }
 
   /** Restarted nodes are not ready yet. */
@@ -77,6 +77,14 @@ public sealed interface WaitReason {
     @Override
     public String message() {
       return "another roll may be in progress: " + owner;
+    }
+  }
+
+  /** All actions are done, but the cluster is not yet as healthy as before the roll. */
+  record ClusterDegraded(List<String> problems) implements WaitReason {
+    @Override
+    public String message() {
+      return "all nodes are done, but " + String.join("; ", problems);
     }
   }
 }

@@ -4,6 +4,7 @@ import dev.sluice.planner.config.ConfigApprovals;
 import dev.sluice.planner.model.SafetyRule;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -14,51 +15,48 @@ import java.util.TreeSet;
  *     to controllers
  * @param minIsrMargin the number of in-sync replicas to keep above min ISR, where the replication
  *     factor allows
- * @param maxRestarts the maximum number of restarts per node and kind of reason
- * @param maxReconfigurations the maximum number of dynamic config updates per node
  * @param continueWithNodesDown whether to continue while an up-to-date node is down, for cases
  *     where completing the roll fixes it
  * @param forbidOutages whether to refuse restarts that cause an outage even in a healthy cluster
  * @param skippedNodes the IDs of the nodes that the roll excludes
  * @param exemptions the safety rules that the operator bypasses
  * @param maintenanceWindows the periods in which actions may start; empty means any time
- * @param estimates the default duration estimates
  * @param configApprovals the config changes that the operator explicitly allowed
+ * @param expectedVersion the Kafka release, as {@code MAJOR.MINOR}, that the selected nodes must
+ *     run after the roll
  */
 public record RollPolicy(
     RollTimeouts timeouts,
     int maxParallel,
     int minIsrMargin,
-    int maxRestarts,
-    int maxReconfigurations,
     boolean continueWithNodesDown,
     boolean forbidOutages,
     Set<Integer> skippedNodes,
     Set<Exemption> exemptions,
     List<MaintenanceWindow> maintenanceWindows,
-    ActionDurationEstimates estimates,
-    ConfigApprovals configApprovals) {
+    ConfigApprovals configApprovals,
+    Optional<String> expectedVersion) {
+  /** The maximum number of config updates per node, and of restarts per node and kind of reason. */
+  public static final int MAX_ATTEMPTS = 3;
 
   public static final RollPolicy DEFAULT =
       new RollPolicy(
           RollTimeouts.DEFAULT,
           1,
           0,
-          3,
-          3,
           false,
           false,
           Set.of(),
           Set.of(),
           List.of(),
-          ActionDurationEstimates.DEFAULT,
-          ConfigApprovals.NONE);
+          ConfigApprovals.NONE,
+          Optional.empty());
 
   public RollPolicy {
-    if (maxParallel < 1 || minIsrMargin < 0 || maxRestarts < 1 || maxReconfigurations < 1) {
+    if (maxParallel < 1 || minIsrMargin < 0) {
       throw new IllegalArgumentException(
-          "maxParallel (%d), maxRestarts (%d) and maxReconfigurations (%d) must be at least 1, and minIsrMargin (%d) must not be negative"
-              .formatted(maxParallel, maxRestarts, maxReconfigurations, minIsrMargin));
+          "maxParallel (%d) must be at least 1, and minIsrMargin (%d) must not be negative"
+              .formatted(maxParallel, minIsrMargin));
     }
     skippedNodes = Collections.unmodifiableSet(new TreeSet<>(skippedNodes));
     exemptions = Set.copyOf(exemptions);
@@ -70,15 +68,13 @@ public record RollPolicy(
         timeouts,
         brokerCount,
         minIsrMargin,
-        maxRestarts,
-        maxReconfigurations,
         continueWithNodesDown,
         forbidOutages,
         skippedNodes,
         exemptions,
         maintenanceWindows,
-        estimates,
-        configApprovals);
+        configApprovals,
+        expectedVersion);
   }
 
   public RollPolicy withSkippedNodes(Set<Integer> nodeIds) {
@@ -86,15 +82,13 @@ public record RollPolicy(
         timeouts,
         maxParallel,
         minIsrMargin,
-        maxRestarts,
-        maxReconfigurations,
         continueWithNodesDown,
         forbidOutages,
         nodeIds,
         exemptions,
         maintenanceWindows,
-        estimates,
-        configApprovals);
+        configApprovals,
+        expectedVersion);
   }
 
   public RollPolicy withConfigApprovals(ConfigApprovals approvals) {
@@ -102,15 +96,13 @@ public record RollPolicy(
         timeouts,
         maxParallel,
         minIsrMargin,
-        maxRestarts,
-        maxReconfigurations,
         continueWithNodesDown,
         forbidOutages,
         skippedNodes,
         exemptions,
         maintenanceWindows,
-        estimates,
-        approvals);
+        approvals,
+        expectedVersion);
   }
 
   public RollPolicy withOutagesForbidden() {
@@ -118,15 +110,27 @@ public record RollPolicy(
         timeouts,
         maxParallel,
         minIsrMargin,
-        maxRestarts,
-        maxReconfigurations,
         continueWithNodesDown,
         true,
         skippedNodes,
         exemptions,
         maintenanceWindows,
-        estimates,
-        configApprovals);
+        configApprovals,
+        expectedVersion);
+  }
+
+  public RollPolicy withExpectedVersion(Optional<String> version) {
+    return new RollPolicy(
+        timeouts,
+        maxParallel,
+        minIsrMargin,
+        continueWithNodesDown,
+        forbidOutages,
+        skippedNodes,
+        exemptions,
+        maintenanceWindows,
+        configApprovals,
+        version);
   }
 
   public boolean isExempt(int nodeId, SafetyRule rule) {

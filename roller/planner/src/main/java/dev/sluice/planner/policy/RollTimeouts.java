@@ -3,52 +3,63 @@ package dev.sluice.planner.policy;
 import java.time.Duration;
 
 /**
- * The timeouts of a roll.
+ * The timeouts of a roll. The operator sets these five, and the others follow from them.
  *
- * @param maxObservationAge the maximum age of an observation used in a decision
+ * @param observationTimeout how long one observation may take; positive
  * @param startupTimeout how long a node may take to start before it counts as not running or not
  *     ready
- * @param recoveryStallTimeout how long log recovery may make no progress before it is reported as
- *     stalled
  * @param minReadyTime how long a node must be healthy before it counts as ready
  * @param restartProgressTimeout how long a restarted node may make no progress before the roll
- *     halts
- * @param actionStartTimeout how long an action may have no visible effect before it counts as not
- *     started
- * @param reconfigurationTimeout how long a dynamic config update may take to become visible
+ *     halts; positive
  * @param blockedTimeout how long the roll may be blocked without progress before it halts
  */
 public record RollTimeouts(
-    Duration maxObservationAge,
+    Duration observationTimeout,
     Duration startupTimeout,
-    Duration recoveryStallTimeout,
     Duration minReadyTime,
     Duration restartProgressTimeout,
-    Duration actionStartTimeout,
-    Duration reconfigurationTimeout,
     Duration blockedTimeout) {
-
   public static final RollTimeouts DEFAULT =
       new RollTimeouts(
-          Duration.ofSeconds(30),
+          Duration.ofSeconds(10),
           Duration.ofMinutes(5),
-          Duration.ofMinutes(10),
           Duration.ofSeconds(10),
           Duration.ofMinutes(10),
-          Duration.ofMinutes(1),
-          Duration.ofSeconds(5),
           Duration.ofMinutes(30));
 
   public RollTimeouts {
     if (minReadyTime.isNegative()
-        || !maxObservationAge.isPositive()
+        || !observationTimeout.isPositive()
         || !restartProgressTimeout.isPositive()) {
       throw new IllegalArgumentException(
-          "maxObservationAge (%dms) and restartProgressTimeout (%dms) must be positive, and minReadyTime (%dms) must not be negative"
+          "observationTimeout (%dms) and restartProgressTimeout (%dms) must be positive, and minReadyTime (%dms) must not be negative"
               .formatted(
-                  maxObservationAge.toMillis(),
+                  observationTimeout.toMillis(),
                   restartProgressTimeout.toMillis(),
                   minReadyTime.toMillis()));
     }
+  }
+
+  /** Returns the maximum age of an observation that a decision uses. */
+  public Duration maxObservationAge() {
+    return observationTimeout.multipliedBy(3);
+  }
+
+  /** Returns how long a dynamic config update may take to become visible. */
+  public Duration reconfigurationTimeout() {
+    return observationTimeout;
+  }
+
+  /** Returns how long a restart may have no visible effect before it counts as not started. */
+  public Duration actionStartTimeout() {
+    return startupTimeout.dividedBy(5);
+  }
+
+  /**
+   * Returns how long a broker must lead if no writes prove that its followers can fetch. The
+   * default outlasts the 45 seconds that Kafka can take to remove such a follower from the ISR.
+   */
+  public Duration idleReadyTime() {
+    return minReadyTime.multipliedBy(5);
   }
 }

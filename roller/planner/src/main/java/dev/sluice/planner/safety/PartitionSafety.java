@@ -6,6 +6,7 @@ import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.Outage;
 import dev.sluice.planner.model.PartitionIsrStatus;
+import dev.sluice.planner.model.PartitionSet;
 import dev.sluice.planner.snapshot.PartitionCursor;
 import dev.sluice.planner.snapshot.PartitionTable;
 import java.util.ArrayList;
@@ -38,10 +39,7 @@ public final class PartitionSafety {
   private final boolean[] offline;
   private final boolean[] confirmedDown;
   private final boolean[] assumedInSync;
-  private int reducedMarginCount;
-  private List<Integer> scannedCandidates = List.of();
-  private SortedMap<Integer, List<BlockReason>> blockReasons = new TreeMap<>();
-  private BatchConstraints.Builder constraints = BatchConstraints.builder(0);
+  private final boolean[] repairing;
 
   /**
    * Creates the checks for one snapshot.
@@ -63,6 +61,7 @@ public final class PartitionSafety {
     this.offline = new boolean[nodeIds.length];
     this.confirmedDown = new boolean[nodeIds.length];
     this.assumedInSync = new boolean[nodeIds.length];
+    this.repairing = new boolean[nodeIds.length];
     for (int i = 0; i < nodeIds.length; i++) {
       NodeAssessment node = nodes.get(nodeIds[i]);
       if (node == null) {
@@ -74,23 +73,37 @@ public final class PartitionSafety {
       stopped[i] = node.state() instanceof NodeState.NotRunning;
       offline[i] = stopped[i] || (notReady && node.fenced());
       confirmedDown[i] = stopped[i] || notReady;
+      repairing[i] = node.needsRepair();
     }
   }
 
-  /**
-   * Returns the number of partitions in the last scan that have too few replicas for the margin.
-   */
+  /** Returns the number of partitions that have too few replicas for the margin. */
   public int reducedMarginCount() {
-    return reducedMarginCount;
+    return minIsrMargin == 0
+        ? 0
+        : PartitionSet.of(
+                partitions,
+                partition ->
+                    partition.hasSpareReplica() && effectiveMargin(partition) < minIsrMargin)
+            .count();
   }
 
   /**
-   * Returns the reasons that block each candidate's individual restart, omitting unblocked
-   * candidates. Scans all partitions and caches the result until the candidates change.
+   * Returns, by broker, the rules that stopping its batch would violate. Judges each batch as if no
+   * other were stopped.
+   *
+   * @param batchByBroker the number of the batch of each broker that is to stop
    */
-  SortedMap<Integer, List<BlockReason>> blockReasons(List<Integer> candidates) {
-    scan(candidates);
-    return blockReasons;
+  SortedMap<Integer, List<BlockReason>> blockReasons(Map<Integer, Integer> batchByBroker) {
+    int[] batches = new int[nodeIds.length];
+    Arrays.setAll(batches, i -> batchByBroker.getOrDefault(nodeIds[i], -1));
+    Violations isrViolations = new Violations();
+    Violations elrViolations = new Violations();
+    if (!batchByBroker.isEmpty()) {
+      partitions.forEach(
+          partition -> checkPartition(partition, batches, isrViolations, elrViolations));
+    }
+    return toBlockReasons(isrViolations, elrViolations);
   }
 
   /**
@@ -98,66 +111,30 @@ public final class PartitionSafety {
    * alone.
    */
   public BatchConstraints batchConstraints(List<Integer> candidates, int maxBatchSize) {
-    scan(candidates);
-    // Brokers that are exempt from the visibility rule may share a hidden partition.
-    boolean complete = candidates.stream().allMatch(partitions.visibility()::covers);
-    return constraints.build(complete ? maxBatchSize : 1);
-  }
-
-  private void scan(List<Integer> candidates) {
-    if (candidates.equals(scannedCandidates)) {
-      return;
-    }
     int[] candidateIndexes = candidateIndexes(candidates);
     int[] isrCandidates = new int[PartitionCursor.MAX_REPLICAS];
-    Violations isrViolations = new Violations();
-    Violations elrViolations = new Violations();
-    BatchConstraints.Builder builder = BatchConstraints.builder(candidates.size());
-    reducedMarginCount = 0;
+    BatchConstraints.Builder constraints = BatchConstraints.builder(candidates.size());
     partitions.forEach(
         partition -> {
-          if (partition.hasSpareReplica()) {
-            reducedMarginCount += effectiveMargin(partition) < minIsrMargin ? 1 : 0;
-            checkPartition(partition, candidateIndexes, 1, isrViolations, elrViolations);
-          }
           int slack = liveIsrSize(partition) - requiredIsrSize(partition);
           int count =
               slack < 1 ? 0 : collectIsrCandidates(partition, candidateIndexes, isrCandidates);
-          builder.addLimit(slack, isrCandidates, count);
+          constraints.addLimit(slack, isrCandidates, count);
         });
-    blockReasons = toBlockReasons(isrViolations, elrViolations);
-    constraints = builder;
-    scannedCandidates = List.copyOf(candidates);
+
+    // Brokers that are exempt from the visibility rule may share a hidden partition.
+    boolean complete = candidates.stream().allMatch(partitions.visibility()::covers);
+    return constraints.build(complete ? maxBatchSize : 1);
   }
 
   public PartitionTable table() {
     return partitions;
   }
 
-  /** Returns the reasons that block stopping all the brokers at once, omitting unblocked ones. */
-  SortedMap<Integer, List<BlockReason>> blockReasonsTogether(List<Integer> brokers) {
-    int[] candidateIndexes = candidateIndexes(brokers);
-    int[] isrCandidates = new int[PartitionCursor.MAX_REPLICAS];
-    Violations isrViolations = new Violations();
-    Violations elrViolations = new Violations();
-    partitions.forEach(
-        partition -> {
-          int stopping = collectIsrCandidates(partition, candidateIndexes, isrCandidates);
-          if (partition.hasSpareReplica()) {
-            checkPartition(partition, candidateIndexes, stopping, isrViolations, elrViolations);
-          } else if (partition.replicaCount() > 1 && stopping == liveIsrSize(partition)) {
-            // Dropping below min ISR is unavoidable, but going offline is not.
-            for (int i = 0; i < stopping; i++) {
-              isrViolations.add(brokers.get(isrCandidates[i]), partition);
-            }
-          }
-        });
-    return toBlockReasons(isrViolations, elrViolations);
-  }
-
-  /** Returns the effect of stopping the brokers on the partitions that have no spare replica. */
+  /** Returns the outages that stopping the brokers causes although it violates no rule. */
   List<Outage> outages(List<Integer> brokers) {
-    if (brokers.isEmpty() || partitions.countWithoutSpareReplica() == 0) {
+    boolean repairs = brokers.stream().map(nodes::get).anyMatch(NodeAssessment::needsRepair);
+    if (brokers.isEmpty() || (partitions.fragileCount() == 0 && !repairs)) {
       return List.of();
     }
     int[] candidateIndexes = candidateIndexes(brokers);
@@ -166,7 +143,11 @@ public final class PartitionSafety {
     Map<Outage.Type, Integer> counts = new EnumMap<>(Outage.Type.class);
     partitions.forEach(
         partition -> {
-          if (!partition.hasSpareReplica() && mayLoseIsrMember(partition, candidateIndexes)) {
+          boolean repaired =
+              awaitsRepair(partition)
+                  && candidateIndexes[partition.nodeIndex(partition.leaderPosition())] >= 0;
+          if (repaired
+              || (partition.isFragile() && mayLoseIsrMember(partition, candidateIndexes))) {
             int stopping = collectIsrCandidates(partition, candidateIndexes, isrCandidates);
             Outage.Type type =
                 stopping == liveIsrSize(partition)
@@ -224,6 +205,15 @@ public final class PartitionSafety {
     return liveIsrSize;
   }
 
+  private int liveIsrSize(PartitionCursor partition, int[] batches, int batch) {
+    int count = 0;
+    for (int i = 0; i < partition.replicaCount(); i++) {
+      int index = partition.nodeIndex(i);
+      count += batches[index] == batch && isInSync(partition, i) && serving[index] ? 1 : 0;
+    }
+    return count;
+  }
+
   /** Maps each node index of the partition table to its index in {@code candidates}, or to -1. */
   public int[] candidateIndexes(List<Integer> candidates) {
     Map<Integer, Integer> indexByNodeId = new HashMap<>();
@@ -262,27 +252,51 @@ public final class PartitionSafety {
 
   private void checkPartition(
       PartitionCursor partition,
-      int[] candidateIndexes,
-      int stoppingIsrCount,
+      int[] batches,
       Violations isrViolations,
       Violations elrViolations) {
+    if (partition.replicaCount() == 1) {
+      return;
+    }
     int liveIsrSize = liveIsrSize(partition);
     int requiredIsrSize = requiredIsrSize(partition);
     for (int i = 0; i < partition.replicaCount(); i++) {
       int index = partition.nodeIndex(i);
-      if (candidateIndexes[index] < 0 || stopped[index]) {
-        continue; // Starting a stopped node cannot shrink the ISR.
+      // Starting a stopped node cannot shrink the ISR.
+      if (batches[index] < 0 || stopped[index] || dependsOnRepair(partition, i)) {
+        continue;
       }
       boolean shrinksIsr = isInSync(partition, i) && !offline[index];
-      int remaining = liveIsrSize - (shrinksIsr && serving[index] ? stoppingIsrCount : 0);
-      boolean insufficient = remaining < requiredIsrSize && (shrinksIsr || !confirmedDown[index]);
-      if (insufficient) {
+      boolean live = shrinksIsr && serving[index];
+      int remaining = liveIsrSize - (live ? liveIsrSize(partition, batches, batches[index]) : 0);
+      boolean matters = shrinksIsr || (partition.hasSpareReplica() && !confirmedDown[index]);
+      if (remaining < requiredIsrSize && matters) {
         isrViolations.add(nodeIds[index], partition);
       }
-      if (partition.isEligibleLeader(i) && liveIsrSize < partition.minIsr()) {
+      if (partition.hasSpareReplica()
+          && partition.isEligibleLeader(i)
+          && liveIsrSize < partition.minIsr()) {
         elrViolations.add(nodeIds[index], partition);
       }
     }
+  }
+
+  /** Returns whether a replica of a failed node is of no use, so that waiting cannot help. */
+  private boolean dependsOnRepair(PartitionCursor partition, int position) {
+    int index = partition.nodeIndex(position);
+    return repairing[index]
+        && serving[index]
+        && (!partition.isInSync(position)
+            || partition.isOffline()
+            || (position == partition.leaderPosition() && awaitsRepair(partition)));
+  }
+
+  /** Returns whether the partition cannot recover until its leader, which failed, restarts. */
+  private boolean awaitsRepair(PartitionCursor partition) {
+    return !partition.isOffline()
+        && repairing[partition.nodeIndex(partition.leaderPosition())]
+        && partition.hasIsolatedLeader(
+            id -> nodes.get(id) instanceof NodeAssessment node && node.isActive());
   }
 
   private boolean isInSync(PartitionCursor partition, int position) {

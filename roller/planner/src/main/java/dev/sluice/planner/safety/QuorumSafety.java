@@ -90,6 +90,34 @@ public final class QuorumSafety {
     };
   }
 
+  /**
+   * Checks the static voter set that a controller loads when it restarts. The old and the new set
+   * are in use side by side during the roll, so their majorities must overlap, as they do if they
+   * differ by one voter (Ongaro, "Consensus: Bridging Theory and Practice", section 4.1).
+   */
+  Optional<BlockReason> checkVoterChange(Set<Integer> desired, Set<Integer> batch) {
+    if (!(quorum instanceof Known<QuorumStatus>(QuorumStatus status, _))
+        || status.leader().isEmpty()
+        || status.voters().stream()
+            .anyMatch(voter -> !voter.directoryId().equals(QuorumStatus.NO_DIRECTORY_ID))) {
+      return Optional.empty(); // A dynamic quorum (KIP-853) ignores the setting.
+    }
+    List<Integer> current = status.voters().stream().map(Replica::id).sorted().toList();
+    List<Integer> added = desired.stream().filter(id -> !current.contains(id)).toList();
+    long changes = added.size() + current.stream().filter(id -> !desired.contains(id)).count();
+    long remaining =
+        desired.stream().filter(id -> !batch.contains(id) && status.isCaughtUp(id)).count();
+    boolean safe =
+        changes == 0
+            || (changes == 1
+                && added.stream().allMatch(status::isCaughtUp)
+                && remaining > desired.size() / 2);
+    return safe
+        ? Optional.empty()
+        : Optional.of(
+            new BlockReason.UnsafeVoterChange(current, desired.stream().sorted().toList()));
+  }
+
   /** Returns whether the node is a voter in a quorum too small to stay available without it. */
   boolean losesQuorumOnRestart(NodeAssessment node) {
     return node.isController()

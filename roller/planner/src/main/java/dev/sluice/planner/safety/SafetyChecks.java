@@ -7,14 +7,13 @@ import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.Outage;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
-import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed.Known;
 import dev.sluice.planner.snapshot.Observed.Missing;
 import dev.sluice.planner.snapshot.PartitionTable;
 import dev.sluice.planner.snapshot.PartitionVisibility;
-import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.Reassignments;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,7 +22,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Combines the platform, quorum and partition checks that can block a restart. */
+/**
+ * Decides whether nodes can stop. Plans, rolls, checks and evictions all use {@link #checkStop}.
+ */
 public final class SafetyChecks {
 
   private final ClusterSnapshot snapshot;
@@ -51,41 +52,34 @@ public final class SafetyChecks {
   }
 
   /**
-   * Returns the reasons that block each candidate's individual restart. An empty list means that it
-   * is safe.
+   * Returns the rules that stopping all nodes of a batch at once would violate, before exemptions.
+   * Judges each batch as if no other were stopped, so that one scan of the partitions serves many
+   * candidates.
    */
-  public SortedMap<Integer, List<BlockReason>> blockReasons(List<NodeAssessment> candidates) {
-    List<Integer> brokers = runningBrokers(candidates);
-    SortedMap<Integer, List<BlockReason>> partitionReasons =
-        brokers.isEmpty()
-            ? new TreeMap<>()
-            : partitions
-                .map(partitionSafety -> partitionSafety.blockReasons(brokers))
-                .orElseGet(TreeMap::new);
-    SortedMap<Integer, List<BlockReason>> blockReasons = new TreeMap<>();
-    for (NodeAssessment node : candidates) {
-      List<BlockReason> reasons = new ArrayList<>();
-      checkPlatform(node).ifPresent(reasons::add);
-      checkConfigKnown(node).ifPresent(reasons::add);
-      reasons.addAll(checkAvailability(node, Set.of(node.nodeId()), partitionReasons));
-      blockReasons.put(node.nodeId(), reasons);
+  public List<BlockedNode> checkStop(List<List<NodeAssessment>> batches) {
+    Map<Integer, Integer> batchByBroker = new HashMap<>();
+    for (int i = 0; i < batches.size(); i++) {
+      for (int id : runningBrokers(batches.get(i))) {
+        batchByBroker.put(id, i);
+      }
     }
-    return blockReasons;
+    SortedMap<Integer, List<BlockReason>> partitionReasons =
+        partitions.map(safety -> safety.blockReasons(batchByBroker)).orElseGet(TreeMap::new);
+    List<BlockedNode> violations = new ArrayList<>();
+    for (List<NodeAssessment> batch : batches) {
+      for (NodeAssessment node : batch) {
+        if (mayBeRunning(node)) {
+          checkNode(node, batch, partitionReasons.getOrDefault(node.nodeId(), List.of()))
+              .forEach(reason -> violations.add(new BlockedNode(node.nodeId(), reason)));
+        }
+      }
+    }
+    return violations;
   }
 
-  /** Returns the quorum and partition rules that stopping all the nodes at once would violate. */
-  public List<BlockedNode> blockedTogether(List<NodeAssessment> batch) {
-    Set<Integer> ids = batch.stream().map(NodeAssessment::nodeId).collect(Collectors.toSet());
-    SortedMap<Integer, List<BlockReason>> partitionReasons =
-        partitions
-            .map(safety -> safety.blockReasonsTogether(runningBrokers(batch)))
-            .orElseGet(TreeMap::new);
-    List<BlockedNode> blocked = new ArrayList<>();
-    for (NodeAssessment node : batch) {
-      checkAvailability(node, ids, partitionReasons)
-          .forEach(reason -> blocked.add(new BlockedNode(node.nodeId(), reason)));
-    }
-    return blocked;
+  /** Applies {@link #checkStop} to each node alone. */
+  public List<BlockedNode> checkEach(List<NodeAssessment> candidates) {
+    return checkStop(candidates.stream().map(List::of).toList());
   }
 
   /** Returns the outages that stopping all the nodes at once causes. */
@@ -98,26 +92,33 @@ public final class SafetyChecks {
     return outages;
   }
 
-  /** Returns the outages of stopping the node if the policy forbids them. */
-  public List<BlockReason> checkOutages(NodeAssessment node) {
-    return policy.forbidOutages()
-        ? outages(List.of(node)).stream()
-            .<BlockReason>map(BlockReason.OutageForbidden::new)
-            .toList()
-        : List.of();
-  }
-
-  private List<BlockReason> checkAvailability(
-      NodeAssessment node, Set<Integer> batch, Map<Integer, List<BlockReason>> partitionReasons) {
+  private List<BlockReason> checkNode(
+      NodeAssessment node, List<NodeAssessment> batch, List<BlockReason> partitionReasons) {
+    Set<Integer> batchIds = batch.stream().map(NodeAssessment::nodeId).collect(Collectors.toSet());
     List<BlockReason> reasons = new ArrayList<>();
-    if (mayBeRunning(node)) {
-      quorum.checkRestart(node, batch).ifPresent(reasons::add);
-      if (node.isBroker()) {
-        checkReassignments(node).ifPresent(reasons::add);
-        checkPartitionsKnown(node.nodeId()).ifPresent(reasons::add);
-        reasons.addAll(partitionReasons.getOrDefault(node.nodeId(), List.of()));
+    BlockReason.UnsafeState.of(node).ifPresent(reasons::add);
+    checkConfigKnown(node).ifPresent(reasons::add);
+    quorum.checkRestart(node, batchIds).ifPresent(reasons::add);
+    if (node.isController()) {
+      snapshot
+          .node(node.nodeId())
+          .startupConfig()
+          .voterIds()
+          .flatMap(voters -> quorum.checkVoterChange(voters, batchIds))
+          .ifPresent(reasons::add);
+    }
+    if (node.isBroker()) {
+      checkReassignments(node).ifPresent(reasons::add);
+      Optional<BlockReason> unknown = checkPartitionsKnown(node.nodeId());
+      unknown.ifPresent(reasons::add);
+      if (unknown.isPresent() && runningBrokers(batch).size() > 1) {
+        reasons.add(new BlockReason.UnsafeBatch());
       }
-      reasons.addAll(checkOutages(node));
+      reasons.addAll(partitionReasons);
+    }
+    if (policy.forbidOutages()) {
+      outages(List.of(node))
+          .forEach(outage -> reasons.add(new BlockReason.OutageForbidden(outage)));
     }
     return reasons;
   }
@@ -135,20 +136,10 @@ public final class SafetyChecks {
     return !(node.state() instanceof NodeState.NotRunning);
   }
 
-  private Optional<BlockReason> checkPlatform(NodeAssessment node) {
-    NodeStatus status = snapshot.nodes().get(node.nodeId());
-    return status != null
-            && status.platform() instanceof Known<PlatformStatus>(PlatformStatus platform, _)
-        ? platform.forbiddenReason().map(BlockReason.ForbiddenByPlatform::new)
-        : Optional.empty();
-  }
-
   /** A restart loads the properties file, which may contain a destructive change. */
   private Optional<BlockReason> checkConfigKnown(NodeAssessment node) {
-    NodeStatus status = snapshot.nodes().get(node.nodeId());
     return node.isReady()
-            && status != null
-            && status.configDiff() instanceof Missing<?>(String reason)
+            && snapshot.node(node.nodeId()).configDiff() instanceof Missing<?>(String reason)
         ? Optional.of(new BlockReason.ConfigUnknown(node.nodeId(), reason))
         : Optional.empty();
   }

@@ -1,12 +1,8 @@
 package dev.sluice.planner.snapshot;
 
-import dev.sluice.planner.config.ConfigChange;
 import java.time.Instant;
 import java.util.Collections;
-import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -15,15 +11,7 @@ import java.util.TreeMap;
  *
  * @param now the time of the decision
  * @param nodes the node statuses by node ID
- * @param quorum the metadata quorum
- * @param partitions the partitions of all topics; missing unless the decision needs them
- * @param reassignments the reassignments in progress
- * @param concurrentRoll the name of another tool or operator that is restarting nodes
- * @param missingAcls missing cluster ACLs that make observations fail, so that retrying is futile
- * @param permanentErrors authentication, authorization and version errors that have persisted
- * @param estimatedChanges by node ID, the destructive changes in the desired file of a node whose
- *     configuration cannot be read, relative to its running peers
- * @param unmanagedNodes by node ID, why a member of the cluster is not among the nodes
+ * @param partitions the partitions of all topics, which are read after the nodes have been probed
  */
 public record ClusterSnapshot(
     Instant now,
@@ -31,42 +19,8 @@ public record ClusterSnapshot(
     Observed<QuorumStatus> quorum,
     Observed<PartitionTable> partitions,
     Observed<Reassignments> reassignments,
-    Optional<String> concurrentRoll,
-    List<String> missingAcls,
-    List<String> permanentErrors,
-    Map<Integer, List<ConfigChange>> estimatedChanges,
-    Map<Integer, String> unmanagedNodes) {
-
-  public ClusterSnapshot(
-      Instant now,
-      SortedMap<Integer, NodeStatus> nodes,
-      Observed<QuorumStatus> quorum,
-      Observed<PartitionTable> partitions,
-      Observed<Reassignments> reassignments,
-      Optional<String> concurrentRoll) {
-    this(
-        now,
-        nodes,
-        quorum,
-        partitions,
-        reassignments,
-        concurrentRoll,
-        List.of(),
-        List.of(),
-        Map.of(),
-        Map.of());
-  }
-
+    Obstacles obstacles) {
   public ClusterSnapshot {
-    Objects.requireNonNull(now, "now");
-    Objects.requireNonNull(quorum, "quorum");
-    Objects.requireNonNull(partitions, "partitions");
-    Objects.requireNonNull(reassignments, "reassignments");
-    Objects.requireNonNull(concurrentRoll, "concurrentRoll");
-    missingAcls = List.copyOf(missingAcls);
-    permanentErrors = List.copyOf(permanentErrors);
-    estimatedChanges = Map.copyOf(estimatedChanges);
-    unmanagedNodes = Collections.unmodifiableMap(new TreeMap<>(unmanagedNodes));
     nodes = Collections.unmodifiableSortedMap(new TreeMap<>(nodes));
     nodes.forEach(
         (id, node) -> {
@@ -75,6 +29,11 @@ public record ClusterSnapshot(
                 "Status of node " + node.id() + " is stored under node ID " + id);
           }
         });
+  }
+
+  /** Returns the status of a node that is known to be in the snapshot. */
+  public NodeStatus node(int nodeId) {
+    return Objects.requireNonNull(nodes.get(nodeId));
   }
 
   /** Returns a copy in which observations made before the cutoff are missing. */
@@ -87,38 +46,14 @@ public record ClusterSnapshot(
         quorum.expireBefore(cutoff),
         partitions.expireBefore(cutoff),
         reassignments.expireBefore(cutoff),
-        concurrentRoll,
-        missingAcls,
-        permanentErrors,
-        estimatedChanges,
-        unmanagedNodes);
+        obstacles);
   }
 
   public ClusterSnapshot withPartitions(Observed<PartitionTable> newPartitions) {
-    return new ClusterSnapshot(
-        now,
-        nodes,
-        quorum,
-        newPartitions,
-        reassignments,
-        concurrentRoll,
-        missingAcls,
-        permanentErrors,
-        estimatedChanges,
-        unmanagedNodes);
+    return new ClusterSnapshot(now, nodes, quorum, newPartitions, reassignments, obstacles);
   }
 
-  public ClusterSnapshot withUnmanagedNodes(Map<Integer, String> reasons) {
-    return new ClusterSnapshot(
-        now,
-        nodes,
-        quorum,
-        partitions,
-        reassignments,
-        concurrentRoll,
-        missingAcls,
-        permanentErrors,
-        estimatedChanges,
-        reasons);
+  public ClusterSnapshot withObstacles(Obstacles newObstacles) {
+    return new ClusterSnapshot(now, nodes, quorum, partitions, reassignments, newObstacles);
   }
 }

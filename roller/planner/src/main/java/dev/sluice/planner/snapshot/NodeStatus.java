@@ -26,7 +26,9 @@ public record NodeStatus(
     Observed<LogRecoveryStatus> recovery,
     Observed<Boolean> responsive,
     Observed<Boolean> fenced,
-    Observed<ConfigDiff> configDiff) {
+    Observed<ConfigDiff> configDiff,
+    ServerInfo server,
+    StartupConfig startupConfig) {
 
   public NodeStatus {
     if (id < 0 || roles.isEmpty()) {
@@ -39,6 +41,16 @@ public record NodeStatus(
     Objects.requireNonNull(responsive, "responsive");
     Objects.requireNonNull(fenced, "fenced");
     Objects.requireNonNull(configDiff, "configDiff");
+  }
+
+  /** Returns whether the listener is known to respond. */
+  public boolean responds() {
+    return responsive instanceof Observed.Known<Boolean>(Boolean value, _) && value;
+  }
+
+  /** Returns whether Kafka shows that the node serves, even if its platform cannot be read. */
+  public boolean servesRequests() {
+    return responds() && !(isBroker() && fenced.toOptional().orElse(true));
   }
 
   public boolean isBroker() {
@@ -58,6 +70,8 @@ public record NodeStatus(
         recovery.expireBefore(cutoff),
         responsive.expireBefore(cutoff),
         fenced.expireBefore(cutoff),
-        configDiff.expireBefore(cutoff));
+        configDiff.expireBefore(cutoff),
+        server,
+        startupConfig);
   }
 }

@@ -2,6 +2,7 @@ package dev.sluice.planner.snapshot;
 
 import java.time.Instant;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Function;
 
 /**
@@ -49,7 +50,7 @@ public sealed interface Observed<T> {
   default Observed<T> expireBefore(Instant cutoff) {
     return switch (this) {
       case Known<T>(_, Instant observedAt) when observedAt.isBefore(cutoff) ->
-          new Missing<>("the observation from " + observedAt + " is older than maxObservationAge");
+          new Missing<>("the observation from " + observedAt + " is too old to rely on");
       case Known<T> known -> known;
       case Missing<T> missing -> missing;
     };
@@ -61,5 +62,10 @@ public sealed interface Observed<T> {
       case Known<T>(T value, Instant observedAt) -> new Known<>(mapper.apply(value), observedAt);
       case Missing<T>(String reason) -> new Missing<>(reason);
     };
+  }
+
+  /** Returns the value if it is known. */
+  default Optional<T> toOptional() {
+    return this instanceof Known<T>(T value, _) ? Optional.of(value) : Optional.empty();
   }
 }

@@ -2,6 +2,7 @@ package dev.sluice.planner.snapshot;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntPredicate;
 
 /**
  * A view of the current partition in {@link PartitionTable#forEach}. The instance is reused, so
@@ -17,8 +18,9 @@ public final class PartitionCursor {
 
   String topic = "";
   int partition;
-  int minIsr;
+  int[] minIsrs = {1};
   int replicaCount;
+  int leaderPosition;
   final int[] nodeIndexes = new int[MAX_REPLICAS];
   final byte[] flags = new byte[MAX_REPLICAS];
 
@@ -36,9 +38,74 @@ public final class PartitionCursor {
     return partition;
   }
 
-  /** Returns the topic's {@code min.insync.replicas}. */
+  /**
+   * Returns the {@code min.insync.replicas} that restarts must maintain. Each leader applies its
+   * own default, so if the brokers disagree, this is the highest value that leaves a spare replica.
+   */
   public int minIsr() {
-    return minIsr;
+    for (int i = minIsrs.length - 1; i >= 0; i--) {
+      if (minIsrs[i] < replicaCount) {
+        return minIsrs[i];
+      }
+    }
+    return minIsrs[0];
+  }
+
+  /** Returns whether any restart of a replica can cause an outage, even in a healthy cluster. */
+  public boolean isFragile() {
+    return replicaCount <= minIsrs[minIsrs.length - 1];
+  }
+
+  /** Returns the position of the leader among the replicas, or -1 if the partition is offline. */
+  public int leaderPosition() {
+    return leaderPosition;
+  }
+
+  public boolean isOffline() {
+    return leaderPosition < 0;
+  }
+
+  public boolean isLedBy(int nodeId) {
+    return !isOffline() && replica(leaderPosition) == nodeId;
+  }
+
+  /** Returns whether the node is the preferred leader and in sync, but does not lead. */
+  public boolean awaitsPreferredLeader(int nodeId) {
+    return replica(0) == nodeId && isInSync(0) && leaderPosition > 0;
+  }
+
+  /**
+   * Returns whether the partition is offline, or has fewer in-sync replicas than writes may need.
+   */
+  public boolean isUnderMinIsr() {
+    return isOffline() || isrSize() < Math.min(minIsrs[minIsrs.length - 1], replicaCount);
+  }
+
+  /**
+   * Returns whether the leader has lost all its followers, or too many to accept writes, although
+   * all of them are serving. That points at the leader.
+   */
+  public boolean hasIsolatedLeader(IntPredicate serving) {
+    return !isOffline()
+        && isrSize() < Math.min(Math.max(2, minIsr()), replicaCount)
+        && !hasReplica(serving.negate());
+  }
+
+  public boolean hasReplica(IntPredicate nodeIdMatches) {
+    for (int i = 0; i < replicaCount; i++) {
+      if (nodeIdMatches.test(replica(i))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  public int isrSize() {
+    int size = 0;
+    for (int i = 0; i < replicaCount; i++) {
+      size += isInSync(i) ? 1 : 0;
+    }
+    return size;
   }
 
   public int replicaCount() {
@@ -69,7 +136,7 @@ public final class PartitionCursor {
    * partition below min ISR and waiting cannot help, so min ISR does not block restarts.
    */
   public boolean hasSpareReplica() {
-    return replicaCount > minIsr;
+    return replicaCount > minIsr();
   }
 
   /** Returns the name in the form {@code topic-partition}. */

@@ -10,9 +10,9 @@ import java.util.function.Consumer;
 /**
  * A compact table of the partitions of a cluster.
  *
- * <p>A partition with up to six replicas takes at most 16 bytes: one byte for the replica count
- * and, per replica, an ISR bit, an ELR bit and a two-byte node index. The name and min ISR are
- * stored per topic.
+ * <p>A partition with up to six replicas takes at most 16 bytes: one byte each for the replica
+ * count and the leader and, per replica, an ISR bit, an ELR bit and a two-byte node index. The name
+ * and min ISR are stored per topic.
  *
  * <p>Immutable and thread-safe; each {@link #forEach} call has its own cursor.
  */
@@ -26,6 +26,7 @@ public final class PartitionTable {
   /** The maximum number of distinct nodes that host replicas. */
   public static final int MAX_NODES = 65_535;
 
+  private static final int HEADER_BYTES = 2;
   private static final int MIN_CHUNK_BYTES = 1 << 9;
   private static final int MAX_CHUNK_BYTES = 1 << 16;
 
@@ -34,9 +35,10 @@ public final class PartitionTable {
   private final int[] nodeIds;
   private final int[] outOfSyncCounts;
   private final int count;
-  private final int countWithoutSpareReplica;
+  private final int fragileCount;
   private final long sizeInBytes;
   private final PartitionVisibility visibility;
+  private final Map<Integer, ReplicationStatus> replication;
 
   private PartitionTable(Builder builder) {
     this.chunks = List.copyOf(builder.chunks);
@@ -44,14 +46,16 @@ public final class PartitionTable {
     this.nodeIds = Arrays.copyOf(builder.nodeIds, builder.nodeCount);
     this.outOfSyncCounts = Arrays.copyOf(builder.outOfSyncCounts, builder.nodeCount);
     this.count = builder.count;
-    this.countWithoutSpareReplica = builder.countWithoutSpareReplica;
+    this.fragileCount = builder.fragileCount;
     this.sizeInBytes = builder.sizeInBytes;
     this.visibility = builder.visibility;
+    this.replication = Map.copyOf(builder.replication);
   }
 
   /** Consecutive partitions of one topic and the position of their encoded data. */
+  @SuppressWarnings("ArrayRecordComponent") // Never compared, and never modified.
   private record Run(
-      String topic, int minIsr, int firstPartition, int length, int chunk, int offset) {}
+      String topic, int[] minIsrs, int firstPartition, int length, int chunk, int offset) {}
 
   public static Builder builder() {
     return new Builder();
@@ -65,9 +69,14 @@ public final class PartitionTable {
     return count;
   }
 
-  /** Returns the number of partitions whose replication factor does not exceed min ISR. */
-  public int countWithoutSpareReplica() {
-    return countWithoutSpareReplica;
+  /** Returns the number of {@linkplain PartitionCursor#isFragile fragile} partitions. */
+  public int fragileCount() {
+    return fragileCount;
+  }
+
+  /** Returns what the high watermarks of a broker's partitions have shown since its restart. */
+  public ReplicationStatus replication(int brokerId) {
+    return replication.getOrDefault(brokerId, ReplicationStatus.IDLE);
   }
 
   /** Returns the encoded size of the partitions, excluding topic names. */
@@ -80,7 +89,7 @@ public final class PartitionTable {
     return nodeIds.clone();
   }
 
-  /** Returns the number of the node's replicas that are not in the ISR. */
+  /** Returns the number of the node's replicas that have a leader but are not in the ISR. */
   public int outOfSyncCount(int nodeId) {
     for (int i = 0; i < nodeIds.length; i++) {
       if (nodeIds[i] == nodeId) {
@@ -95,7 +104,7 @@ public final class PartitionTable {
     PartitionCursor cursor = new PartitionCursor(nodeIds);
     for (Run run : runs) {
       cursor.topic = run.topic;
-      cursor.minIsr = run.minIsr;
+      cursor.minIsrs = run.minIsrs;
       int chunk = run.chunk;
       int offset = run.offset;
       byte[] buffer = chunks.get(chunk);
@@ -114,11 +123,12 @@ public final class PartitionTable {
   private static int read(byte[] buffer, int start, PartitionCursor cursor) {
     int replicaCount = buffer[start];
     int maskBytes = (replicaCount + 7) >>> 3;
-    int position = start + 1 + 2 * maskBytes;
+    int position = start + HEADER_BYTES + 2 * maskBytes;
+    cursor.leaderPosition = buffer[start + 1];
     cursor.replicaCount = replicaCount;
     for (int i = 0; i < replicaCount; i++) {
-      int inSync = (buffer[start + 1 + (i >>> 3)] >>> (i & 7)) & 1;
-      int eligible = (buffer[start + 1 + maskBytes + (i >>> 3)] >>> (i & 7)) & 1;
+      int inSync = (buffer[start + HEADER_BYTES + (i >>> 3)] >>> (i & 7)) & 1;
+      int eligible = (buffer[start + HEADER_BYTES + maskBytes + (i >>> 3)] >>> (i & 7)) & 1;
       cursor.flags[i] = (byte) (inSync | (eligible << 1));
       cursor.nodeIndexes[i] = ((buffer[position] & 0xff) << 8) | (buffer[position + 1] & 0xff);
       position += 2;
@@ -135,40 +145,46 @@ public final class PartitionTable {
     private int[] outOfSyncCounts = new int[16];
     private int nodeCount;
     private int count;
-    private int countWithoutSpareReplica;
+    private int fragileCount;
     private long sizeInBytes;
     private byte[] currentChunk = new byte[0];
     private int chunkOffset;
     private String topic = "";
-    private int minIsr;
+    private int[] minIsrs = {1};
     private int runFirst;
     private int runLength;
     private int runChunk;
     private int runOffset;
     private PartitionVisibility visibility = PartitionVisibility.COMPLETE;
+    private final Map<Integer, ReplicationStatus> replication = new HashMap<>();
 
     private Builder() {}
 
     /**
      * Starts a topic.
      *
-     * @param minIsr the topic's {@code min.insync.replicas}
+     * @param minIsrs every value of {@code min.insync.replicas} that a leader may apply; at least
+     *     one
      */
-    public Builder topic(String name, int minIsr) {
+    public Builder topic(String name, int... minIsrs) {
       endRun();
       this.topic = name;
-      this.minIsr = minIsr;
+      int[] sorted = minIsrs.clone();
+      Arrays.sort(sorted);
+      // Most topics have the same values, so they share one array.
+      this.minIsrs = Arrays.equals(sorted, this.minIsrs) ? this.minIsrs : sorted;
       return this;
     }
 
     /**
      * Adds a partition to the current topic.
      *
+     * @param leader the leader's node ID, or -1 if there is none
      * @param replicas the node IDs, at most {@link PartitionCursor#MAX_REPLICAS}
      * @param isr the ISR; members that are not replicas are ignored
      * @param eligible the eligible leader replicas (KIP-966)
      */
-    public Builder partition(int partition, int[] replicas, int[] isr, int[] eligible) {
+    public Builder partition(int partition, int leader, int[] replicas, int[] isr, int[] eligible) {
       int replicaCount = replicas.length;
       if (replicaCount == 0
           || replicaCount > PartitionCursor.MAX_REPLICAS
@@ -184,7 +200,7 @@ public final class PartitionTable {
                     count + 1));
       }
       int maskBytes = (replicaCount + 7) >>> 3;
-      int length = 1 + 2 * maskBytes + 2 * replicaCount;
+      int length = HEADER_BYTES + 2 * maskBytes + 2 * replicaCount;
       if (chunkOffset + length > currentChunk.length) {
         int chunkSize = Math.clamp(2L * currentChunk.length, MIN_CHUNK_BYTES, MAX_CHUNK_BYTES);
         currentChunk = new byte[chunkSize];
@@ -197,13 +213,19 @@ public final class PartitionTable {
         runChunk = chunks.size() - 1;
         runOffset = chunkOffset;
       }
-      write(replicas, isr, eligible, maskBytes);
+      write(leader, replicas, isr, eligible, maskBytes);
       chunkOffset += length;
       sizeInBytes += length;
       runLength++;
       count++;
-      countWithoutSpareReplica += replicaCount <= minIsr ? 1 : 0;
+      fragileCount += replicaCount <= minIsrs[minIsrs.length - 1] ? 1 : 0;
       return this;
+    }
+
+    /** Adds a partition that is led by its first in-sync replica. */
+    public Builder partition(int partition, int[] replicas, int[] isr, int[] eligible) {
+      int leader = Arrays.stream(replicas).filter(id -> contains(isr, id)).findFirst().orElse(-1);
+      return partition(partition, leader, replicas, isr, eligible);
     }
 
     public Builder partition(int partition, int[] replicas, int[] isr) {
@@ -215,26 +237,35 @@ public final class PartitionTable {
       return this;
     }
 
+    public Builder replication(int brokerId, ReplicationStatus status) {
+      replication.put(brokerId, status);
+      return this;
+    }
+
     public PartitionTable build() {
       endRun();
       return new PartitionTable(this);
     }
 
-    private void write(int[] replicas, int[] isr, int[] eligible, int maskBytes) {
+    private void write(int leader, int[] replicas, int[] isr, int[] eligible, int maskBytes) {
       int replicaCount = replicas.length;
       currentChunk[chunkOffset] = (byte) replicaCount;
+      currentChunk[chunkOffset + 1] = -1;
       for (int i = 0; i < replicaCount; i++) {
+        if (replicas[i] == leader) {
+          currentChunk[chunkOffset + 1] = (byte) i;
+        }
         int index = getOrAddIndex(replicas[i]);
         int bit = 1 << (i & 7);
         if (contains(isr, replicas[i])) {
-          currentChunk[chunkOffset + 1 + (i >>> 3)] |= (byte) bit;
+          currentChunk[chunkOffset + HEADER_BYTES + (i >>> 3)] |= (byte) bit;
         } else {
-          outOfSyncCounts[index]++;
+          outOfSyncCounts[index] += leader < 0 ? 0 : 1;
           if (contains(eligible, replicas[i])) {
-            currentChunk[chunkOffset + 1 + maskBytes + (i >>> 3)] |= (byte) bit;
+            currentChunk[chunkOffset + HEADER_BYTES + maskBytes + (i >>> 3)] |= (byte) bit;
           }
         }
-        int position = chunkOffset + 1 + 2 * maskBytes + 2 * i;
+        int position = chunkOffset + HEADER_BYTES + 2 * maskBytes + 2 * i;
         currentChunk[position] = (byte) (index >>> 8);
         currentChunk[position + 1] = (byte) index;
       }
@@ -260,7 +291,7 @@ public final class PartitionTable {
 
     private void endRun() {
       if (runLength > 0) {
-        runs.add(new Run(topic, minIsr, runFirst, runLength, runChunk, runOffset));
+        runs.add(new Run(topic, minIsrs, runFirst, runLength, runChunk, runOffset));
       }
       runLength = 0;
     }

@@ -115,14 +115,19 @@ public record PlatformStatus(
   }
 
   public boolean isRunning() {
-    return processState == ProcessState.RUNNING;
+    return processState == ProcessState.RUNNING || processState == ProcessState.STOPPING;
+  }
+
+  /** Returns whether the platform confirms that there is no process. */
+  public boolean isStopped() {
+    return processState == ProcessState.ABSENT || processState == ProcessState.CANNOT_START;
   }
 
   /**
    * A request to restart a node.
    *
    * @param detail the requester's explanation
-   * @param requestedAt the time of the request; a process that started later fulfills it
+   * @param requestedAt the time of the request
    */
   public record RestartRequest(RestartTrigger trigger, String detail, Instant requestedAt) {
     public RestartRequest {
@@ -134,7 +139,9 @@ public record PlatformStatus(
 
   /** The cause of a restart request. */
   public enum RestartTrigger {
-    /** The operator requested the restart. */
+    /** The roll was started with a reason. Only a restart by that roll fulfills it. */
+    ROLL,
+    /** The operator asked the platform for the restart, for example with an annotation. */
     BY_HAND,
     /** The process must reload a certificate or CA. */
     CERTIFICATE,

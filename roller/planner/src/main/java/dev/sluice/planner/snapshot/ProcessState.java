@@ -11,5 +11,7 @@ public enum ProcessState {
    */
   CANNOT_START,
   /** The process is running. */
-  RUNNING
+  RUNNING,
+  /** The process is still running, but has been told to stop. */
+  STOPPING
 }

@@ -48,6 +48,11 @@ public record QuorumStatus(
     return leaderTimeMs != UNKNOWN_TIMESTAMP && lastCaughtUpTimeMs(nodeId) >= oldestMs;
   }
 
+  /** Returns whether a node is known to fetch the metadata log, and to have fallen behind. */
+  public boolean isLagging(int nodeId) {
+    return lastCaughtUpTimeMs(nodeId) != UNKNOWN_TIMESTAMP && !isCaughtUp(nodeId);
+  }
+
   private long lastCaughtUpTimeMs(int nodeId) {
     return Stream.concat(voters.stream(), observers.stream())
         .filter(replica -> replica.id() == nodeId)

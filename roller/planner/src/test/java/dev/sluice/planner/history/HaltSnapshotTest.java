@@ -6,13 +6,18 @@ import dev.sluice.planner.MockCluster;
 import dev.sluice.planner.Planner;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeState;
+import dev.sluice.planner.model.NodeState.CatchingUp.Phase;
 import dev.sluice.planner.model.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests when a halted roll may start again without the operator. */
 class HaltSnapshotTest {
@@ -34,10 +39,31 @@ class HaltSnapshotTest {
   @Test
   void shouldResolveRestartTimeoutWhenNodeIsReady() {
     MockCluster healthy = MockCluster.create().brokers(0, 1).outdated(1);
-    var reason = new HaltReason.RestartTimedOut(0, new NodeState.Ready(), Duration.ofMinutes(1));
+    var reason = new HaltReason.RestartFailed(0, new NodeState.Ready(), Duration.ofMinutes(1));
     HaltSnapshot haltSnapshot = HaltSnapshot.of(reason, decide(healthy));
 
     assertThat(haltSnapshot.isResolved(decide(healthy))).as("the node is ready again").isTrue();
+  }
+
+  static Stream<NodeState> statesThatLookReadyWithoutHistory() {
+    return Stream.concat(
+        Stream.of(new NodeState.Faulty("its log directory is offline")),
+        EnumSet.complementOf(
+                EnumSet.of(Phase.FENCED, Phase.PARTITIONS_UNKNOWN, Phase.ISR, Phase.MIN_READY_TIME))
+            .stream()
+            .map(phase -> new NodeState.CatchingUp(phase, 1)));
+  }
+
+  @ParameterizedTest
+  @MethodSource("statesThatLookReadyWithoutHistory")
+  void shouldStayHaltedWhileFailedProcessRuns(NodeState state) {
+    MockCluster cluster = MockCluster.create().brokers(0, 1).outdated(1);
+    HaltSnapshot haltSnapshot =
+        HaltSnapshot.of(new HaltReason.RestartFailed(0, state, Duration.ZERO), decide(cluster));
+
+    assertThat(haltSnapshot.isResolved(decide(cluster))).isFalse();
+    cluster.started(0).advanceTime(Duration.ofMinutes(1));
+    assertThat(haltSnapshot.isResolved(decide(cluster))).isTrue();
   }
 
   @Test
@@ -66,6 +92,6 @@ class HaltSnapshotTest {
     MockCluster cluster = MockCluster.create().brokers(0, 1).readOnlyKeys(0, "num.partitions");
 
     assertThat(HaltSnapshot.requiredActions(decide(cluster)))
-        .isEqualTo(Map.of(0, "KeysDiffer:num.partitions"));
+        .isEqualTo(Map.of(0, "static_config_changed:num.partitions"));
   }
 }

@@ -16,6 +16,8 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
+import org.apache.kafka.clients.admin.EndpointType;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.IllegalSaslStateException;
@@ -242,6 +244,20 @@ public final class AdminClients implements AutoCloseable {
         .toCompletionStage()
         .thenAccept(result::complete)
         .toCompletableFuture();
+  }
+
+  /** Returns whether a node's listener refuses or closes connections, as opposed to being slow. */
+  public boolean refusesConnections(RollNode node) {
+    try {
+      return ApiVersionsProbe.probe(
+              node.address().orElseThrow(),
+              node.isBroker() ? EndpointType.BROKER : EndpointType.CONTROLLER,
+              configFor(node),
+              (int) PROTOCOL_CHECK_DELAY.toMillis())
+          instanceof ApiVersionsProbe.Result.Refused;
+    } catch (KafkaException _) {
+      return false;
+    }
   }
 
   /** Returns whether any broker responds, even with an error. */

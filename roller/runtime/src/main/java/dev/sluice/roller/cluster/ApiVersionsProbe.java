@@ -1,50 +1,32 @@
 package dev.sluice.roller.cluster;
 
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.ServerInfo;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
-import org.apache.kafka.clients.ApiVersions;
-import org.apache.kafka.clients.BootstrapConfiguration;
-import org.apache.kafka.clients.ClientResponse;
-import org.apache.kafka.clients.ClientUtils;
-import org.apache.kafka.clients.ManualMetadataUpdater;
-import org.apache.kafka.clients.MetadataRecoveryStrategy;
-import org.apache.kafka.clients.NetworkClient;
-import org.apache.kafka.clients.NetworkClientUtils;
-import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.admin.EndpointType;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
-import org.apache.kafka.common.metrics.Metrics;
-import org.apache.kafka.common.network.Selector;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.DescribeClusterRequest;
 import org.apache.kafka.common.requests.DescribeClusterResponse;
+import org.apache.kafka.common.requests.DescribeLogDirsRequest;
+import org.apache.kafka.common.requests.DescribeLogDirsResponse;
 import org.apache.kafka.common.requests.SaslHandshakeRequest;
 import org.apache.kafka.common.requests.SaslHandshakeResponse;
-import org.apache.kafka.common.utils.Time;
-import org.apache.kafka.common.utils.internals.LogContext;
 
-/**
- * Checks that a node responds to ApiVersions and DescribeCluster over a direct connection with the
- * client's security settings.
- *
- * <p>An Admin client cannot do this: it contacts only brokers listed in the metadata, which
- * excludes fenced brokers, and only the active controller.
- */
+/** Checks that a node responds, and asks it about itself over a direct connection. */
 final class ApiVersionsProbe {
-
-  private static final int CONNECTIONS_MAX_IDLE_MS = 60_000;
-  private static final int BUFFER_BYTES = 64 << 10;
-  private static final long BACKOFF_MS = 50;
 
   private ApiVersionsProbe() {}
 
@@ -56,7 +38,7 @@ final class ApiVersionsProbe {
      * @param clusterInfo empty if DescribeCluster returned an error or is unsupported, as on
      *     controllers before Kafka 3.7
      */
-    record Responded(Optional<ClusterInfo> clusterInfo) implements Result {}
+    record Responded(Optional<ClusterInfo> clusterInfo, ServerInfo server) implements Result {}
 
     /** The connection was refused or closed. */
     record Refused() implements Result {}
@@ -78,7 +60,7 @@ final class ApiVersionsProbe {
    *
    * @param address {@code host:port}
    * @param clientConfig the client config for this endpoint type
-   * @param timeoutMs applies separately to connecting, ApiVersions and DescribeCluster
+   * @param timeoutMs applies separately to connecting and to each request
    */
   static Result probe(
       String address, EndpointType endpointType, Map<String, Object> clientConfig, int timeoutMs) {
@@ -89,11 +71,8 @@ final class ApiVersionsProbe {
       return new Result.Refused();
     }
     try {
-      return withClient(
-              node,
-              clientConfig,
-              timeoutMs,
-              client -> describeCluster(client, node, endpointType, timeoutMs))
+      return NodeConnection.exchange(
+              node, clientConfig, timeoutMs, connection -> describe(connection, endpointType))
           .orElseGet(Result.TimedOut::new);
     } catch (IOException _) {
       return new Result.Refused();
@@ -104,79 +83,77 @@ final class ApiVersionsProbe {
   static boolean requiresSasl(Node node, Map<String, Object> clientConfig, int timeoutMs)
       throws IOException {
     var request = new SaslHandshakeRequest.Builder(new SaslHandshakeRequestData());
-    return withClient(
+    return NodeConnection.exchange(
             node,
             clientConfig,
             timeoutMs,
-            client ->
-                send(client, node, request, timeoutMs).responseBody()
-                        instanceof SaslHandshakeResponse response
-                    && !response.enabledMechanisms().isEmpty())
+            connection ->
+                !connection
+                    .send(request, SaslHandshakeResponse.class)
+                    .enabledMechanisms()
+                    .isEmpty())
         .orElse(false);
   }
 
-  private interface Exchange<T> {
-    T run(NetworkClient client) throws IOException;
-  }
-
-  /** Connects and runs the exchange. Returns empty if connecting times out. */
-  private static <T> Optional<T> withClient(
-      Node node, Map<String, Object> clientConfig, int timeoutMs, Exchange<T> exchange)
-      throws IOException {
-    AdminClientConfig config = new AdminClientConfig(clientConfig);
-    LogContext logContext = new LogContext("[sluice-roller handshake] ");
-    try (Metrics metrics = new Metrics();
-        Selector selector =
-            new Selector(
-                CONNECTIONS_MAX_IDLE_MS,
-                metrics,
-                Time.SYSTEM,
-                "handshake",
-                ClientUtils.createChannelBuilder(config, Time.SYSTEM, logContext),
-                logContext);
-        NetworkClient client = createClient(selector, node, timeoutMs, logContext)) {
-      return NetworkClientUtils.awaitReady(client, node, Time.SYSTEM, timeoutMs)
-          ? Optional.of(exchange.run(client))
-          : Optional.empty();
+  private static Result describe(NodeConnection connection, EndpointType endpointType) {
+    Optional<ClusterInfo> clusterInfo;
+    try {
+      clusterInfo = describeCluster(connection, endpointType);
+    } catch (IOException _) {
+      return new Result.TimedOut(); // ApiVersions succeeded, but DescribeCluster got no response.
     }
+    Optional<String> version = connection.maxMetadataVersion().map(MetadataVersion::release);
+    return new Result.Responded(
+        clusterInfo,
+        new ServerInfo(
+            version,
+            endpointType == EndpointType.BROKER
+                ? offlineLogDirs(connection)
+                : Observed.missing("a controller does not describe its log directory")));
   }
 
-  private static ClientResponse send(
-      NetworkClient client, Node node, AbstractRequest.Builder<?> request, int timeoutMs)
-      throws IOException {
-    return NetworkClientUtils.sendAndReceive(
-        client,
-        client.newClientRequest(
-            node.idString(), request, Time.SYSTEM.milliseconds(), true, timeoutMs, null),
-        Time.SYSTEM);
-  }
-
-  private static Result describeCluster(
-      NetworkClient client, Node node, EndpointType endpointType, int timeoutMs) {
+  private static Optional<ClusterInfo> describeCluster(
+      NodeConnection connection, EndpointType endpointType) throws IOException {
     var request =
         new DescribeClusterRequest.Builder(
             new DescribeClusterRequestData().setEndpointType(endpointType.id()));
     try {
-      ClientResponse response = send(client, node, request, timeoutMs);
-      return new Result.Responded(parseClusterInfo(response, endpointType));
+      var cluster = connection.send(request, DescribeClusterResponse.class).data();
+      return cluster.errorCode() == Errors.NONE.code()
+          ? Optional.of(
+              new ClusterInfo(
+                  cluster.clusterId(),
+                  endpointType == EndpointType.CONTROLLER
+                      ? OptionalInt.of(cluster.controllerId())
+                      : OptionalInt.empty()))
+          : Optional.empty();
     } catch (UnsupportedVersionException _) {
-      return new Result.Responded(Optional.empty());
-    } catch (IOException _) {
-      return new Result.TimedOut(); // ApiVersions succeeded, but DescribeCluster got no response.
+      return Optional.empty();
     }
   }
 
-  private static Optional<ClusterInfo> parseClusterInfo(
-      ClientResponse response, EndpointType endpointType) {
-    return response.responseBody() instanceof DescribeClusterResponse body
-            && body.data().errorCode() == Errors.NONE.code()
-        ? Optional.of(
-            new ClusterInfo(
-                body.data().clusterId(),
-                endpointType == EndpointType.CONTROLLER
-                    ? OptionalInt.of(body.data().controllerId())
-                    : OptionalInt.empty()))
-        : Optional.empty();
+  /** Asks for no partitions, so that the response lists only the directories. */
+  private static Observed<List<String>> offlineLogDirs(NodeConnection connection) {
+    Instant observedAt = Instant.now();
+    try {
+      var response =
+          connection
+              .send(
+                  new DescribeLogDirsRequest.Builder(new DescribeLogDirsRequestData()),
+                  DescribeLogDirsResponse.class)
+              .data();
+      // Older versions report a missing ACL only by listing no directory.
+      return response.results().isEmpty()
+          ? Observed.missing("DescribeLogDirs listed no directory")
+          : Observed.known(
+              response.results().stream()
+                  .filter(dir -> dir.errorCode() != Errors.NONE.code())
+                  .map(dir -> dir.logDir())
+                  .toList(),
+              observedAt);
+    } catch (IOException | UnsupportedVersionException e) {
+      return Observed.missing(ParallelProbeRunner.errorMessage(e));
+    }
   }
 
   /**
@@ -192,28 +169,5 @@ final class ApiVersionsProbe {
     } catch (IOException _) {
       return false;
     }
-  }
-
-  private static NetworkClient createClient(
-      Selector selector, Node node, int timeoutMs, LogContext logContext) {
-    return new NetworkClient(
-        selector,
-        new ManualMetadataUpdater(List.of(node)),
-        "sluice-roller",
-        1,
-        BACKOFF_MS,
-        BACKOFF_MS,
-        BUFFER_BYTES,
-        BUFFER_BYTES,
-        timeoutMs,
-        timeoutMs,
-        timeoutMs,
-        Time.SYSTEM,
-        true,
-        new ApiVersions(),
-        logContext,
-        MetadataRecoveryStrategy.NONE,
-        BootstrapConfiguration.DISABLED,
-        false);
   }
 }

@@ -4,11 +4,9 @@ import static dev.sluice.roller.cluster.MissingAclCollector.ALTER;
 import static dev.sluice.roller.cluster.MissingAclCollector.DESCRIBE;
 
 import dev.sluice.planner.Planner;
-import dev.sluice.planner.config.ConfigChange;
 import dev.sluice.planner.config.ConfigDiff;
-import dev.sluice.planner.config.ConfigKeyCatalog;
 import dev.sluice.planner.config.CurrentConfig;
-import dev.sluice.planner.config.CurrentConfigEntry;
+import dev.sluice.planner.config.DesiredConfig;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
@@ -17,6 +15,7 @@ import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.Observed.Known;
 import dev.sluice.planner.snapshot.Observed.Missing;
+import dev.sluice.planner.snapshot.Obstacles;
 import dev.sluice.planner.snapshot.PartitionTable;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.PlatformStatus.RestartRequest;
@@ -30,7 +29,6 @@ import dev.sluice.roller.Observation;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollRequest;
-import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -40,27 +38,22 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.Stream;
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.DescribeClusterOptions;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.ListPartitionReassignmentsOptions;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.AuthenticationException;
-import org.apache.kafka.common.errors.UnsupportedVersionException;
 
 /**
  * Observes a Kafka cluster with concurrent probes that share a deadline and fail independently.
  *
- * <p>Partitions are described only when the planner needs them. Use only on the roll thread.
+ * <p>Use only on the roll thread.
  */
 public final class ClusterObserver implements ClusterStateSource, AutoCloseable {
 
@@ -74,7 +67,7 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
       "not fetched because no pending action needs them";
 
   private final Context context;
-  private final ConfigKeyCatalog keyCatalog = ConfigKeyCatalogLoader.load();
+
   private final NodeConfigComparer configComparer;
   private final Clock clock;
   private final UnmanagedNodeTracker unmanagedNodes;
@@ -89,8 +82,11 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
   private final MissingAclCollector missingAcls = new MissingAclCollector();
   private final PermanentErrorDetector permanentErrors = new PermanentErrorDetector();
 
-  /** Nodes that are configured as brokers or were seen as brokers. */
-  private final Set<Integer> brokerIds = ConcurrentHashMap.newKeySet();
+  private final ClusterMembershipProbe membership;
+
+  /** By node ID and process start time, so that one process cannot vouch for the next. */
+  private final Map<Map.Entry<Integer, Instant>, ReplicationProbe> replicationProbes =
+      new HashMap<>();
 
   /**
    * The observer's dependencies and settings.
@@ -159,78 +155,115 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
         new UnmanagedNodeTracker(context.nodes(), context.unmanagedNodes(), context.request());
     this.probeRunner = new ParallelProbeRunner(clock, context.timeout(), permanentErrors);
     this.configComparer =
-        new NodeConfigComparer(context.clusterId(), context.configSource(), keyCatalog, clock);
+        new NodeConfigComparer(
+            context.clusterId(), context.configSource(), ConfigKeyCatalogLoader.load(), clock);
     this.partitionProbeRunner =
         new ParallelProbeRunner(
             clock, context.timeout().multipliedBy(PARTITION_TIMEOUT_FACTOR), permanentErrors);
     this.nodesWithRacks = new ArrayList<>(context.nodes());
     this.listenerProbe = new NodeListenerProbe(context, missingAcls);
-    context.nodes().stream().filter(RollNode::isBroker).map(RollNode::id).forEach(brokerIds::add);
+    this.membership =
+        new ClusterMembershipProbe(
+            context.adminClients(), context.clusterId(), context.nodes(), context.timeout());
   }
 
   @Override
   public Observation observe(RollHistory history, RollPolicy policy) throws InterruptedException {
-    Observation observation = observeCluster(history, policy);
-    return observation
-        .withSnapshot(unmanagedNodes.track(observation.snapshot(), brokerIds))
-        .withNodes(nodesWithRacks);
+    return toObservation(withPartitions(observeWithoutPartitions(history, policy), history));
   }
 
-  private Observation observeCluster(RollHistory history, RollPolicy policy)
-      throws InterruptedException {
+  /** Describes the partitions, by far the most expensive step, only if a broker needs a restart. */
+  Observation observeWhileIdle(RollHistory history, RollPolicy policy) throws InterruptedException {
     BaseObservation base = observeWithoutPartitions(history, policy);
-    ClusterSnapshot baseSnapshot = base.snapshot();
-    if (!Planner.needsPartitions(baseSnapshot, history, policy)) {
-      return Observation.of(baseSnapshot);
+    return toObservation(
+        Planner.needsPartitions(base.snapshot(), history, policy)
+            ? withPartitions(base, history)
+            : base.snapshot());
+  }
+
+  private Observation toObservation(ClusterSnapshot snapshot) {
+    return new Observation(
+        unmanagedNodes.track(snapshot, membership.knownBrokerIds()), nodesWithRacks);
+  }
+
+  private ClusterSnapshot withPartitions(BaseObservation base, RollHistory history)
+      throws InterruptedException {
+    ClusterSnapshot snapshot = base.snapshot();
+    if (base.registeredBrokers() instanceof Missing<Map<Integer, Node>>(String reason)) {
+      return snapshot.withPartitions(Observed.missing(reason));
     }
-    return withPartitions(base, history);
-  }
-
-  /** Observes the cluster outside a roll, always including the partitions. */
-  ClusterSnapshot observeAll(RollPolicy policy) throws InterruptedException {
-    return withPartitions(observeWithoutPartitions(RollHistory.EMPTY, policy), RollHistory.EMPTY)
-        .snapshot();
-  }
-
-  private Observation withPartitions(BaseObservation base, RollHistory history)
-      throws InterruptedException {
-    ClusterSnapshot baseSnapshot = base.snapshot();
-    return switch (base.registeredBrokers()) {
-      case Missing<Map<Integer, Node>>(String reason) ->
-          Observation.of(baseSnapshot.withPartitions(Observed.missing(reason)));
-      case Known<Map<Integer, Node>>(Map<Integer, Node> brokers, _) ->
-          withPartitions(baseSnapshot, brokers.values(), history);
-    };
-  }
-
-  private Observation withPartitions(
-      ClusterSnapshot baseSnapshot, Collection<Node> brokers, RollHistory history)
-      throws InterruptedException {
-    Observed<PartitionProbe.Result> result =
+    var scope =
+        partitionScope(
+            snapshot, base.registeredBrokers().toOptional().orElseThrow().values(), history);
+    Observed<PartitionTable> partitions =
         partitionProbeRunner
             .submit(
                 "partitions",
                 partitionProbeRunner.newDeadlineNanos(),
-                () -> PartitionProbe.describe(context.adminClients(), brokers, context.timeout()))
+                () -> PartitionProbe.describe(context.adminClients(), scope, context.timeout()))
             .await();
-    ClusterSnapshot snapshot =
-        new ClusterSnapshot(
-            clock.instant(),
-            baseSnapshot.nodes(),
-            baseSnapshot.quorum(),
-            result.map(PartitionProbe.Result::partitions),
-            baseSnapshot.reassignments(),
-            baseSnapshot.concurrentRoll(),
-            baseSnapshot.missingAcls(),
-            Stream.concat(
-                    baseSnapshot.permanentErrors().stream(),
-                    permanentErrors.drain(history, clock.instant()).stream())
-                .toList(),
-            baseSnapshot.estimatedChanges(),
-            baseSnapshot.unmanagedNodes());
-    return result instanceof Known<PartitionProbe.Result>(PartitionProbe.Result value, _)
-        ? new Observation(snapshot, value.nonPreferredLeaders(), value.underMinIsr())
-        : Observation.of(snapshot);
+    return new ClusterSnapshot(
+        clock.instant(),
+        snapshot.nodes(),
+        snapshot.quorum(),
+        partitions,
+        snapshot.reassignments(),
+        snapshot
+            .obstacles()
+            .plusErrors(List.of(), permanentErrors.drain(history, clock.instant())));
+  }
+
+  private PartitionProbe.Scope partitionScope(
+      ClusterSnapshot snapshot, Collection<Node> brokers, RollHistory history) {
+    Map<Integer, ReplicationProbe> probes = new HashMap<>();
+    history
+        .nodes()
+        .forEach(
+            (id, node) ->
+                Optional.ofNullable(snapshot.nodes().get(id))
+                    .flatMap(status -> status.platform().toOptional())
+                    .filter(
+                        process ->
+                            node.pendingRestart()
+                                .filter(restart -> restart.hasReplacedProcess(process))
+                                .isPresent())
+                    .ifPresent(
+                        process ->
+                            probes.put(
+                                id,
+                                replicationProbes.computeIfAbsent(
+                                    Map.entry(id, process.since()), _ -> new ReplicationProbe()))));
+    replicationProbes.keySet().removeIf(key -> !probes.containsKey(key.getKey()));
+    Set<Integer> respondingIds =
+        snapshot.nodes().values().stream()
+            .filter(NodeStatus::responds)
+            .map(NodeStatus::id)
+            .collect(Collectors.toSet());
+    // Any unfenced broker may answer for the whole cluster, so all of them must be up to date.
+    Optional<String> staleness =
+        snapshot
+            .quorum()
+            .toOptional()
+            .flatMap(
+                quorum ->
+                    brokers.stream()
+                        .filter(
+                            broker ->
+                                !broker.isFenced()
+                                    && respondingIds.contains(broker.id())
+                                    && quorum.isLagging(broker.id()))
+                        .findFirst())
+            .map(
+                broker ->
+                    "broker "
+                        + broker.id()
+                        + " lags behind the metadata log and may report outdated ISRs");
+    Set<Integer> desiredMinIsrs =
+        context.nodes().stream()
+            .filter(RollNode::isBroker)
+            .flatMap(node -> configComparer.desired(node).flatMap(DesiredConfig::minIsr).stream())
+            .collect(Collectors.toSet());
+    return new PartitionProbe.Scope(brokers, respondingIds, desiredMinIsrs, staleness, probes);
   }
 
   /**
@@ -249,7 +282,8 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
         probeRunner.submit(
             "brokers",
             deadlineNanos,
-            recordingAuthenticationFailure("brokers", authenticationFailure, this::fetchBrokers));
+            recordingAuthenticationFailure(
+                "brokers", authenticationFailure, membership::fetchBrokers));
     var controllers =
         probeRunner.submit(
             "controllers",
@@ -257,7 +291,7 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
             recordingAuthenticationFailure(
                 "controllers",
                 authenticationFailure,
-                missingAcls.requiring(ALTER, this::fetchControllers)));
+                missingAcls.requiring(ALTER, membership::fetchControllers)));
     var quorum = probeRunner.submit("quorum", deadlineNanos, this::fetchQuorum);
     var reassignments =
         probeRunner.submit(
@@ -304,7 +338,7 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     for (NodeProbeResults probes : results) {
       nodes.put(
           probes.node().id(),
-          toNodeStatus(probes, registeredBrokers, quorumStatus, history, policy));
+          toNodeStatus(probes, results, registeredBrokers, quorumStatus, history, policy));
     }
     ClusterSnapshot snapshot =
         new ClusterSnapshot(
@@ -313,11 +347,8 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
             quorumStatus,
             Observed.<PartitionTable>missing(PARTITIONS_NOT_NEEDED),
             activeReassignments,
-            Optional.empty(),
-            missingAcls.drain(),
-            permanentErrors.drain(history, clock.instant()),
-            estimatedChanges(results, nodes),
-            Map.of());
+            Obstacles.NONE.plusErrors(
+                missingAcls.drain(), permanentErrors.drain(history, clock.instant())));
     return new BaseObservation(snapshot, registeredBrokers);
   }
 
@@ -337,43 +368,6 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
         throw e;
       }
     };
-  }
-
-  private Map<Integer, List<ConfigChange>> estimatedChanges(
-      List<NodeProbeResults> results, Map<Integer, NodeStatus> nodes) {
-    Map<Set<NodeRole>, List<CurrentConfig>> peersByRoles = new HashMap<>();
-    List<RollNode> unreadable = new ArrayList<>();
-    for (NodeProbeResults node : results) {
-      Set<NodeRole> roles = Objects.requireNonNull(nodes.get(node.node().id())).roles();
-      if (NodeListenerProbe.configOf(node.listener())
-          instanceof Known<Map<String, CurrentConfigEntry>>(var entries, _)) {
-        peersByRoles
-            .computeIfAbsent(roles, _ -> new ArrayList<>())
-            .add(
-                CurrentConfig.of(
-                    entries, roles.contains(NodeRole.BROKER), roles.contains(NodeRole.CONTROLLER)));
-      } else {
-        unreadable.add(node.node());
-      }
-    }
-    Map<Integer, List<ConfigChange>> changes = new HashMap<>();
-    for (RollNode node : unreadable) {
-      var peers =
-          peersByRoles.getOrDefault(
-              Objects.requireNonNull(nodes.get(node.id())).roles(), List.of());
-      try {
-        context
-            .configSource()
-            .load(node)
-            .ifPresent(
-                desired ->
-                    changes.put(
-                        node.id(), ConfigDiff.destructiveOnPeers(desired, peers, keyCatalog)));
-      } catch (IOException _) {
-        // The node's own observation reports the unreadable file.
-      }
-    }
-    return changes;
   }
 
   /** Awaits a result, and discards it unless the same endpoint has confirmed the cluster ID. */
@@ -408,54 +402,6 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
         () -> listenerProbe.probe(node));
   }
 
-  private Map<Integer, Node> fetchBrokers() throws Exception {
-    Map<Integer, Node> brokers;
-    try {
-      brokers = describeBrokers(true);
-    } catch (ExecutionException e) {
-      if (!(e.getCause() instanceof UnsupportedVersionException)) {
-        throw e;
-      }
-      // Kafka omits fenced brokers before 4.0. Without an entry, a fenced combined node would be
-      // taken for a dedicated controller and skip the partition checks.
-      brokers = describeBrokers(false);
-      for (int id : brokerIds) {
-        brokers.putIfAbsent(id, new Node(id, "", -1, null, true));
-      }
-    }
-    brokerIds.addAll(brokers.keySet());
-    return brokers;
-  }
-
-  private Map<Integer, Node> describeBrokers(boolean includeFenced) throws Exception {
-    var options = new DescribeClusterOptions().includeFencedBrokers(includeFenced);
-    return ClusterMembershipProbe.describe(
-        context.adminClients().brokers(), options, context.clusterId(), context.timeout());
-  }
-
-  private Map<Integer, Node> fetchControllers() throws Exception {
-    Optional<Admin> controllers = context.adminClients().controllers();
-    if (controllers.isEmpty()) {
-      return Map.of();
-    }
-    try {
-      Map<Integer, Node> members =
-          ClusterMembershipProbe.describe(
-              controllers.get(),
-              new DescribeClusterOptions(),
-              context.clusterId(),
-              context.timeout());
-      context.adminClients().onControllerResponse();
-      return members;
-    } catch (ExecutionException e) {
-      // No broker may have been running when metadata.version was checked.
-      if (e.getCause() instanceof UnsupportedVersionException) {
-        context.adminClients().disableControllerClient();
-      }
-      throw e;
-    }
-  }
-
   private QuorumStatus fetchQuorum() throws Exception {
     Callable<QuorumStatus> request =
         () -> QuorumProbe.describe(context.adminClients(), context.timeout());
@@ -483,6 +429,7 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
 
   private NodeStatus toNodeStatus(
       NodeProbeResults results,
+      List<NodeProbeResults> allResults,
       Observed<Map<Integer, Node>> brokers,
       Observed<QuorumStatus> quorum,
       RollHistory history,
@@ -491,6 +438,20 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     Set<NodeRole> roles = actualRoles(node, brokers, quorum);
     Observed<Boolean> responsive =
         responsiveness(results, roles, quorum, policy.timeouts().startupTimeout());
+    Observed<ConfigDiff> configDiff =
+        configComparer.compare(
+            node,
+            currentConfig(results, roles),
+            results.platform(),
+            history,
+            policy.configApprovals());
+    List<CurrentConfig> peers =
+        describedConfig(results, roles) instanceof Known<CurrentConfig>
+            ? List.of()
+            : allResults.stream()
+                .filter(peer -> actualRoles(peer.node(), brokers, quorum).equals(roles))
+                .flatMap(peer -> describedConfig(peer, roles).toOptional().stream())
+                .toList();
     return new NodeStatus(
         node.id(),
         roles,
@@ -498,12 +459,9 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
         results.recovery(),
         responsive,
         brokers.map(nodes -> roles.contains(NodeRole.BROKER) && isFenced(nodes, node)),
-        configComparer.compare(
-            node,
-            currentConfig(results, roles),
-            results.platform(),
-            history,
-            policy.configApprovals()));
+        configDiff,
+        NodeListenerProbe.serverOf(results.listener()),
+        configComparer.startupConfig(node, configDiff, peers));
   }
 
   /**
@@ -595,20 +553,27 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     List<RestartRequest> requests = new ArrayList<>(platform.restartRequests());
     requests.add(
         new RestartRequest(
-            RestartTrigger.BY_HAND, request.get().reason().get(), request.get().requestedAt()));
+            RestartTrigger.ROLL, request.get().reason().get(), request.get().requestedAt()));
     return platform.withRestartRequests(requests);
   }
 
   private Observed<CurrentConfig> currentConfig(NodeProbeResults results, Set<NodeRole> roles) {
-    boolean broker = roles.contains(NodeRole.BROKER);
-    if (!broker
+    if (!roles.contains(NodeRole.BROKER)
         && context.adminClients().forNode(results.node()).isEmpty()
         && results.platform() instanceof Known<PlatformStatus>(PlatformStatus process, Instant at)
         && process.isRunning()) {
       return Observed.known(CurrentConfig.UNDESCRIBED_CONTROLLER, at);
     }
+    return describedConfig(results, roles);
+  }
+
+  private static Observed<CurrentConfig> describedConfig(
+      NodeProbeResults results, Set<NodeRole> roles) {
     return NodeListenerProbe.configOf(results.listener())
-        .map(entries -> CurrentConfig.of(entries, broker, roles.contains(NodeRole.CONTROLLER)));
+        .map(
+            entries ->
+                CurrentConfig.of(
+                    entries, roles.contains(NodeRole.BROKER), roles.contains(NodeRole.CONTROLLER)));
   }
 
   @Override

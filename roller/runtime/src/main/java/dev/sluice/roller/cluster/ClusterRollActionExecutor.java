@@ -5,16 +5,15 @@ import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
-import dev.sluice.roller.Observation;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollActionExecutor;
+import dev.sluice.roller.RollActionExecutor.ActionResult;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.StepExecutor;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +29,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ElectLeadersOptions;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -56,6 +56,8 @@ public final class ClusterRollActionExecutor implements RollActionExecutor, Auto
   private final Duration reconfigurationTimeout;
   private final ConfigKeyCatalog keyCatalog = ConfigKeyCatalogLoader.load();
   private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
+
+  private boolean electionDenied;
 
   private record LateAction(int nodeId, Future<Optional<String>> failure) {}
 
@@ -179,15 +181,13 @@ public final class ClusterRollActionExecutor implements RollActionExecutor, Auto
   }
 
   @Override
-  public void electPreferredLeaders(List<Observation.NonPreferredLeader> nonPreferredLeaders)
+  public void electPreferredLeaders(List<TopicPartition> nonPreferredLeaders)
       throws InterruptedException {
     for (int from = 0; from < nonPreferredLeaders.size(); from += ELECTION_BATCH_SIZE) {
-      Set<TopicPartition> partitions = new HashSet<>();
-      nonPreferredLeaders
-          .subList(from, Math.min(from + ELECTION_BATCH_SIZE, nonPreferredLeaders.size()))
-          .forEach(
-              partition ->
-                  partitions.add(new TopicPartition(partition.topic(), partition.partition())));
+      Set<TopicPartition> partitions =
+          Set.copyOf(
+              nonPreferredLeaders.subList(
+                  from, Math.min(from + ELECTION_BATCH_SIZE, nonPreferredLeaders.size())));
       var options = new ElectLeadersOptions().timeoutMs((int) ELECTION_TIMEOUT.toMillis());
       try {
         AdminClients.get(
@@ -197,10 +197,12 @@ public final class ClusterRollActionExecutor implements RollActionExecutor, Auto
                 .partitions(),
             ELECTION_TIMEOUT);
       } catch (ExecutionException | TimeoutException e) {
-        // Not critical: automatic leader rebalancing eventually does the same.
-        LOG.atWarn()
-            .addKeyValue("cause", ParallelProbeRunner.errorMessage(e))
-            .log("Preferred leader election failed; it needs the Alter ACL on the cluster");
+        // The next observation retries, and automatic leader rebalancing eventually does the same.
+        if (e.getCause() instanceof ClusterAuthorizationException && !electionDenied) {
+          electionDenied = true;
+          LOG.warn(
+              "Cannot elect preferred leaders without the Alter ACL on the cluster; waiting for Kafka's automatic leader rebalancing");
+        }
         return;
       }
     }

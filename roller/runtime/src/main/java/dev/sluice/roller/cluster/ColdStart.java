@@ -1,5 +1,9 @@
 package dev.sluice.roller.cluster;
 
+import dev.sluice.planner.history.NodeHistory;
+import dev.sluice.planner.history.NodeMaintenance;
+import dev.sluice.planner.model.MaintenanceStep;
+import dev.sluice.planner.model.StepResult;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.Observed.Known;
@@ -8,14 +12,17 @@ import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
+import dev.sluice.roller.StepExecutor;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -28,9 +35,11 @@ import java.util.stream.Stream;
  *
  * <p>A roll cannot do this because it waits for each batch to become ready, and no node is ready
  * until there is a quorum and the last leader of each partition is back. Nothing is stopped, so an
- * interrupted cold start can be repeated and needs no journal. Not thread-safe.
+ * interrupted cold start can be repeated. Not thread-safe.
  */
 public final class ColdStart {
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+
   private final Platform platform;
   private final Duration statusTimeout;
   private final Map<RollNode, Observed<PlatformStatus>> initial;
@@ -63,7 +72,7 @@ public final class ColdStart {
     statuses.forEach(
         (node, observed) -> {
           if (observed instanceof Known<PlatformStatus>(var status, _)) {
-            if (!isStopped(status)) {
+            if (!status.isStopped()) {
               running.add(node);
             } else if (selected.test(node.id())) {
               (isController(node) ? controllers : brokers).add(node);
@@ -83,31 +92,100 @@ public final class ColdStart {
   /**
    * Starts the nodes without waiting until they are ready. Brokers wait for the quorum themselves.
    *
-   * @param timeout the time that the platform may take for each batch
+   * @param timeout the time that a platform without commands may take for each batch
+   * @param journal receives each step before its command starts and after it has ended
+   * @return by node ID, when each started node had stopped
    */
-  public void start(Duration timeout, Consumer<String> progress)
+  public Map<Integer, Instant> start(
+      Duration timeout, Consumer<String> progress, Consumer<NodeMaintenance> journal)
       throws IOException, InterruptedException {
+    Map<Integer, Instant> stoppedSince = new TreeMap<>();
     for (List<RollNode> batch : batches) {
       progress.accept(
           "Starting "
               + (isController(batch.getFirst()) ? "controllers " : "brokers ")
               + ids(batch));
-      for (var result : callAll(batch, timeout, node -> () -> startIfStopped(node)).entrySet()) {
-        if (result.getValue() instanceof Missing<Boolean>(var reason)) {
-          throw new IOException("Cannot start node " + result.getKey().id() + ": " + reason);
-        }
+      // A node may have been started since it was planned, for example during the confirmation.
+      requireAll(readStatuses(batch))
+          .forEach(
+              (node, status) -> {
+                if (status.isStopped()) {
+                  stoppedSince.put(node.id(), status.since());
+                }
+              });
+      List<RollNode> stopped =
+          batch.stream().filter(node -> stoppedSince.containsKey(node.id())).toList();
+      Optional<StepExecutor> executor = platform.stepExecutor(stopped);
+      if (executor.isPresent()) {
+        runStartSteps(executor.get(), stopped, journal);
+      } else {
+        var _ =
+            requireAll(
+                callAll(
+                    stopped,
+                    timeout,
+                    node ->
+                        () -> {
+                          platform.restart(node, Optional.ofNullable(stoppedSince.get(node.id())));
+                          return true;
+                        }));
       }
+    }
+    return stoppedSince;
+  }
+
+  private static void runStartSteps(
+      StepExecutor executor, List<RollNode> nodes, Consumer<NodeMaintenance> journal)
+      throws IOException, InterruptedException {
+    List<NodeMaintenance> steps = new ArrayList<>();
+    for (RollNode node : nodes) {
+      Instant now = Instant.now();
+      var start = new NodeHistory.Restart(now, Optional.empty(), List.of(), false);
+      steps.add(
+          new NodeMaintenance(
+                  node.id(),
+                  List.of(MaintenanceStep.START),
+                  NodeMaintenance.Status.PENDING,
+                  now,
+                  Optional.of(start),
+                  "")
+              .started(now));
+      journal.accept(steps.getLast());
+      executor.start(steps.getLast());
+    }
+    List<String> failures = new ArrayList<>();
+    for (NodeMaintenance step : steps) {
+      Optional<StepResult> result = executor.poll(step);
+      while (result.isEmpty()) {
+        Thread.sleep(POLL_INTERVAL);
+        result = executor.poll(step);
+      }
+      // A failed start leaves nothing to finish, because the next cold start repeats it.
+      NodeMaintenance ended =
+          step.advanced(
+              Instant.now(),
+              result.get() instanceof StepResult.Failed(String reason) ? reason : "succeeded");
+      journal.accept(ended);
+      if (result.get() instanceof StepResult.Failed) {
+        failures.add("Cannot start node " + step.nodeId() + ": " + ended.message());
+      }
+    }
+    if (!failures.isEmpty()) {
+      throw new IOException(failures.getFirst());
     }
   }
 
-  /** The node may have been started since it was planned, for example during the confirmation. */
-  private boolean startIfStopped(RollNode node) throws IOException, InterruptedException {
-    PlatformStatus status = platform.status(node);
-    if (!isStopped(status)) {
-      return false;
+  private static <T> Map<RollNode, T> requireAll(Map<RollNode, Observed<T>> results)
+      throws IOException {
+    Map<RollNode, T> values = new LinkedHashMap<>();
+    for (var result : results.entrySet()) {
+      switch (result.getValue()) {
+        case Known<T>(T value, _) -> values.put(result.getKey(), value);
+        case Missing<T>(String reason) ->
+            throw new IOException("Cannot start node " + result.getKey().id() + ": " + reason);
+      }
     }
-    platform.restart(node, Optional.of(status.since()));
-    return true;
+    return values;
   }
 
   /** Describes a started node that has failed again, if there is one. */
@@ -148,11 +226,6 @@ public final class ColdStart {
       }
       return results;
     }
-  }
-
-  private static boolean isStopped(PlatformStatus status) {
-    return status.processState() == ProcessState.ABSENT
-        || status.processState() == ProcessState.CANNOT_START;
   }
 
   private static boolean isController(RollNode node) {

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** A level of Kafka's {@code metadata.version} feature. */
-record MetadataVersion(int level) {
+public record MetadataVersion(int level) {
   static final String FEATURE = "metadata.version";
 
   private static final int FIRST_NAMED_LEVEL = 4;
@@ -31,6 +31,25 @@ record MetadataVersion(int level) {
     return name()
         .map(name -> (isAtLeast("4.0-IV0") ? "--release-version " : "--metadata ") + name)
         .orElse("--feature " + FEATURE + "=" + level);
+  }
+
+  /** Returns the Kafka releases that can be told apart, as {@code MAJOR.MINOR}. */
+  public static List<String> releases() {
+    return NAMES.stream().map(MetadataVersion::releaseOf).distinct().toList();
+  }
+
+  /** Returns the release of a node for which this is the highest supported level. */
+  String release() {
+    return name()
+        .map(MetadataVersion::releaseOf)
+        .orElse(
+            level < FIRST_NAMED_LEVEL
+                ? "before " + releases().getFirst()
+                : "after " + releases().getLast());
+  }
+
+  private static String releaseOf(String name) {
+    return name.substring(0, name.indexOf('-'));
   }
 
   private boolean isAtLeast(String name) {

@@ -11,6 +11,7 @@ import dev.sluice.planner.config.NodeConfigFingerprint;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.StartupConfig;
 import dev.sluice.roller.RollNode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -83,6 +84,38 @@ final class NodeConfigComparer {
     } catch (IOException e) {
       return Observed.missing(
           "cannot read the desired configuration: " + ParallelProbeRunner.errorMessage(e));
+    }
+  }
+
+  /**
+   * Returns what a restart would load that matters for its safety.
+   *
+   * @param peers if the node's own config cannot be read, the configs of the nodes with the same
+   *     roles
+   */
+  StartupConfig startupConfig(RollNode node, Observed<ConfigDiff> diff, List<CurrentConfig> peers) {
+    // A voter list that changes to something unreadable counts as one without voters.
+    boolean votersChange =
+        diff.toOptional()
+            .filter(known -> known.restartKeys().contains(DesiredConfig.VOTERS_KEY))
+            .isPresent();
+    return desired(node)
+        .map(
+            desired ->
+                new StartupConfig(
+                    desired
+                        .voterIds()
+                        .or(() -> Optional.of(Set.<Integer>of()).filter(_ -> votersChange)),
+                    ConfigDiff.destructiveOnPeers(desired, peers, catalog)))
+        .orElse(StartupConfig.UNCHANGED);
+  }
+
+  /** Returns the desired config if there is one. {@link #compare} reports an unreadable file. */
+  Optional<DesiredConfig> desired(RollNode node) {
+    try {
+      return source.load(node);
+    } catch (IOException _) {
+      return Optional.empty();
     }
   }
 

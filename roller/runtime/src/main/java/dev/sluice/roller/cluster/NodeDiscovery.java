@@ -1,5 +1,6 @@
 package dev.sluice.roller.cluster;
 
+import dev.sluice.planner.config.DesiredConfig;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.Observed.Known;
@@ -31,7 +32,7 @@ import org.apache.kafka.common.errors.UnsupportedVersionException;
 
 /** Asks Kafka for its nodes. An instance is used for one discovery. */
 public final class NodeDiscovery {
-  private static final String VOTERS_CONFIG = "controller.quorum.voters";
+
   private static final Pattern VOTER = Pattern.compile("(\\d{1,10})@\\[?(.+?)]?:\\d+");
 
   /**
@@ -222,7 +223,7 @@ public final class NodeDiscovery {
         var entry =
             NodeConfigProbe.describe(
                     adminClients.brokers(), broker.id(), timeout.dividedBy(MAX_CONFIG_ATTEMPTS))
-                .get(VOTERS_CONFIG);
+                .get(DesiredConfig.VOTERS_KEY);
         Map<Integer, String> hosts =
             parseVoters(entry == null ? "" : Objects.toString(entry.value(), ""));
         hosts.forEach(this::addControllerHost);
@@ -258,7 +259,8 @@ public final class NodeDiscovery {
   private Optional<String> addReplicas(Brokers brokers) throws InterruptedException {
     try {
       PartitionTable table =
-          PartitionProbe.describe(adminClients, brokers.byId().values(), timeout).partitions();
+          PartitionProbe.describe(
+              adminClients, PartitionProbe.Scope.of(brokers.byId().values()), timeout);
       Arrays.stream(table.nodeIds()).forEach(replicaIds::add);
       return table.visibility().missingAcls().stream()
           .findFirst()

@@ -5,6 +5,7 @@ import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.Observed.Known;
 import dev.sluice.planner.snapshot.Observed.Missing;
 import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.ServerInfo;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.ApiVersionsProbe.Result.Responded;
 import java.io.IOException;
@@ -62,7 +63,7 @@ final class NodeListenerProbe {
 
     /** Returns whether the node explicitly reported that it knows of no active controller. */
     boolean reportsNoActiveController() {
-      return handshake instanceof Responded(Optional<ApiVersionsProbe.ClusterInfo> clusterInfo)
+      return handshake instanceof Responded(Optional<ApiVersionsProbe.ClusterInfo> clusterInfo, _)
           && clusterInfo.filter(info -> info.activeController().orElse(0) < 0).isPresent();
     }
   }
@@ -88,7 +89,7 @@ final class NodeListenerProbe {
             node.isBroker() ? EndpointType.BROKER : EndpointType.CONTROLLER,
             context.adminClients().configFor(node),
             (int) timeout.toMillis());
-    if (!(handshake instanceof Responded(Optional<ApiVersionsProbe.ClusterInfo> clusterInfo))) {
+    if (!(handshake instanceof Responded(Optional<ApiVersionsProbe.ClusterInfo> clusterInfo, _))) {
       return new Result(handshake, Observed.missing("no response to Kafka requests"));
     }
     if (clusterInfo.isPresent() && !clusterInfo.get().clusterId().equals(context.clusterId())) {
@@ -115,6 +116,12 @@ final class NodeListenerProbe {
       missingAcls.onClusterRequestFailed(MissingAclCollector.DESCRIBE_CONFIGS, e);
       return Observed.missing(ParallelProbeRunner.errorMessage(e));
     }
+  }
+
+  static ServerInfo serverOf(Observed<Result> observed) {
+    return observed instanceof Known<Result>(Result(Responded(_, ServerInfo server), _), _)
+        ? server
+        : ServerInfo.UNKNOWN;
   }
 
   static Observed<Map<String, CurrentConfigEntry>> configOf(Observed<Result> observed) {

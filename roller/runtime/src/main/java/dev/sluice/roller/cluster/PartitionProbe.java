@@ -4,8 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import dev.sluice.planner.snapshot.PartitionTable;
 import dev.sluice.planner.snapshot.PartitionVisibility;
-import dev.sluice.roller.Observation;
-import dev.sluice.roller.Observation.NonPreferredLeader;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -15,11 +13,13 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.DescribeConfigsOptions;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.TopicDescription;
@@ -42,41 +42,65 @@ final class PartitionProbe {
 
   static final int MAX_CHUNK_TOPICS = 250;
 
-  private static final String MIN_ISR_CONFIG = "min.insync.replicas";
   private static final int[] NO_IDS = new int[0];
 
+  private final AdminClients clients;
   private final Admin admin;
+  private final Scope scope;
   private final int timeoutMs;
   private final PartitionTable.Builder builder = PartitionTable.builder();
-  private final List<NonPreferredLeader> nonPreferredLeaders = new ArrayList<>();
-  private final List<String> underMinIsr = new ArrayList<>();
+  private final Set<Integer> defaultMinIsrs = new TreeSet<>();
   private final MissingAclCollector missingAcls = new MissingAclCollector();
   private final NavigableSet<String> unknownTopics = new TreeSet<>();
 
-  record Result(
-      PartitionTable partitions,
-      List<NonPreferredLeader> nonPreferredLeaders,
-      List<String> underMinIsr) {}
+  /**
+   * What the rest of an observation has found out.
+   *
+   * @param brokers the registered brokers
+   * @param respondingIds the brokers that may lead partitions, and so apply their own min ISR
+   * @param desiredMinIsrs the default min ISR values that brokers load when they restart
+   * @param staleness why the responses of some broker may be outdated
+   * @param replicationProbes the probes of the brokers that have restarted, by ID
+   */
+  record Scope(
+      Collection<Node> brokers,
+      Set<Integer> respondingIds,
+      Set<Integer> desiredMinIsrs,
+      Optional<String> staleness,
+      Map<Integer, ReplicationProbe> replicationProbes) {
+    /** Returns the scope for reading only the replica assignments. */
+    static Scope of(Collection<Node> brokers) {
+      return new Scope(brokers, Set.of(), Set.of(), Optional.empty(), Map.of());
+    }
 
-  private PartitionProbe(Admin admin, Duration timeout) {
-    this.admin = admin;
+    private List<Node> responding() {
+      return brokers.stream()
+          .filter(broker -> !broker.isFenced() && respondingIds.contains(broker.id()))
+          .toList();
+    }
+  }
+
+  private PartitionProbe(AdminClients clients, Scope scope, Duration timeout) {
+    this.clients = clients;
+    this.admin = clients.brokers();
+    this.scope = scope;
     this.timeoutMs = (int) timeout.toMillis();
   }
 
   /**
    * Describes all partitions.
    *
-   * @param brokers the registered brokers
    * @param timeout the timeout of each request
    */
-  static Result describe(AdminClients clients, Collection<Node> brokers, Duration timeout)
+  static PartitionTable describe(AdminClients clients, Scope scope, Duration timeout)
       throws ExecutionException, InterruptedException, TimeoutException {
-    return new PartitionProbe(clients.brokers(), timeout).readAll(clients, brokers);
+    return new PartitionProbe(clients, scope, timeout).readAll();
   }
 
-  private Result readAll(AdminClients clients, Collection<Node> brokers)
+  private PartitionTable readAll()
       throws ExecutionException, InterruptedException, TimeoutException {
-    var lister = new TopicLister(clients, brokers, Duration.ofMillis(timeoutMs), missingAcls);
+    var lister =
+        new TopicLister(clients, scope.brokers(), Duration.ofMillis(timeoutMs), missingAcls);
     readInChunks(lister.list());
     if (!unknownTopics.isEmpty()) {
       // An unknown topic was either deleted or is too new for the broker that responded.
@@ -86,12 +110,23 @@ final class PartitionProbe {
       readInChunks(stillListed);
     }
     Map<Integer, String> unverified = new HashMap<>(lister.unverifiedBrokers());
-    if (!unknownTopics.isEmpty()) {
-      String reason = "brokers disagree on whether topic " + unknownTopics.getFirst() + " exists";
-      brokers.forEach(broker -> unverified.putIfAbsent(broker.id(), reason));
-    }
+    unknownTopics.stream()
+        .findFirst()
+        .map(topic -> "brokers disagree on whether topic " + topic + " exists")
+        .or(scope::staleness)
+        .ifPresent(
+            reason ->
+                scope.brokers().forEach(broker -> unverified.putIfAbsent(broker.id(), reason)));
     builder.visibility(new PartitionVisibility(missingAcls.drain(), unverified));
-    return new Result(builder.build(), nonPreferredLeaders, underMinIsr);
+    PartitionTable table = builder.build();
+    for (Node broker : scope.responding()) {
+      ReplicationProbe probe = scope.replicationProbes().get(broker.id());
+      if (probe != null) {
+        builder.replication(
+            broker.id(), probe.probe(broker, table, clients.brokerConfig(), timeoutMs));
+      }
+    }
+    return builder.build();
   }
 
   private void readInChunks(NavigableMap<String, Integer> topicSizes)
@@ -127,11 +162,11 @@ final class PartitionProbe {
     Map<String, KafkaFuture<TopicDescription>> futures =
         admin.describeTopics(TopicCollection.ofTopicNames(names), options).topicNameValues();
     for (String name : names) {
-      Integer minIsr = minIsrByTopic.get(name);
+      ConfigEntry minIsr = minIsrByTopic.get(name);
       Optional<TopicDescription> topic =
           topicResult(name, MissingAclCollector.DESCRIBE, requireNonNull(futures.get(name)));
       if (minIsr != null && topic.isPresent()) {
-        addTopic(name, minIsr, topic.get().partitions());
+        addTopic(name, possibleValues(name, minIsr), topic.get().partitions());
       }
     }
   }
@@ -154,53 +189,50 @@ final class PartitionProbe {
   }
 
   /** Returns the min ISR of each topic whose configuration can be described. */
-  private Map<String, Integer> fetchMinIsr(List<String> names)
+  private Map<String, ConfigEntry> fetchMinIsr(List<String> names)
       throws ExecutionException, InterruptedException, TimeoutException {
     List<ConfigResource> resources =
         names.stream().map(name -> new ConfigResource(ConfigResource.Type.TOPIC, name)).toList();
     var options = new DescribeConfigsOptions().timeoutMs(timeoutMs);
     Map<ConfigResource, KafkaFuture<Config>> futures =
         admin.describeConfigs(resources, options).values();
-    Map<String, Integer> minIsrByTopic = new HashMap<>();
+    Map<String, ConfigEntry> minIsrByTopic = new HashMap<>();
     for (ConfigResource resource : resources) {
       topicResult(
               resource.name(),
               MissingAclCollector.DESCRIBE_CONFIGS,
               requireNonNull(futures.get(resource)))
           .ifPresent(
-              config ->
-                  minIsrByTopic.put(
-                      resource.name(), Integer.valueOf(config.get(MIN_ISR_CONFIG).value())));
+              config -> minIsrByTopic.put(resource.name(), config.get(MinIsrProbe.MIN_ISR_CONFIG)));
     }
     return minIsrByTopic;
   }
 
-  private void addTopic(String name, int minIsr, List<TopicPartitionInfo> infos) {
-
-    builder.topic(name, minIsr);
-    for (TopicPartitionInfo info : infos) {
-
-      int[] isr = ids(info.isr());
-      builder.partition(info.partition(), ids(info.replicas()), isr, ids(info.elr()));
-      checkPreferredLeader(name, info);
-      if (isr.length < minIsr
-          && info.replicas().size() > minIsr
-          && underMinIsr.size() < Observation.MAX_UNDER_MIN_ISR) {
-        underMinIsr.add(name + "-" + info.partition());
-      }
+  /** Without a value of its own, a topic has the min ISR of whichever broker leads a partition. */
+  private int[] possibleValues(String topic, ConfigEntry minIsr)
+      throws ExecutionException, InterruptedException {
+    int reported = Integer.parseInt(minIsr.value());
+    if (minIsr.source() == ConfigEntry.ConfigSource.DYNAMIC_TOPIC_CONFIG) {
+      return new int[] {reported};
     }
+    if (defaultMinIsrs.isEmpty()) {
+      defaultMinIsrs.addAll(
+          MinIsrProbe.describe(topic, scope.responding(), clients.brokerConfig(), timeoutMs));
+      defaultMinIsrs.addAll(scope.desiredMinIsrs());
+    }
+    defaultMinIsrs.add(reported);
+    return defaultMinIsrs.stream().mapToInt(Integer::intValue).toArray();
   }
 
-  private void checkPreferredLeader(String name, TopicPartitionInfo info) {
-    if (info.replicas().isEmpty()
-        || nonPreferredLeaders.size() == Observation.MAX_NON_PREFERRED_LEADERS) {
-      return;
-    }
-    Node preferred = info.replicas().getFirst();
-    boolean isLeader = info.leader() != null && info.leader().id() == preferred.id();
-    boolean inSync = info.isr().stream().anyMatch(node -> node.id() == preferred.id());
-    if (!isLeader && inSync) {
-      nonPreferredLeaders.add(new NonPreferredLeader(name, info.partition(), preferred.id()));
+  private void addTopic(String name, int[] minIsrs, List<TopicPartitionInfo> infos) {
+    builder.topic(name, minIsrs);
+    for (TopicPartitionInfo info : infos) {
+      builder.partition(
+          info.partition(),
+          info.leader() == null ? -1 : info.leader().id(),
+          ids(info.replicas()),
+          ids(info.isr()),
+          ids(info.elr()));
     }
   }
 

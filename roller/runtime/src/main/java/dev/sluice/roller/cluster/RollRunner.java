@@ -11,7 +11,9 @@ import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.StopCheckResult;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.roller.ClusterStateSource;
 import dev.sluice.roller.CompositeRollListener;
+import dev.sluice.roller.JournalEntry;
 import dev.sluice.roller.RollCancellation;
 import dev.sluice.roller.RollJournal;
 import dev.sluice.roller.RollListener;
@@ -26,6 +28,7 @@ import dev.sluice.roller.StepExecutor;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -33,7 +36,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
 
 /**
  * Plans and runs rolls of one Kafka cluster, including locking and resuming from the journal.
@@ -43,6 +48,11 @@ import java.util.stream.Collectors;
 public final class RollRunner {
 
   private static final Duration ALTER_CONFIGS_TIMEOUT = Duration.ofSeconds(10);
+
+  /**
+   * After this long, the same command more likely asks for a new roll than for the rest of the old.
+   */
+  private static final Duration MAX_RESUME_AGE = Duration.ofHours(24);
 
   private final ContextLoader contextLoader;
   private final RollStore store;
@@ -109,23 +119,24 @@ public final class RollRunner {
   public RollPlan plan(RollOptions options) throws IOException, InterruptedException {
     checkNodeIds(options);
     context.recoveryProbe().checkCredentials(context.nodes());
-    var resumable = store.readUnfinishedRoll().filter(roll -> options.resumes(roll.request()));
+    var unfinished = store.readUnfinishedRoll();
     var request =
-        resumable
+        unfinished
+            .filter(roll -> options.resumes(roll.request()))
             .map(RollJournal.UnfinishedRoll::request)
             .orElseGet(() -> new RollRequest(clock.instant(), options.reason(), options.nodeIds()));
     try (var observer = new ClusterObserver(context.withRequest(request), clock)) {
       var policy = effectivePolicy(request, options);
       var history =
-          resumable
-              .map(roll -> roll.history().afterHalt())
-              .orElse(RollHistory.EMPTY)
+          initialHistory(unfinished, options, basePolicy)
+              .afterHalt()
               .withMaintenanceSteps(maintenanceSteps())
               .withManagedConfigs(store.readManagedConfigs());
       for (var transition : MaintenancePlanner.resume(history, clock.instant())) {
         history = history.afterStep(transition);
       }
-      return Planner.plan(observer.observe(history, policy).snapshot(), history, policy);
+      var snapshot = observer.observe(history, policy).snapshot();
+      return Planner.plan(snapshot, Planner.track(snapshot, history, policy), policy);
     }
   }
 
@@ -148,7 +159,9 @@ public final class RollRunner {
     long startNanos = System.nanoTime();
     try (var observer = new ClusterObserver(context, clock)) {
       while (true) {
-        var result = Planner.checkStop(nodeIds, observer.observeAll(basePolicy), basePolicy);
+        var result =
+            Planner.checkStop(
+                nodeIds, observer.observe(RollHistory.EMPTY, basePolicy).snapshot(), basePolicy);
         var remaining = maxWait.minusNanos(System.nanoTime() - startNanos);
         if (result.isSafe() || result.permanentError().isPresent() || !remaining.isPositive()) {
           return result;
@@ -163,7 +176,7 @@ public final class RollRunner {
   public ClusterSnapshot observe() throws IOException, InterruptedException {
     refreshNodes();
     try (var observer = new ClusterObserver(context, clock)) {
-      return observer.observeAll(basePolicy);
+      return observer.observe(RollHistory.EMPTY, basePolicy).snapshot();
     }
   }
 
@@ -186,8 +199,8 @@ public final class RollRunner {
   /**
    * Runs a roll, resuming an unfinished one if it has the same request.
    *
-   * @throws IOException if another roll holds the lock, a node ID is unknown or the journal is
-   *     unusable
+   * @throws LockHeldException if another roller holds the lock
+   * @throws IOException if a node ID is unknown or the journal is unusable
    */
   public RollOutcome run(RollOptions options, RollListener listener, StartCallback startCallback)
       throws IOException, InterruptedException {
@@ -196,7 +209,19 @@ public final class RollRunner {
     var cancellation = new RollCancellation();
     try (var _ = store.lock(cancellation::cancel);
         var journal = store.openJournal()) {
-      return runLocked(options, listener, startCallback, journal, cancellation);
+      var owner = store.kafkaLockOwner().filter(_ -> !options.noLock());
+      if (owner.isEmpty()) {
+        return runLocked(options, listener, startCallback, journal, cancellation);
+      }
+      try (var lock =
+          new KafkaRollLock(
+              new QuotaLockEntries(context.adminClients(), context.timeout()),
+              owner.get(),
+              System::nanoTime,
+              Thread::sleep)) {
+        lock.start(cancellation::cancel);
+        return runLocked(options, listener, startCallback, journal, cancellation, lock::failure);
+      }
     }
   }
 
@@ -208,11 +233,22 @@ public final class RollRunner {
       RollJournal journal,
       RollCancellation cancellation)
       throws IOException, InterruptedException {
+    return runLocked(options, listener, startCallback, journal, cancellation, Optional::empty);
+  }
+
+  private RollOutcome runLocked(
+      RollOptions options,
+      RollListener listener,
+      StartCallback startCallback,
+      RollJournal journal,
+      RollCancellation cancellation,
+      Supplier<Optional<IOException>> lockFailure)
+      throws IOException, InterruptedException {
     var newRequest = new RollRequest(clock.instant(), options.reason(), options.nodeIds());
     var unfinished = journal.unfinishedRoll();
     var resumable = unfinished.filter(roll -> options.resumes(roll.request()));
     var request = resumable.map(RollJournal.UnfinishedRoll::request).orElse(newRequest);
-    var history = resumable.map(RollJournal.UnfinishedRoll::history).orElse(RollHistory.EMPTY);
+    var history = initialHistory(unfinished, options, basePolicy);
     var refusal = unfinished.flatMap(roll -> findRefusal(roll, options));
     if (refusal.isPresent()) {
       throw new IOException(refusal.get());
@@ -228,7 +264,7 @@ public final class RollRunner {
                 ALTER_CONFIGS_TIMEOUT)) {
       var loop =
           new RollLoop(
-              observer,
+              withLock(observer, lockFailure),
               executor,
               journal,
               new CompositeRollListener(listeners),
@@ -236,10 +272,46 @@ public final class RollRunner {
       cancellation.register(loop);
       startCallback.onStart(request, resumable.isPresent(), loop);
       if (resumable.isEmpty()) {
-        journal.appendRequest(request);
+        journal.append(JournalEntry.Request.of(request, history));
       }
       return loop.run(history, effectivePolicy(request, options));
     }
+  }
+
+  /** Returns the history that a roll with these options continues or inherits. */
+  public static RollHistory initialHistory(
+      Optional<RollJournal.UnfinishedRoll> unfinished, RollOptions options, RollPolicy policy) {
+    return unfinished
+        .filter(_ -> !options.noResume())
+        .map(
+            roll -> options.resumes(roll.request()) ? roll.history() : roll.history().forNextRoll())
+        .orElse(RollHistory.EMPTY)
+        .withoutNodes(policy.skippedNodes());
+  }
+
+  /** An observation justifies an action only if no other roller could act while it was made. */
+  private static ClusterStateSource withLock(
+      ClusterStateSource observer, Supplier<Optional<IOException>> lockFailure) {
+    return (history, policy) -> {
+      var failureBefore = lockFailure.get();
+      var observation = observer.observe(history, policy);
+      var snapshot = observation.snapshot();
+      return lockFailure
+          .get()
+          .or(() -> failureBefore)
+          .map(
+              failure ->
+                  snapshot
+                      .obstacles()
+                      .withLockFailure(String.valueOf(failure.getMessage()))
+                      .plusErrors(
+                          failure.getCause() instanceof ClusterAuthorizationException
+                              ? List.of(QuotaLockEntries.ACLS)
+                              : List.of(),
+                          List.of()))
+          .map(obstacles -> observation.withSnapshot(snapshot.withObstacles(obstacles)))
+          .orElse(observation);
+    };
   }
 
   /** Rediscovers the nodes, which may have been added or removed. */
@@ -254,7 +326,8 @@ public final class RollRunner {
     var request = new RollRequest(clock.instant(), Optional.empty(), Set.of());
     try (var observer = new ClusterObserver(context.withRequest(request), clock)) {
       var observation =
-          observer.observe(RollHistory.EMPTY.withManagedConfigs(managedConfigs), basePolicy);
+          observer.observeWhileIdle(
+              RollHistory.EMPTY.withManagedConfigs(managedConfigs), basePolicy);
       var decision = Planner.decide(observation.snapshot(), RollHistory.EMPTY, basePolicy);
       listener.onPlan(() -> Planner.plan(observation.snapshot(), RollHistory.EMPTY, basePolicy));
       listener.onDecision(observation, decision);
@@ -270,8 +343,18 @@ public final class RollRunner {
         .orElse(List.of());
   }
 
-  /** Explains why {@link #run} refuses options that would abandon a node's maintenance. */
+  /**
+   * Explains why {@link #run} refuses to resume an old roll, or to abandon a node's maintenance.
+   */
   public Optional<String> findRefusal(RollJournal.UnfinishedRoll roll, RollOptions options) {
+    if (options.resume() == RollOptions.Resume.IF_RECENT
+        && options.resumes(roll.request())
+        && options.reason().isPresent()
+        && roll.updatedAt().plus(MAX_RESUME_AGE).isBefore(clock.instant())) {
+      return Optional.of(
+          "A roll with the same options has been unfinished since %s. Pass --resume to restart only its remaining nodes, or --no-resume to start a new roll."
+              .formatted(roll.updatedAt().truncatedTo(ChronoUnit.SECONDS)));
+    }
 
     var includedIds =
         context.nodes().stream()

@@ -53,6 +53,6 @@ final class UnmanagedNodeTracker {
                 id, "Kafka reports it, but it was not among the nodes when the roll began"));
     Map<Integer, String> included = new TreeMap<>(reasons);
     request.ifPresent(selection -> included.keySet().removeIf(id -> !selection.includes(id)));
-    return snapshot.withUnmanagedNodes(included);
+    return snapshot.withObstacles(snapshot.obstacles().withUnmanagedNodes(included));
   }
 }

@@ -17,7 +17,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /** Observes and restarts nodes by running commands such as {@code ssh} and {@code systemctl}. */
@@ -29,14 +28,6 @@ public final class CommandPlatform implements Platform {
   private final Commands commands;
   private final Path stateDir;
   private final SortedMap<Integer, Map<String, String>> variables;
-  private final Map<Integer, PendingRestart> pendingRestarts = new ConcurrentHashMap<>();
-
-  /**
-   * A restart whose command is still running.
-   *
-   * @param expectedSince the start time of the process being replaced; the epoch if unspecified
-   */
-  private record PendingRestart(Instant requestedAt, Instant expectedSince) {}
 
   /**
    * Creates the platform.
@@ -96,11 +87,6 @@ public final class CommandPlatform implements Platform {
           restartTimeout,
           Map.of());
     }
-
-    /** Returns the commands that start a stopped node, without the stop command and hooks. */
-    public Commands startOnly() {
-      return new Commands(start, status, revision, log, statusTimeout, restartTimeout);
-    }
   }
 
   /**
@@ -131,19 +117,21 @@ public final class CommandPlatform implements Platform {
     return Optional.empty();
   }
 
-  /** Finds a placeholder that is needed to observe or restart a node but has no value. */
-  public static Optional<String> findUndefinedPlaceholder(
+  /** Returns the placeholders in all commands, including hooks, that have no value for a node. */
+  public static List<String> findUndefinedPlaceholders(
       Commands commands, RollNode node, Map<Integer, Map<String, String>> variables) {
     Map<String, String> values = node.variables(variables.getOrDefault(node.id(), Map.of()));
     return Stream.of(
-            commands.stop(),
-            Optional.of(commands.start()),
-            Optional.of(commands.status()),
-            commands.revision())
-        .flatMap(Optional::stream)
+            commands.stop().stream(),
+            Stream.of(commands.start(), commands.status()),
+            commands.revision().stream(),
+            commands.log().stream(),
+            commands.hooks().values().stream().map(StepCommand::template))
+        .flatMap(templates -> templates)
         .flatMap(CommandTemplate::placeholders)
         .filter(name -> !values.containsKey(name))
-        .findFirst();
+        .sorted()
+        .toList();
   }
 
   @Override
@@ -175,11 +163,7 @@ public final class CommandPlatform implements Platform {
   public PlatformStatus status(RollNode node) throws IOException, InterruptedException {
     StatusCommandOutput status = runStatusCommand(node);
     Instant localSince = stateChangeTimes.update(node.id(), status, Instant.now());
-    PendingRestart restart = pendingRestarts.get(node.id());
-    if (restart != null && restart.expectedSince().equals(status.since())) {
-      // The status still shows the old process, which is about to stop.
-      throw new IOException("the restart command has been running since " + restart.requestedAt());
-    }
+
     Map<String, String> revision = Map.of();
     if (commands.revision().isPresent()) {
       revision = StatusCommandOutput.parsePairs(run(commands.revision().get(), node));
@@ -201,34 +185,8 @@ public final class CommandPlatform implements Platform {
   }
 
   @Override
-  public void restart(RollNode node, Optional<Instant> expectedSince)
-      throws IOException, InterruptedException {
-    var pending = new PendingRestart(Instant.now(), expectedSince.orElse(Instant.EPOCH));
-    PendingRestart existing = pendingRestarts.putIfAbsent(node.id(), pending);
-    if (existing != null) {
-      throw new IOException("the restart command has been running since " + existing.requestedAt());
-    }
-    try {
-      if (expectedSince.isPresent()
-          && !expectedSince.get().equals(runStatusCommand(node).since())) {
-        return; // Already restarted.
-      }
-      List<String> command = expand(commands.start(), node);
-      if (commands.stop().isPresent()) {
-        List<String> stop = expand(commands.stop().get(), node);
-        CommandResult.run(stop, commands.restartTimeout()).outputOrThrow(stop);
-      }
-      CommandResult.run(command, commands.restartTimeout()).outputOrThrow(command);
-    } finally {
-      pendingRestarts.remove(node.id(), pending);
-    }
-  }
-
-  @Override
   public Optional<StepExecutor> stepExecutor(List<RollNode> nodes) {
-    if (commands.stop().isEmpty() && commands.hooks().isEmpty()) {
-      return Optional.empty();
-    }
+
     Map<MaintenanceStep, StepCommand> steps = new TreeMap<>(commands.hooks());
     commands
         .stop()

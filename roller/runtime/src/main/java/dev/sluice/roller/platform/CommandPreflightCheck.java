@@ -47,8 +47,11 @@ final class CommandPreflightCheck {
         } catch (ExecutionException e) {
           if (!skippedIds.contains(id)) {
             throw new IOException(
-                "Cannot read the process status of node %d: %s"
-                    .formatted(id, Objects.requireNonNullElse(e.getCause(), e).getMessage()),
+                "Cannot read the process status of node %d: %s%n%s"
+                    .formatted(
+                        id,
+                        Objects.requireNonNullElse(e.getCause(), e).getMessage(),
+                        remedy(nodes.get(i))),
                 e);
           }
         }
@@ -57,5 +60,15 @@ final class CommandPreflightCheck {
       executor.shutdownNow();
       executor.close();
     }
+  }
+
+  private static String remedy(RollNode node) {
+    String removal =
+        node.isBroker()
+            ? "unregister it with 'kafka-cluster.sh unregister --id %d'; if Sluice still lists it, run"
+                .formatted(node.id())
+            : "run";
+    return "If node %1$d was removed, %2$s 'sluice roll forget --node %1$d'. To roll without it, add { id: %1$d, skip: true } under 'nodes', or select the other nodes with --node."
+        .formatted(node.id(), removal);
   }
 }

@@ -4,10 +4,8 @@ import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
-import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * Stands in when no platform is configured. It assumes that every process has been running for a
@@ -23,11 +21,6 @@ public final class ReadOnlyPlatform implements Platform {
   @Override
   public PlatformStatus status(RollNode node) {
     return new PlatformStatus(ProcessState.RUNNING, Instant.EPOCH, true, "", "", "", List.of());
-  }
-
-  @Override
-  public void restart(RollNode node, Optional<Instant> expectedSince) throws IOException {
-    throw new IOException("no platform is configured");
   }
 
   @Override

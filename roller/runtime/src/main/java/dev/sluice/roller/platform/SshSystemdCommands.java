@@ -1,5 +1,6 @@
 package dev.sluice.roller.platform;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -76,10 +77,17 @@ public record SshSystemdCommands(String unit, Optional<String> user, List<String
     return new CommandTemplate(command);
   }
 
-  /** Runs a hook under a lock on the host, where it keeps running if its ssh client is killed. */
-  public CommandTemplate hook(String script) {
+  /**
+   * Runs a hook under a lock and a timeout on the host, because killing the ssh client does not end
+   * it. {@code timeout} kills the hook's whole process group.
+   */
+  public CommandTemplate hook(String script, Duration timeout) {
+    // Rounded up, so that the roller times out first and reports the reason.
+    long seconds = timeout.toSeconds() + 1;
     return remote(
-        "exec 9>\"$HOME/.sluice-hook-{id}.lock\"; flock -n 9 || { echo an earlier hook is still running on the host; exit 1; }; sh -c "
+        "exec 9>\"$HOME/.sluice-hook-{id}.lock\"; flock -n 9 || { echo an earlier hook is still running on the host; exit 1; }; timeout -s KILL "
+            + seconds
+            + " sh -c "
             + quote(script)
             + " 9>&-; exit $?");
   }

@@ -18,9 +18,9 @@ import java.util.regex.Pattern;
  * <p>Only {@code key=value} lines are read. The keys are either those printed by {@code systemctl
  * show --timestamp=unix -p
  * ActiveState,SubState,ExecMainStartTimestamp,ExecMainExitTimestamp,Result}, or {@code state}
- * ({@code running}, {@code starting}, {@code stopped}, {@code failed}), {@code since} (ISO 8601 or
- * epoch seconds), {@code ready} and {@code reason}. Either form may add the host's time as {@code
- * now}, and the seconds since it booted as {@code uptime}.
+ * ({@code running}, {@code starting}, {@code stopping}, {@code stopped}, {@code failed}), {@code
+ * since} (ISO 8601 or epoch seconds), {@code ready} and {@code reason}. Either form may add the
+ * host's time as {@code now}, and the seconds since it booted as {@code uptime}.
  *
  * @param since when the process entered this state, by the host's clock
  * @param age how long the process has at least been in this state, if the host reported its time
@@ -58,7 +58,8 @@ record StatusCommandOutput(
     String state = fields.getOrDefault("state", fields.getOrDefault("ActiveState", ""));
     ProcessState processState =
         switch (state) {
-          case "running", "active", "deactivating", "reloading" -> ProcessState.RUNNING;
+          case "running", "active", "reloading" -> ProcessState.RUNNING;
+          case "stopping", "deactivating" -> ProcessState.STOPPING;
           case "starting", "activating" -> {
             if (fields.getOrDefault("SubState", "").startsWith("auto-restart")) {
               yield ProcessState.CANNOT_START;
@@ -70,14 +71,14 @@ record StatusCommandOutput(
           case "failed" -> ProcessState.CANNOT_START;
           default ->
               throw new IOException(
-                  "the status command must print state=running|starting|stopped|failed or systemd's ActiveState, but printed '"
+                  "the status command must print state=running|starting|stopping|stopped|failed or systemd's ActiveState, but printed '"
                       + output.strip().lines().findFirst().orElse("")
                       + "'");
         };
-    boolean running = processState == ProcessState.RUNNING;
+    boolean running = processState == ProcessState.RUNNING || processState == ProcessState.STOPPING;
     String systemdTimestamp =
         switch (processState) {
-          case RUNNING -> fields.getOrDefault("ExecMainStartTimestamp", "");
+          case RUNNING, STOPPING -> fields.getOrDefault("ExecMainStartTimestamp", "");
           case ABSENT, CANNOT_START -> fields.getOrDefault("ExecMainExitTimestamp", "");
           case PENDING -> ""; // Both timestamps belong to the previous process.
         };
@@ -105,7 +106,7 @@ record StatusCommandOutput(
     }
     return switch (state) {
       case ABSENT, CANNOT_START -> "the unit is stopped, and systemd reports no failure";
-      case PENDING, RUNNING -> "";
+      case PENDING, RUNNING, STOPPING -> "";
     };
   }
 

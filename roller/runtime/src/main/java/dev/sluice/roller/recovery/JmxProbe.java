@@ -92,6 +92,7 @@ public final class JmxProbe implements LogRecoveryProbe {
    */
   private LogRecoveryStatus queryAndRelease(RollNode node) throws IOException, JMException {
     try {
+      JmxDeserializationFilter.enableOnCurrentThread();
       return query(node);
     } finally {
       inFlight.remove(node.id());
@@ -105,9 +106,12 @@ public final class JmxProbe implements LogRecoveryProbe {
         JMXConnectorFactory.connect(addressResolver.resolve(node), environment())) {
       MBeanServerConnection connection = connector.getMBeanServerConnection();
       try {
-        int state = readGauge(connection, new ObjectName(BROKER_STATE));
+        if (!(connection.getAttribute(new ObjectName(BROKER_STATE), "Value")
+            instanceof Number state)) {
+          throw new IOException("BrokerState has no numeric value");
+        }
         return BrokerStateMetricMapper.toRecoveryStatus(
-            state,
+            state.intValue(),
             sumGauges(connection, REMAINING_LOGS),
             sumGauges(connection, REMAINING_SEGMENTS));
       } catch (InstanceNotFoundException e) {
@@ -123,6 +127,8 @@ public final class JmxProbe implements LogRecoveryProbe {
   private Map<String, Object> environment() throws IOException {
     ProbeCredentials credentials = credentialsSource.load();
     Map<String, Object> environment = new HashMap<>();
+    // The periodic check would read responses on a thread that has no deserialization filter.
+    environment.put("jmx.remote.x.client.connection.check.period", 0L);
     credentials
         .username()
         .ifPresent(
@@ -145,13 +151,11 @@ public final class JmxProbe implements LogRecoveryProbe {
       throws IOException, JMException {
     int sum = 0;
     for (ObjectName name : connection.queryNames(new ObjectName(pattern), null)) {
-      sum += readGauge(connection, name);
+      // The gauge of an idle recovery thread is null.
+      if (connection.getAttribute(name, "Value") instanceof Number value) {
+        sum += value.intValue();
+      }
     }
     return sum;
-  }
-
-  private static int readGauge(MBeanServerConnection connection, ObjectName name)
-      throws IOException, JMException {
-    return ((Number) connection.getAttribute(name, "Value")).intValue();
   }
 }

@@ -117,6 +117,16 @@ class ClusterObserverTest {
   }
 
   @Test
+  void shouldWaitWhileAnotherBrokerMayReportOutdatedIsrs() throws Exception {
+    int otherId = (BROKER_ID + 1) % SyntheticClusterServer.BROKER_COUNT;
+    nodes.add(new RollNode(otherId, Set.of(NodeRole.BROKER), Optional.empty()));
+    broker.laggingBrokers.add(otherId);
+    assertThat(decide().message())
+        .startsWith("waiting")
+        .contains("broker " + otherId + " lags behind the metadata log");
+  }
+
+  @Test
   void shouldIgnoreTopicThatWasDeleted() throws Exception {
     broker.kafka39 = true;
     broker.deleteAfterListing(TOPIC);

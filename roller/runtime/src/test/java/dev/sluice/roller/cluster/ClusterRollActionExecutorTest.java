@@ -8,11 +8,10 @@ import dev.sluice.planner.model.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
-import dev.sluice.roller.platform.CommandPlatform;
-import dev.sluice.roller.platform.CommandTemplate;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -20,26 +19,40 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 class ClusterRollActionExecutorTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @Test
-  void shouldReportCauseOfCommandThatFailsAfterBatchTimeout(@TempDir Path dir) throws Exception {
-    Path gate = dir.resolve("gate");
-    var command =
-        new CommandTemplate(
-            List.of("sh", "-c", "seq 1000; mkfifo \"$0\"; cat \"$0\"; exit 1", gate.toString()));
-
+  void shouldReportCauseOfRestartThatFailsAfterBatchTimeout() throws Exception {
+    var gate = new CountDownLatch(1);
     var platform =
-        new CommandPlatform(
-            new CommandPlatform.Commands(
-                command, command, Optional.empty(), Optional.empty(), TIMEOUT, TIMEOUT),
-            new TreeMap<>(),
-            dir);
+        new Platform() {
+          @Override
+          public String name() {
+            return "slow";
+          }
+
+          @Override
+          public PlatformStatus status(RollNode node) throws IOException {
+            throw new IOException("Not used by this test");
+          }
+
+          @Override
+          public void restart(RollNode node, Optional<Instant> expectedSince)
+              throws IOException, InterruptedException {
+            gate.await();
+            throw new IOException("the pod cannot be deleted");
+          }
+
+          @Override
+          public List<String> logTail(RollNode node, int maxLines) {
+            return List.of();
+          }
+        };
     var node = new RollNode(1, Set.of(NodeRole.BROKER), Optional.empty());
     RequiredAction restart =
         new RequiredAction.Restart(List.of(new RestartReason.RevisionChanged("a", "b")));
@@ -57,14 +70,12 @@ class ClusterRollActionExecutorTest {
             new ClusterRollActionExecutor(
                 clients, platform, List.of(node), TIMEOUT, Duration.ZERO)) {
       assertThat(executor.execute(batch).getFirst().failure()).isEmpty();
-      await().atMost(TIMEOUT).until(() -> Files.exists(gate));
-      Files.writeString(gate, "sudo: a password is required");
+      gate.countDown();
 
       var results =
           await().atMost(TIMEOUT).until(executor::pollLateResults, late -> !late.isEmpty());
 
-      assertThat(results.getFirst().failure().orElseThrow())
-          .endsWith("sudo: a password is required");
+      assertThat(results.getFirst().failure().orElseThrow()).endsWith("the pod cannot be deleted");
       assertThat(executor.pollLateResults()).isEmpty();
     }
   }

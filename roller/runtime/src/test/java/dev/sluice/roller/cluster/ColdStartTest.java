@@ -3,22 +3,31 @@ package dev.sluice.roller.cluster;
 import static dev.sluice.planner.snapshot.NodeRole.BROKER;
 import static dev.sluice.planner.snapshot.NodeRole.CONTROLLER;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
+import dev.sluice.roller.platform.CommandPlatform;
+import dev.sluice.roller.platform.CommandTemplate;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Uses controllers 1 to 3 and brokers 4 and 5. */
 class ColdStartTest {
@@ -35,7 +44,7 @@ class ColdStartTest {
     assertThat(coldStart.batches()).containsExactly(List.of(1, 2), List.of(4));
 
     running.add(2);
-    coldStart.start(TIMEOUT, _ -> {});
+    coldStart.start(TIMEOUT, _ -> {}, _ -> {});
 
     assertThat(started).containsExactly(1, 4);
   }
@@ -59,18 +68,76 @@ class ColdStartTest {
     var coldStart = plan(id -> id == 2);
     assertThat(coldStart.findFailure()).isEmpty();
 
-    coldStart.start(TIMEOUT, _ -> {});
+    coldStart.start(TIMEOUT, _ -> {}, _ -> {});
 
     assertThat(coldStart.findFailure()).contains("Node 2 failed after it was started: bad config");
   }
 
+  @Test
+  void shouldJournalAndRunRestartCommandsOfControllersBeforeBrokers(@TempDir Path dir)
+      throws Exception {
+    var journal = new ArrayList<String>();
+
+    var stoppedSince =
+        plan(commandPlatform("touch started-{id}", dir), id -> id != 3 && id != 5)
+            .start(
+                TIMEOUT,
+                _ -> {},
+                step -> {
+                  assertThat(Files.exists(dir.resolve("started-" + step.nodeId())))
+                      .isEqualTo(step.isComplete());
+                  journal.add(step.message());
+                });
+
+    assertThat(stoppedSince).containsOnlyKeys(1, 2, 4);
+    assertThat(journal)
+        .containsExactly(
+            "the start command of node 1 started",
+            "the start command of node 2 started",
+            "the start command of node 1 succeeded",
+            "the start command of node 2 succeeded",
+            "the start command of node 4 started",
+            "the start command of node 4 succeeded");
+  }
+
+  @Test
+  void shouldFinishBatchButStartNoBrokerWhenCommandFails(@TempDir Path dir) throws Exception {
+    var coldStart = plan(commandPlatform("test {id} != 1", dir), _ -> true);
+    var lastSteps = new TreeMap<Integer, NodeMaintenance>();
+
+    assertThatThrownBy(
+            () -> coldStart.start(TIMEOUT, _ -> {}, step -> lastSteps.put(step.nodeId(), step)))
+        .hasMessageContainingAll("Cannot start node 1", "exited with status 1");
+
+    assertThat(lastSteps).containsOnlyKeys(1, 2, 3);
+    assertThat(lastSteps.values()).allMatch(NodeMaintenance::isComplete);
+  }
+
+  private static Platform commandPlatform(String script, Path dir) {
+    return new CommandPlatform(
+        new CommandPlatform.Commands(
+            new CommandTemplate(List.of("sh", "-c", "cd \"$0\"; " + script, dir.toString())),
+            new CommandTemplate(List.of("echo", "state=stopped")),
+            Optional.empty(),
+            Optional.empty(),
+            TIMEOUT,
+            TIMEOUT),
+        new TreeMap<>(),
+        dir);
+  }
+
   private ColdStart plan(IntPredicate selected) throws InterruptedException {
+    return plan(new CrashingPlatform(), selected);
+  }
+
+  private static ColdStart plan(Platform platform, IntPredicate selected)
+      throws InterruptedException {
     var nodes =
         IntStream.rangeClosed(1, 5)
             .mapToObj(
                 id -> new RollNode(id, Set.of(id <= 3 ? CONTROLLER : BROKER), Optional.empty()))
             .toList();
-    return new ColdStart(new CrashingPlatform(), nodes, selected, TIMEOUT);
+    return new ColdStart(platform, nodes, selected, TIMEOUT);
   }
 
   private final class CrashingPlatform implements Platform {

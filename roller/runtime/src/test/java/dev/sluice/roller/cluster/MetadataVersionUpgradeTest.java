@@ -26,6 +26,20 @@ class MetadataVersionUpgradeTest {
         .endsWith("kafka-features.sh --bootstrap-server kafka:9092 upgrade " + option);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "3, before 3.3",
+    "4, 3.3",
+    "21, 3.9",
+    "22, 4.0",
+    "25, 4.0",
+    "33, 4.4",
+    "34, after 4.4"
+  })
+  void shouldDeriveReleaseFromHighestSupportedLevel(int level, String release) {
+    assertThat(new MetadataVersion(level).release()).isEqualTo(release);
+  }
+
   @Test
   void shouldSuggestNothingWhileOneNodeRunsOldVersion() {
     assertThat(message(Set.of(), new NodeLevels(21, 33), new NodeLevels(21, 21))).isEmpty();

@@ -22,7 +22,8 @@ import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
-import dev.sluice.roller.ManagedConfigsCodec;
+import dev.sluice.planner.snapshot.ServerInfo;
+import dev.sluice.roller.JournalCodec;
 import dev.sluice.roller.RollNode;
 import java.time.Clock;
 import java.time.Instant;
@@ -62,9 +63,35 @@ class NodeConfigComparerTest {
   }
 
   @Test
+  void shouldWarnOnlyAboutUnknownKeysThatRestartNode() {
+    entries.put("log.message.format.version", new CurrentConfigEntry("3.0", Source.STATIC));
+    entries.put("removed.typo", HIDDEN);
+    entries.put("unchanged.plugin", HIDDEN);
+    for (String key :
+        List.of(
+            "num.io.thread",
+            "listener.name.a.ssl.keystore.pasword",
+            "listener.name.a.ssl.keystore.password",
+            "listener.name.a.plain.sasl.jaas.config",
+            "config.providers.file.class",
+            "rsm.config.bucket",
+            "allow.everyone.if.no.acl.found",
+            "log.message.format.version",
+            "cordoned.log.dirs",
+            "unchanged.plugin")) {
+      file.put(key, "1");
+    }
+
+    assertThat(compare().changes())
+        .filteredOn(ConfigChange::unknownKey)
+        .extracting(ConfigChange::key)
+        .containsExactly("listener.name.a.ssl.keystore.pasword", "num.io.thread");
+  }
+
+  @Test
   void shouldPreferFingerprintToFileTime() {
     finishRoll();
-    assertThat(ManagedConfigsCodec.encode(history.managedConfigs()))
+    assertThat(JournalCodec.encode(history.managedConfigs()))
         .contains(USERS)
         .doesNotContain("alice");
     file.put(USERS, "");
@@ -178,7 +205,8 @@ class NodeConfigComparerTest {
             Optional.of(startedAt),
             0,
             false,
-            NodeAssessment.RestartStatus.NONE));
+            NodeAssessment.RestartStatus.NONE,
+            ServerInfo.UNKNOWN));
   }
 
   private List<Action> actions() {

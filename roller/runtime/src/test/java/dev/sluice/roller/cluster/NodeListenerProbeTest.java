@@ -18,6 +18,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
 class NodeListenerProbeTest {
@@ -81,11 +83,28 @@ class NodeListenerProbeTest {
 
       var result = newProbe(adminClients, "generated", node).probe(node);
 
-      assertThat(result.handshake())
-          .isEqualTo(
-              new ApiVersionsProbe.Result.Responded(
-                  Optional.of(new ApiVersionsProbe.ClusterInfo("generated", OptionalInt.empty()))));
+      assertThat(((ApiVersionsProbe.Result.Responded) result.handshake()).clusterInfo())
+          .contains(new ApiVersionsProbe.ClusterInfo("generated", OptionalInt.empty()));
       assertThat(result.reportsNoActiveController()).isFalse();
+    }
+  }
+
+  @Test
+  void shouldReportVersionAndOfflineLogDirectories() throws Exception {
+    try (var broker = new SyntheticClusterServer(1, 1);
+        var adminClients = AdminClients.open(broker.address(), Optional.empty(), Map.of())) {
+      var node = node(broker.address());
+      var probe = newProbe(adminClients, "generated", node);
+      broker.kafka39 = true;
+      broker.offlineLogDirs.add("/failed");
+
+      var server = NodeListenerProbe.serverOf(Observed.known(probe.probe(node), NOW));
+      assertThat(server.version()).contains("3.9");
+      assertThat(server.knownOfflineLogDirs()).containsExactly("/failed");
+
+      broker.errors.put(ApiKeys.DESCRIBE_LOG_DIRS, Errors.CLUSTER_AUTHORIZATION_FAILED);
+      server = NodeListenerProbe.serverOf(Observed.known(probe.probe(node), NOW));
+      assertThat(server.offlineLogDirs()).isInstanceOf(Observed.Missing.class);
     }
   }
 

@@ -3,14 +3,17 @@ package dev.sluice.roller.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.sluice.planner.snapshot.PartitionTable;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -55,7 +58,7 @@ class PartitionProbeTest {
         assertThat(process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)).as(output).isTrue();
         assertThat(process.exitValue()).as(output).isZero();
         assertThat(output)
-            .contains("probe 1: 200000 partitions, 1800000 bytes", "probe 2: 200000 partitions");
+            .contains("probe 1: 200000 partitions, 2000000 bytes", "probe 2: 200000 partitions");
       } finally {
         process.destroyForcibly();
       }
@@ -64,20 +67,57 @@ class PartitionProbeTest {
 
   @Test
   void shouldSkipTopicDeletedAfterListing() throws Exception {
-    try (var broker = new SyntheticClusterServer(100, 3);
-        var adminClients = AdminClients.open(broker.address(), Optional.empty(), Map.of())) {
+    try (var broker = new SyntheticClusterServer(100, 3)) {
       broker.deleteAfterListing(SyntheticClusterServer.topicName(42));
 
-      var result =
-          PartitionProbe.describe(
-              adminClients,
-              adminClients.brokers().describeCluster().nodes().get(),
-              Duration.ofSeconds(60));
-
-      assertThat(result.partitions().count()).isEqualTo(99 * 3);
-      assertThat(result.underMinIsr()).isEmpty();
-      assertThat(result.nonPreferredLeaders()).isEmpty();
+      assertThat(describe(broker, Set.of(), broker.asBroker(0)).count()).isEqualTo(99 * 3);
     }
+  }
+
+  @Test
+  void shouldApplyStrictestDefaultMinIsrUnlessTopicHasItsOwn() throws Exception {
+    try (var lenient = new SyntheticClusterServer(2, 1);
+        var strict = new SyntheticClusterServer(2, 1)) {
+      lenient.defaultMinIsr = 1;
+      lenient.minIsrByTopic.put(SyntheticClusterServer.topicName(0), 1);
+      strict.minIsrByTopic.putAll(lenient.minIsrByTopic);
+
+      assertThat(minIsrs(describe(lenient, Set.of(), lenient.asBroker(0)))).containsExactly(1, 1);
+      assertThat(minIsrs(describe(lenient, Set.of(), lenient.asBroker(0), strict.asBroker(1))))
+          .containsExactly(1, 2);
+      assertThat(minIsrs(describe(lenient, Set.of(2), lenient.asBroker(0))))
+          .as("the value that a restart loads")
+          .containsExactly(1, 2);
+    }
+  }
+
+  @Test
+  void shouldFailIfOneBrokerDoesNotReportItsMinIsr() throws Exception {
+    try (var broker = new SyntheticClusterServer(1, 1);
+        var other = new SyntheticClusterServer(1, 1)) {
+      other.hiddenConfigs.add(SyntheticClusterServer.topicName(0));
+
+      assertThatThrownBy(() -> describe(broker, Set.of(), broker.asBroker(0), other.asBroker(1)))
+          .hasMessageContaining("broker 1 did not report the min ISR");
+    }
+  }
+
+  /** The Admin client reaches only the bootstrap server. */
+  private static PartitionTable describe(
+      SyntheticClusterServer bootstrap, Set<Integer> desiredMinIsrs, Node... brokers)
+      throws Exception {
+    var scope =
+        new PartitionProbe.Scope(
+            List.of(brokers), Set.of(0, 1), desiredMinIsrs, Optional.empty(), Map.of());
+    try (var clients = AdminClients.open(bootstrap.address(), Optional.empty(), Map.of())) {
+      return PartitionProbe.describe(clients, scope, Duration.ofSeconds(60));
+    }
+  }
+
+  private static List<Integer> minIsrs(PartitionTable table) {
+    var values = new ArrayList<Integer>();
+    table.forEach(partition -> values.add(partition.minIsr()));
+    return values;
   }
 
   @Test

@@ -10,6 +10,7 @@ import dev.sluice.planner.model.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.snapshot.ServerInfo;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -72,7 +73,8 @@ class PermanentErrorDetectorTest {
             Optional.empty(),
             0,
             false,
-            NodeAssessment.RestartStatus.NONE);
+            NodeAssessment.RestartStatus.NONE,
+            ServerInfo.UNKNOWN);
     history =
         history.after(
             new RollDecision.Execute(

@@ -9,6 +9,7 @@ import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.QuorumStatus.Replica;
+import dev.sluice.planner.snapshot.ServerInfo;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.ApiVersionsProbe.ClusterInfo;
 import dev.sluice.roller.cluster.ApiVersionsProbe.Result;
@@ -46,7 +47,8 @@ class QuorumLossDetectorTest {
         Observed.known(
             new NodeListenerProbe.Result(
                 new Result.Responded(
-                    Optional.of(new ClusterInfo("ours", OptionalInt.of(leaderId)))),
+                    Optional.of(new ClusterInfo("ours", OptionalInt.of(leaderId))),
+                    ServerInfo.UNKNOWN),
                 Observed.missing("not probed")),
             PROBED_AT));
   }
@@ -118,7 +120,9 @@ class QuorumLossDetectorTest {
             ProcessState.RUNNING,
             Observed.known(
                 new NodeListenerProbe.Result(
-                    new Result.Responded(Optional.of(new ClusterInfo("ours", OptionalInt.empty()))),
+                    new Result.Responded(
+                        Optional.of(new ClusterInfo("ours", OptionalInt.empty())),
+                        ServerInfo.UNKNOWN),
                     Observed.missing("not probed")),
                 PROBED_AT));
 

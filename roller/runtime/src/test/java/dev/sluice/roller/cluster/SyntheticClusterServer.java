@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
@@ -21,6 +22,7 @@ import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData;
 import org.apache.kafka.common.message.DescribeQuorumResponseData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
@@ -28,6 +30,8 @@ import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.DescribeTopicPartitionsResponsePartition;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.DescribeTopicPartitionsResponseTopic;
 import org.apache.kafka.common.message.ListConfigResourcesResponseData;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
@@ -36,6 +40,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.apache.kafka.common.requests.MetadataRequest;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.RequestUtils;
@@ -50,6 +55,7 @@ final class SyntheticClusterServer implements AutoCloseable {
   private static final int REPLICATION_FACTOR = 3;
   private static final int CONFIGS_PER_TOPIC = 35;
   private static final byte TOPIC_RESOURCE_TYPE = 2;
+  private static final byte TOPIC_CONFIG_SOURCE = 1;
 
   /** Topics that are listed but deleted by the time they are described. */
   private final Set<String> pendingDeletion = ConcurrentHashMap.newKeySet();
@@ -75,6 +81,18 @@ final class SyntheticClusterServer implements AutoCloseable {
   /** The active controller in DescribeCluster responses; -1 during an election. */
   volatile int activeController;
 
+  /** The value for topics that have none of their own. */
+  volatile int defaultMinIsr = 2;
+
+  final Map<String, Integer> minIsrByTopic = new ConcurrentHashMap<>();
+  final Set<String> offlineLogDirs = ConcurrentHashMap.newKeySet();
+
+  /** Brokers that last caught up with the metadata log a minute ago. */
+  final Set<Integer> laggingBrokers = ConcurrentHashMap.newKeySet();
+
+  /** The offsets of every partition. */
+  volatile ReplicationProbe.Offsets offsets = new ReplicationProbe.Offsets(0, 0);
+
   private final Set<String> deleted = ConcurrentHashMap.newKeySet();
   private final ServerSocket socket;
   private final int topicCount;
@@ -83,12 +101,16 @@ final class SyntheticClusterServer implements AutoCloseable {
   SyntheticClusterServer(int topicCount, int partitionsPerTopic) throws IOException {
     this.topicCount = topicCount;
     this.partitionsPerTopic = partitionsPerTopic;
-    this.socket = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+    this.socket = new ServerSocket(0, 4 * BROKER_COUNT, InetAddress.getLoopbackAddress());
     Thread.ofVirtual().start(this::accept);
   }
 
   String address() {
     return "127.0.0.1:" + socket.getLocalPort();
+  }
+
+  Node asBroker(int id) {
+    return new Node(id, "127.0.0.1", socket.getLocalPort());
   }
 
   void deleteAfterListing(String topic) {
@@ -137,7 +159,8 @@ final class SyntheticClusterServer implements AutoCloseable {
         switch (header.apiKey()) {
           case API_VERSIONS -> apiVersions();
           case METADATA -> metadata(((MetadataRequest) request).isAllTopics());
-          case DESCRIBE_LOG_DIRS -> describeLogDirs();
+          case DESCRIBE_LOG_DIRS -> describeLogDirs((DescribeLogDirsRequestData) request.data());
+          case LIST_OFFSETS -> listOffsets((ListOffsetsRequestData) request.data());
           case DESCRIBE_QUORUM -> describeQuorum();
           case LIST_PARTITION_REASSIGNMENTS ->
               new ListPartitionReassignmentsResponseData().setErrorCode(errorCode(header.apiKey()));
@@ -157,10 +180,18 @@ final class SyntheticClusterServer implements AutoCloseable {
 
   private ApiMessage apiVersions() {
     var versions = new ApiVersionsResponseData();
+    versions
+        .supportedFeatures()
+        .add(
+            new ApiVersionsResponseData.SupportedFeatureKey()
+                .setName(MetadataVersion.FEATURE)
+                .setMinVersion((short) 7)
+                .setMaxVersion((short) (kafka39 ? 21 : 33)));
     for (ApiKeys key :
         List.of(
             ApiKeys.API_VERSIONS,
             ApiKeys.METADATA,
+            ApiKeys.LIST_OFFSETS,
             ApiKeys.DESCRIBE_CLUSTER,
             ApiKeys.LIST_CONFIG_RESOURCES,
             ApiKeys.DESCRIBE_CONFIGS,
@@ -197,13 +228,13 @@ final class SyntheticClusterServer implements AutoCloseable {
         .toList();
   }
 
-  private ApiMessage describeLogDirs() {
+  private ApiMessage describeLogDirs(DescribeLogDirsRequestData request) {
     var response =
         new DescribeLogDirsResponseData().setErrorCode(errorCode(ApiKeys.DESCRIBE_LOG_DIRS));
     if (response.errorCode() == Errors.NONE.code()) {
       var directory = new DescribeLogDirsResponseData.DescribeLogDirsResult().setLogDir("/data");
       var replicas = List.of(new DescribeLogDirsResponseData.DescribeLogDirsPartition());
-      for (String name : topicNames()) {
+      for (String name : request.topics() == null ? topicNames() : List.<String>of()) {
         directory
             .topics()
             .add(
@@ -212,6 +243,28 @@ final class SyntheticClusterServer implements AutoCloseable {
                     .setPartitions(replicas));
       }
       response.results().add(directory);
+      for (String path : offlineLogDirs) {
+        var offline = new DescribeLogDirsResponseData.DescribeLogDirsResult().setLogDir(path);
+        response.results().add(offline.setErrorCode(Errors.KAFKA_STORAGE_ERROR.code()));
+      }
+    }
+    return response;
+  }
+
+  private ApiMessage listOffsets(ListOffsetsRequestData request) {
+    boolean consumer = request.replicaId() == ListOffsetsRequest.CONSUMER_REPLICA_ID;
+    var response = new ListOffsetsResponseData();
+    for (var topic : request.topics()) {
+      var result = new ListOffsetsResponseData.ListOffsetsTopicResponse().setName(topic.name());
+      for (var partition : topic.partitions()) {
+        result
+            .partitions()
+            .add(
+                new ListOffsetsResponseData.ListOffsetsPartitionResponse()
+                    .setPartitionIndex(partition.partitionIndex())
+                    .setOffset(consumer ? offsets.highWatermark() : offsets.logEnd()));
+      }
+      response.topics().add(result);
     }
     return response;
   }
@@ -225,6 +278,12 @@ final class SyntheticClusterServer implements AutoCloseable {
         new DescribeQuorumResponseData.PartitionData()
             .setLeaderId(CONTROLLER_ID)
             .setCurrentVoters(List.of(voter));
+    for (int id : laggingBrokers) {
+      long caughtUpAt = voter.lastCaughtUpTimestamp() - 60_000;
+      partition
+          .observers()
+          .add(voter.duplicate().setReplicaId(id).setLastCaughtUpTimestamp(caughtUpAt));
+    }
     var topic =
         new DescribeQuorumResponseData.TopicData()
             .setTopicName("__cluster_metadata")
@@ -315,7 +374,12 @@ final class SyntheticClusterServer implements AutoCloseable {
         deleted.add(resource.resourceName());
         result.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
       } else {
-        result.configs().add(config("min.insync.replicas", "2"));
+        var minIsr = config("min.insync.replicas", Integer.toString(defaultMinIsr));
+        Integer own = minIsrByTopic.get(resource.resourceName());
+        if (own != null) {
+          minIsr.setValue(own.toString()).setConfigSource(TOPIC_CONFIG_SOURCE);
+        }
+        result.configs().add(minIsr);
         for (int i = 1; i < CONFIGS_PER_TOPIC; i++) {
           result.configs().add(config("some.other.config." + i, "example-value"));
         }

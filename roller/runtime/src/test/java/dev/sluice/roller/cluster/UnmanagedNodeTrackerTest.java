@@ -8,6 +8,7 @@ import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.Obstacles;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollRequest;
 import java.time.Instant;
@@ -26,7 +27,7 @@ class UnmanagedNodeTrackerTest {
           Observed.missing("no response"),
           Observed.missing("no response"),
           Observed.missing("no response"),
-          Optional.empty());
+          Obstacles.NONE);
 
   @Test
   void shouldHaltInsteadOfFinishingAfterBrokerRegisters() {

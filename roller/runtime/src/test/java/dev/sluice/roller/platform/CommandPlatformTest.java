@@ -4,9 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.planner.history.NodeMaintenance;
+import dev.sluice.planner.model.MaintenanceStep;
+import dev.sluice.planner.model.StepResult;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.roller.RollNode;
+import dev.sluice.roller.StepExecutor;
 import dev.sluice.roller.platform.CommandPlatform.Commands;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,11 +24,22 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class CommandPlatformTest {
 
   private static final RollNode NODE = new RollNode(3, Set.of(NodeRole.BROKER), Optional.empty());
+
+  private final NodeMaintenance restartStep =
+      new NodeMaintenance(
+          NODE.id(),
+          List.of(MaintenanceStep.RESTART),
+          NodeMaintenance.Status.RUNNING,
+          Instant.now(),
+          Optional.empty(),
+          "");
 
   @TempDir private Path dir;
 
@@ -69,6 +84,26 @@ class CommandPlatformTest {
         .hasMessage("'false' exited with status 1: denied");
     assertThat(CommandPlatform.findSharedCommand(commands, brokers, Map.of()))
         .contains("nodes 1 and 2 share the command 'false' and its arguments");
+  }
+
+  @Test
+  void shouldLeaveShellSyntaxAndEscapedBracesAlone() {
+    var template =
+        new CommandTemplate(
+            List.of("rm /data/${id}/{id} ${KAFKA_HOME} ${a:-{id}}", "awk '\\{print}' \\{id} {a}"));
+
+    assertThat(template.expand(NODE, Map.of("a", "{id}$1")))
+        .containsExactly("rm /data/${id}/3 ${KAFKA_HOME} ${a:-3}", "awk '{print}' {id} {id}$1");
+    assertThat(template.placeholders()).containsExactly("id", "id", "a");
+  }
+
+  @Test
+  void shouldSayHowToRemoveOrSkipUnreachableBroker() {
+    var platform = platform("true", "echo no route to host; exit 255", Optional.empty());
+
+    assertThatThrownBy(() -> platform.verify(List.of(NODE), Set.of()))
+        .hasMessageContainingAll(
+            "no route to host", "kafka-cluster.sh unregister --id 3", "{ id: 3, skip: true }");
   }
 
   @Test
@@ -180,56 +215,54 @@ class CommandPlatformTest {
             "echo state=running; echo since=2026-01-01T00:00:00Z",
             Optional.empty());
 
-    platform.restart(NODE, Optional.of(Instant.parse("2026-01-01T00:00:00Z")));
+    assertThat(restart(platform)).isEqualTo(new StepResult.Succeeded());
     assertThat(Files.readAllLines(out)).containsExactly("3 kafka 3");
   }
 
   @Test
-  void shouldSkipRestartWhenAlreadyRestarted() throws Exception {
-    var out = dir.resolve("out");
-    var platform =
-        platform("touch " + out, "echo state=running; echo since=1700000001", Optional.empty());
+  @EnabledOnOs(OS.LINUX)
+  void shouldRunSingleRestartCommandOnceAndOutsideProcessGroupOfRoller() throws Exception {
+    var script = "cd %s; cat /proc/$$/stat >>stat; mkfifo gate; cat gate".formatted(dir);
+    var executor = stepExecutor(platform(script, "true", Optional.empty()));
+    assertThat(executor.steps())
+        .containsExactly(MaintenanceStep.RESTART, MaintenanceStep.AWAIT_READY);
+    executor.start(restartStep);
+    await().atMost(TIMEOUT).until(() -> Files.exists(dir.resolve("gate")));
 
-    platform.restart(NODE, Optional.of(Instant.ofEpochSecond(1_700_000_000)));
-    assertThat(out).doesNotExist();
-  }
-
-  @Test
-  void shouldFailRestartAndStatusWhileRestartIsInProgress() throws Exception {
-    var startedFile = dir.resolve("begun");
-    var releaseFile = dir.resolve("may");
-    var platform =
-        platform(
-            "echo x >> "
-                + startedFile
-                + "; while [ ! -e "
-                + releaseFile
-                + " ]; do sleep 0.05; done",
-            "echo state=running; echo since=1700000000",
-            Optional.empty());
-    var startedAt = Optional.of(Instant.ofEpochSecond(1_700_000_000));
-    var first = Thread.ofVirtual().start(() -> restart(platform, startedAt));
-    await().atMost(TIMEOUT).until(() -> Files.exists(startedFile));
-
-    assertThatThrownBy(() -> platform.restart(NODE, startedAt))
-        .isInstanceOf(IOException.class)
-        .hasMessageContaining("the restart command has been running since");
-    assertThatThrownBy(() -> platform.status(NODE))
-        .isInstanceOf(IOException.class)
-        .hasMessageContaining("the restart command has been running since");
-
-    Files.createFile(releaseFile);
-    first.join();
-    assertThat(platform.status(NODE).isRunning()).isTrue();
-    assertThat(Files.readAllLines(startedFile)).hasSize(1);
-  }
-
-  private static void restart(CommandPlatform platform, Optional<Instant> startedAt) {
+    var successor = stepExecutor(platform(script, "true", Optional.empty()));
     try {
-      platform.restart(NODE, startedAt);
-    } catch (IOException | InterruptedException e) {
-      throw new IllegalStateException(e);
+      assertThat(successor.poll(restartStep)).isEmpty();
+      assertThatThrownBy(() -> successor.start(restartStep)).hasMessageContaining("still running");
+    } finally {
+      Files.writeString(dir.resolve("gate"), "open");
     }
+
+    assertThat(awaitResult(successor)).isEqualTo(new StepResult.Succeeded());
+    assertThat(Files.readAllLines(dir.resolve("stat"))).hasSize(1);
+    assertThat(processGroup(dir.resolve("stat")))
+        .isNotEqualTo(processGroup(Path.of("/proc/self/stat")));
+  }
+
+  private static String processGroup(Path statFile) throws IOException {
+    String stat = Files.readString(statFile);
+    return stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1)[2];
+  }
+
+  private static StepExecutor stepExecutor(CommandPlatform platform) {
+    return platform.stepExecutor(List.of(NODE)).orElseThrow();
+  }
+
+  private StepResult restart(CommandPlatform platform) throws IOException {
+    var executor = stepExecutor(platform);
+    executor.start(restartStep);
+    return awaitResult(executor);
+  }
+
+  private StepResult awaitResult(StepExecutor executor) {
+    return await()
+        .atMost(TIMEOUT)
+        .until(() -> executor.poll(restartStep), Optional::isPresent)
+        .orElseThrow();
   }
 
   @Test
@@ -270,21 +303,17 @@ class CommandPlatformTest {
             .formatted(releaseFile, markerFile);
     var platform = platform(script, "true", Optional.empty());
 
-    platform.restart(NODE, Optional.empty());
+    assertThat(restart(platform)).isEqualTo(new StepResult.Succeeded());
     Files.createFile(releaseFile);
 
     await().atMost(TIMEOUT).untilAsserted(() -> assertThat(markerFile).exists());
   }
 
   @Test
-  void shouldReportExitCodeAndOutputWhenRestartFails() {
-    assertThatThrownBy(
-            () ->
-                platform("echo no such unit >&2; exit 5", "true", Optional.empty())
-                    .restart(NODE, Optional.empty()))
-        .isInstanceOf(IOException.class)
-        .hasMessageContaining("status 5")
-        .hasMessageContaining("no such unit");
+  void shouldReportExitCodeAndOutputWhenRestartFails() throws IOException {
+    var result = restart(platform("echo no such unit >&2; exit 5", "true", Optional.empty()));
+
+    assertThat(((StepResult.Failed) result).reason()).contains("status 5", "no such unit");
   }
 
   @Test

@@ -17,13 +17,16 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.management.MBeanServer;
 import javax.management.MBeanServerFactory;
 import javax.management.ObjectName;
 import javax.management.StandardMBean;
+import javax.management.remote.JMXConnectorFactory;
 import javax.management.remote.JMXConnectorServer;
 import javax.management.remote.JMXConnectorServerFactory;
 import javax.management.remote.JMXServiceURL;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -33,6 +36,9 @@ class LogRecoveryProbeTest {
   private static final RollNode CONTROLLER =
       new RollNode(2, Set.of(NodeRole.CONTROLLER), Optional.empty());
   private static final Duration SHORT_TIMEOUT = Duration.ofMillis(500);
+
+  private static final String BROKER_STATE = "kafka.server:type=KafkaServer,name=BrokerState";
+  private static final String NO_VALUE = "null";
 
   /** Used when a response is expected. */
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -119,13 +125,13 @@ class LogRecoveryProbeTest {
 
   /** The JMX interface of a Kafka gauge. */
   public interface GaugeMBean {
-    int getValue();
+    @Nullable Object getValue();
   }
 
-  private static JMXConnectorServer startJmxServer(Map<String, Integer> gauges) throws Exception {
+  private static JMXConnectorServer startJmxServer(Map<String, ?> gauges) throws Exception {
     MBeanServer beans = MBeanServerFactory.newMBeanServer();
     for (var gauge : gauges.entrySet()) {
-      GaugeMBean value = gauge::getValue;
+      GaugeMBean value = () -> gauge.getValue().equals(NO_VALUE) ? null : gauge.getValue();
       beans.registerMBean(
           new StandardMBean(value, GaugeMBean.class), new ObjectName(gauge.getKey()));
     }
@@ -137,22 +143,41 @@ class LogRecoveryProbeTest {
   }
 
   @Test
-  void shouldSumJmxGaugesAcrossLogDirs() throws Exception {
+  void shouldSumJmxGaugesAcrossLogDirsAndIdleThreads() throws Exception {
     var server =
         startJmxServer(
             Map.of(
-                "kafka.server:type=KafkaServer,name=BrokerState",
+                BROKER_STATE,
                 2,
                 "kafka.log:type=LogManager,name=remainingLogsToRecover,dir=\"/a\"",
                 3,
                 "kafka.log:type=LogManager,name=remainingLogsToRecover,dir=\"/b\"",
                 4,
                 "kafka.log:type=LogManager,name=remainingSegmentsToRecover,dir=\"/a\",threadNum=0",
-                50));
+                50,
+                "kafka.log:type=LogManager,name=remainingSegmentsToRecover,dir=\"/a\",threadNum=1",
+                NO_VALUE));
     try {
       var probe = new JmxProbe(_ -> server.getAddress(), TIMEOUT);
       assertThat(probe.probe(BROKER)).isEqualTo(new LogRecoveryStatus(true, 7, 50));
       assertThat(probe.probe(BROKER)).isEqualTo(new LogRecoveryStatus(true, 7, 50));
+    } finally {
+      server.stop();
+    }
+  }
+
+  @Test
+  @SuppressWarnings("BanJNDI")
+  void shouldRejectUnexpectedClassesOnlyInProbe() throws Exception {
+    var server = startJmxServer(Map.of(BROKER_STATE, new AtomicInteger(3)));
+    try (var otherClient = JMXConnectorFactory.connect(server.getAddress())) {
+      assertThatThrownBy(() -> new JmxProbe(_ -> server.getAddress(), TIMEOUT).probe(BROKER))
+          .hasMessageContaining("REJECTED");
+      assertThat(
+              otherClient
+                  .getMBeanServerConnection()
+                  .getAttribute(new ObjectName(BROKER_STATE), "Value"))
+          .isInstanceOf(AtomicInteger.class);
     } finally {
       server.stop();
     }

@@ -56,7 +56,7 @@ final class ChartGuide {
           caBundle: |
       %s\
       config:
-        policy: { minReadyTime: 1s, pollInterval: 500ms, externalRestartCooldown: 0s }
+        policy: { minReadyTime: 500ms }
       """
             .formatted(kafka.dnsOption(), ca.root().toPem().indent(6)));
 

@@ -46,7 +46,11 @@ class RollGuideIT {
               .withEnv("XDG_STATE_HOME", dir.resolve("xdg-state").toString())
               .withReplacement("kafka-1:9092", harness.kafka().bootstrapServers())
               .withReplacement(
-                  "--systemd-unit kafka", "--systemd-unit kafka@{id} " + sshd.sluiceOptions());
+                  "--systemd-unit kafka", "--systemd-unit kafka@{id} " + sshd.sluiceOptions())
+              .withReplacement(
+                  "{host} sudo systemctl restart kafka",
+                  "-o %s {host} systemctl restart kafka@{id}"
+                      .formatted(String.join(" -o ", sshd.clientOptions())));
       int commandCount = 0;
       for (var page :
           List.of(
@@ -93,6 +97,9 @@ class RollGuideIT {
   private static Map<Integer, Integer> expectedRestarts(String command) {
     if (command.contains("roll plan")) {
       return NO_RESTARTS;
+    }
+    if (command.contains("roll exec")) {
+      return Map.of(1, 0, 3, 1, 4, 0);
     }
     if (command.contains("--node 3,4")) {
       return SELECTED_RESTARTED;

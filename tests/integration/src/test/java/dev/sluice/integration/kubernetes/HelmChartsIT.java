@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class HelmChartsIT {
 
   private static final String BOOTSTRAP = "bootstrapServers: kafka:9092";
-  private static final String WEBHOOK = "--set=webhook.enabled=true,webhook.podNamePattern=kafka-.";
+  private static final String WEBHOOK = "--set=webhook.enabled=true";
 
   @BeforeAll
   static void assumeHelmInstalled() {
@@ -194,7 +194,6 @@ class HelmChartsIT {
           management.bindAddress=127.0.0.1                       | cannot probe a loopback address
           config.kafka.bootstrapServers=k{{ .Values.clusterName }} | Set clusterName
           networkPolicy.enabled=true                             | only for Strimzi
-          webhook.enabled=true,webhook.certManager.enabled=true  | Set webhook.podNamePattern
           config.platform.kubernetes.configuration.secret=k-{id} | rbac.extraRules
           """)
   void shouldRejectInvalidRollerValue(String setting, String message) {
@@ -210,14 +209,29 @@ class HelmChartsIT {
           replicaCount=2                                              | needs a certificate
           webhook.tls.secretName=a                                    | caBundle must be the PEM certificate
           webhook.tls.secretName=a,webhook.certManager.enabled=true   | only one of webhook.tls
-          webhook.podNamePattern=k-*,webhook.certManager.enabled=true | not a wildcard pattern
+          webhook.ignoredPods=k-*,webhook.certManager.enabled=true    | not a wildcard pattern
           webhook.port=9191,webhook.certManager.enabled=true          | must differ from management.port
           replicaCount=0,webhook.certManager.enabled=true             | Raise replicaCount
-          webhook.podNamePattern=(,webhook.certManager.enabled=true   | missing closing )
+          webhook.ignoredPods=(,webhook.certManager.enabled=true      | missing closing )
           """)
   void shouldRejectInvalidWebhookValue(String setting, String message) {
     assertThatThrownBy(() -> ROLLER.render(STATEFUL_SET_VALUES, WEBHOOK, "--set=" + setting))
         .hasMessageContaining(message);
+  }
+
+  @Test
+  void shouldSendEvictionsOfAllPodsToWebhookUnlessIgnored() {
+    var options = WEBHOOK + ",webhook.certManager.enabled=true";
+    var ownPods = "!request.name.matches(\"^sluice-roller-[a-z0-9]{1,10}-[a-z0-9]{5}$\")";
+
+    assertThat(matchConditions(options)).containsExactly(ownPods);
+    assertThat(matchConditions(options + ",webhook.ignoredPods=ui-.+"))
+        .containsExactly("!request.name.matches(\"^(ui-.+)$\")", ownPods);
+  }
+
+  private static List<String> matchConditions(String options) {
+    return find(ROLLER.render(STATEFUL_SET_VALUES, options), "ValidatingWebhookConfiguration")
+        .findValuesAsText("expression");
   }
 
   @Test

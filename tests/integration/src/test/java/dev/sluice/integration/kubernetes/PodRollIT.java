@@ -18,6 +18,7 @@ import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.kubernetes.cluster.Image;
 import dev.sluice.kubernetes.cluster.RequiresKubernetes;
 import dev.sluice.localcluster.LocalClusterConfig;
+import dev.sluice.localcluster.TestCertificateAuthority;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -133,6 +134,35 @@ class PodRollIT {
 
         awaitLeaderReady(harness, roller);
       }
+    }
+  }
+
+  @Test
+  void shouldBeLiveButNotReadyWhenWebhookLosesKafka() throws Exception {
+    var certificate = TestCertificateAuthority.create("webhook").issue("webhook");
+    try (var harness = PodRollTestHarness.start(LocalClusterConfig.combined(1), dir);
+        var roller =
+            harness.startRoller(
+                "serve",
+                "--port=0",
+                "--no-roll",
+                "--webhook-port=0",
+                "--webhook-cert-file=" + certificate.writeCertificateChain(dir.resolve("tls.crt")),
+                "--webhook-key-file=" + certificate.writePrivateKey(dir.resolve("tls.key")))) {
+      roller.awaitOutput("Readiness probe: ");
+      await()
+          .atMost(ROLL_TIMEOUT)
+          .until(() -> ProbeResponse.get(roller, "/readyz").status() == 200);
+
+      harness.kubernetes().kubectl("cordon", "node-1", "node-2", "node-3");
+      harness.kubernetes().kubectl("delete", "pod", "combined-0");
+
+      await()
+          .atMost(ROLL_TIMEOUT)
+          .until(
+              () -> ProbeResponse.get(roller, "/readyz"),
+              ready -> ready.status() == 503 && ready.body().contains("No broker responds"));
+      assertThat(ProbeResponse.get(roller, "/livez").status()).isEqualTo(200);
     }
   }
 

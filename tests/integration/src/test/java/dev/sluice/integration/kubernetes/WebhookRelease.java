@@ -42,7 +42,6 @@ final class WebhookRelease {
         "--values=" + Files.writeString(dir.resolve("values.yaml"), values),
         "--set=replicaCount=" + replicas,
         "--set=webhook.enabled=true,webhook.tls.secretName=webhook",
-        "--set=webhook.podNamePattern=(broker|controller|combined)-[0-9]+",
         "--set-file=webhook.tls.caBundle="
             + authority.root().writeCertificateChain(dir.resolve("webhook-ca.crt")));
     kubernetes.awaitReadyPods(SELECTOR, replicas);

@@ -75,12 +75,12 @@ class MaintenanceHooksIT {
           "run" + cluster + " --reason patch --ssh " + sshd.sluiceOptions() + " --systemd-unit ";
 
       assertThat(runOnTerminal("plan" + cluster, "", 0))
-          .containsPattern("1 +\\S*broker\\S* +(localhost|127.0.0.1) +east +ready")
-          .contains("3 batches");
+          .containsPattern("1 +\\S*broker\\S* +(localhost|127.0.0.1) +east +4\\.4 +ready")
+          .contains("3. restart ");
       assertThat(runOnTerminal(run + "typo{id}", "y", 1)).contains("typo1.service (not-found)");
       assertThat(runOnTerminal(run + "kafka@1", "y", 1)).containsIgnoringCase("nodes 1 and 2");
       assertThat(runOnTerminal(run + "kafka@{id} >/dev/null", "", 1))
-          .contains("3 batches", "[y/N]", "not confirmed");
+          .contains("3. restart ", "[y/N]", "not confirmed");
       assertThat(harness.startsSince(initialStarts)).isEmpty();
 
       var hook = " \"systemctl show 'kafka@{id}' | grep ActiveState >> ~/../states\"";
@@ -104,7 +104,7 @@ class MaintenanceHooksIT {
 
     killRollerDuring("whileStopped");
     try (var roll = startRoll()) {
-      roll.awaitAnyOutput("waiting: whileStopped hook of node 2");
+      awaitWaitingFor("whileStopped", roll);
       endHook("whileStopped", 7);
       assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isEqualTo(3);
       assertThat(roll.stdout())
@@ -124,7 +124,7 @@ class MaintenanceHooksIT {
 
     killRollerDuring("afterReady");
     try (var roll = startRoll()) {
-      roll.awaitAnyOutput("waiting: afterReady hook of node 2");
+      awaitWaitingFor("afterReady", roll);
       endHook("afterReady", 0);
       assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
     }
@@ -160,6 +160,13 @@ class MaintenanceHooksIT {
       roll.signal("KILL");
       roll.awaitExit();
     }
+  }
+
+  private static void awaitWaitingFor(String hook, SluiceProcess roll) {
+    var line = "(running the|waiting:) " + hook + " hook";
+    await()
+        .atMost(ROLL_TIMEOUT)
+        .untilAsserted(() -> assertThat(roll.output()).containsPattern(line));
   }
 
   private void endHook(String hook, int exitStatus) throws IOException {

@@ -133,7 +133,7 @@ class NodeDiscoveryIT {
 
     Files.createFile(repaired);
     assertThat(roll(kafka, platform, "single", 0, run))
-        .contains("resumed the restart of node 4")
+        .contains("An earlier run began the restart of node 4")
         .doesNotContain("--no-resume");
   }
 

@@ -40,7 +40,7 @@ class RollAclIT {
 
   @Test
   void shouldNameMissingAclsAndRollKafka39WithMinimumAcls() throws Exception {
-    try (var cluster = SecuredCluster.start(directory, KafkaVersion.V3_9)) {
+    try (var cluster = startCluster(KafkaVersion.V3_9)) {
       var roller = new SecuredRoller(cluster, directory, USER);
       cluster.createTopic(OFFSETS);
       assertHalts(roller, "plan", "Describe on Cluster");
@@ -56,12 +56,17 @@ class RollAclIT {
   /** {@link SecuredRollIT} covers hidden topics on this version. */
   @Test
   void shouldNameMissingAclsOnKafka44UntilBrokerIsExempt() throws Exception {
-    try (var cluster = SecuredCluster.start(directory, KafkaVersion.V4_4)) {
+    try (var cluster = startCluster(KafkaVersion.V4_4)) {
       var roller = new SecuredRoller(cluster, directory, USER);
       cluster.createTopic(OFFSETS);
       cluster.createTopic("payments");
       assertHalts(roller, "plan", "Describe on Cluster");
 
+      assertHalts(
+          roller.grantMinimumAcls(),
+          "run",
+          "AlterConfigs and DescribeConfigs on Cluster",
+          "--no-lock");
       rollWithMinimumAcls(cluster, roller, "--node=2,101");
       assertDeniedTopicsBlockRestart(cluster, roller);
 
@@ -77,10 +82,19 @@ class RollAclIT {
     }
   }
 
+  /** Without Alter on the cluster, a roll waits until Kafka moves the leadership back. */
+  private SecuredCluster startCluster(KafkaVersion version) throws Exception {
+    return SecuredCluster.start(
+        directory,
+        _ -> version,
+        config -> config.withProperty("leader.imbalance.check.interval.seconds", "1"));
+  }
+
   private static void rollWithMinimumAcls(
       SecuredCluster cluster, SecuredRoller roller, String nodes) throws Exception {
     try (var isrMonitor = new MinIsrMonitor(cluster.kafka());
-        var roll = roller.grantMinimumAcls().start("run", "--reason=minimum ACLs", nodes)) {
+        var roll =
+            roller.grantMinimumAcls().start("run", "--reason=minimum ACLs", "--no-lock", nodes)) {
       assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
       assertThat(isrMonitor.pollCount()).isPositive();
       assertThat(isrMonitor.underMinIsrPartitions()).isEmpty();
@@ -89,8 +103,8 @@ class RollAclIT {
 
   private static void assertDeniedTopicsBlockRestart(SecuredCluster cluster, SecuredRoller roller)
       throws Exception {
-    // DescribeConfigs on the cluster switches Kafka 4.4 to ListConfigResources.
-    cluster.allow(USER, CLUSTER, DESCRIBE_CONFIGS);
+    // These are the lock's ACLs. DescribeConfigs also switches Kafka 4.4 to ListConfigResources.
+    cluster.allow(USER, CLUSTER, DESCRIBE_CONFIGS, AclOperation.ALTER_CONFIGS);
     deny(cluster, OFFSETS, AclOperation.ALL);
     deny(cluster, "payments", DESCRIBE_CONFIGS);
     assertHalts(

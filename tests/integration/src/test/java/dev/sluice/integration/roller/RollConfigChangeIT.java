@@ -54,7 +54,6 @@ class RollConfigChangeIT {
       assertThat(configs(admin, 1)).containsEntry(READ_ONLY_KEY, "7");
 
       kafka.node(2).updateProperties(Map.of(THREADS, "16"));
-      harness.configure(RollTestHarness.policyWith("reconfigurationTimeout: 500ms"));
       assertThat(harness.roll()).contains("action on node 2 failed: ", "had no effect: " + THREADS);
       assertThat(harness.startsSince(before)).isEqualTo(Map.of(1, 1, 2, 1));
       assertThat(configs(admin, 2)).containsEntry(THREADS, "16");

@@ -100,7 +100,7 @@ class RollDashboardIT {
 
   private static void verifyBlockedBatch(HeadlessBrowser browser, SluiceProcess roll, int nodeId)
       throws Exception {
-    roll.awaitOutput("] 1/3");
+    roll.awaitOutput("  OK");
     browser.awaitText(".roll-next", "Blocked by a safety check");
     browser.awaitText(".roll-batch[data-status=done]", "Batch 1");
     browser.awaitText(".roll-next", "Node " + nodeId + " is blocked by the partition reassignment");

@@ -42,7 +42,6 @@ class RollDynamicConfigIT {
   private static final int HALTED = 3;
 
   @TempDir private Path directory;
-  private String policy = RollTestHarness.POLICY;
 
   /** Each step builds on the configs and fingerprints that the earlier ones left. */
   @Test
@@ -64,7 +63,7 @@ class RollDynamicConfigIT {
   private void assertRestartKeepsOperatorConfigs(SecuredCluster cluster) throws Exception {
     var before = cluster.dynamicConfigs();
     try (var isrMonitor = new MinIsrMonitor(cluster.kafka())) {
-      assertThat(roll(0, "run", "--node", "3", "--reason", "OS patch"))
+      assertThat(roll(0, "run", "--node", "3", "--reason", "OS patch", "--verbose"))
           .containsPattern(
               "3 +log.retention.ms .* dynamic_cluster +2592000000 +604800000 +2592000000 +drift");
       assertThat(isrMonitor.underMinIsrPartitions()).isEmpty();
@@ -94,10 +93,7 @@ class RollDynamicConfigIT {
     cluster.kafka().node(3).updateProperties(Map.of(THREADS, "64"));
     assertThat(roll(HALTED, "plan", "--node", "3", "--reason", "OS patch"))
         .contains("Cannot restart node 3");
-    // The second step waits for the timeout of the first.
-    policy = RollTestHarness.policyWith("reconfigurationTimeout: 1s", "maxReconfigurations: 100");
     roll(0, "run");
-    policy = RollTestHarness.POLICY;
     assertThat(cluster.dynamicConfigs().get("3")).containsEntry(THREADS, "64");
   }
 
@@ -134,8 +130,11 @@ class RollDynamicConfigIT {
         .node(SecuredCluster.CONTROLLER_ID)
         .updateProperties(Map.of("max.connections", "5000"));
 
-    assertThat(roll(HALTED, "run"))
-        .contains(OVERWRITE + " " + MIN_ISR, "set max.connections", "1 batch in ");
+    assertThat(roll(HALTED, "run", "--verbose"))
+        .contains(OVERWRITE + " " + MIN_ISR, "set max.connections")
+        .as("the report has one batch")
+        .containsPattern("(?m)^1 +\\d{4}-")
+        .doesNotContainPattern("(?m)^2 +\\d{4}-");
     assertThat(roll(HALTED, "run", "--node", "3", OVERWRITE, MIN_ISR)).contains("excludes nodes");
     assertThat(cluster.dynamicConfigs()).isEqualTo(expected);
 
@@ -210,7 +209,7 @@ class RollDynamicConfigIT {
         Files.writeString(
             directory.resolve("roll.yaml"),
             Files.readString(directory.resolve("cluster.yaml"))
-                + (command.equals("plan") ? RollTestHarness.PLAN_POLICY : policy));
+                + (command.equals("plan") ? RollTestHarness.PLAN_POLICY : RollTestHarness.POLICY));
     var arguments = new ArrayList<>(List.of("roll", command, "-c", file.toString()));
     arguments.addAll(List.of(options));
     try (var process = SluiceProcess.start(arguments.toArray(String[]::new))) {

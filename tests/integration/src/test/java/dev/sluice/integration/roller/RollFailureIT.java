@@ -16,6 +16,8 @@ import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.LocalClusterConfig;
 import dev.sluice.localcluster.LocalClusterRollPlatform;
+import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -51,7 +53,7 @@ class RollFailureIT {
   private static final Pattern RECOVERY_PROGRESS =
       Pattern.compile("node 1 is recovering: (\\d+) logs? and \\d+ segments? left");
   private static final String BLOCKED_AFTER_CONTROLLER =
-      "(?s) controller; node .*waiting: all remaining actions are blocked";
+      "(?s)] node 10\\d  [^\\n]*  OK.*waiting: all remaining actions are blocked";
 
   @TempDir private Path dir;
   private RollTestHarness harness;
@@ -115,8 +117,7 @@ class RollFailureIT {
       kafka.node(3).resume();
       assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
       assertThat(roll.output())
-          .containsPattern("will be offline for about \\w+: single-0")
-          .containsPattern("will be below min ISR for about \\w+: tight-0");
+          .contains("will be offline: single-0", "will be below min ISR: tight-0");
       assertThat(RollTestHarness.result(roll).at("/report/maxObservationSeconds").asDouble())
           .isPositive();
     }
@@ -132,7 +133,9 @@ class RollFailureIT {
 
     try (var recovery = LogRecoveryGate.startBroker(kafka.node(1), "recovered", 3);
         var isrMonitor = new MinIsrMonitor(kafka);
-        var roll = harness.startRoll("--reason=a test", "--node=1,2," + controller)) {
+        var roll =
+            harness.startRoll(
+                "--reason=a test", "--node=1,2," + controller, "--management-port=0")) {
       awaitOutput(roll, BLOCKED_AFTER_CONTROLLER);
       for (int log = 0; log < 2; log++) {
         int logsLeft = logsLeft(roll);
@@ -162,7 +165,7 @@ class RollFailureIT {
     kafka.node(2).updateProperties(Map.of("num.partitions", "2"));
 
     try (var roll = harness.startRoll("--management-port", "0")) {
-      awaitOutput(roll, "NODE "); // The table is printed after the action is journaled.
+      awaitOutput(roll, "\\[1/2] node "); // Printed after the batch is journaled.
       assertStatusShowsRunningRoll(roll);
       try (var second = harness.startRoll("--reason", "another test")) {
         assertThat(second.awaitExit(ROLL_TIMEOUT)).as(second.output()).isEqualTo(1);
@@ -179,7 +182,7 @@ class RollFailureIT {
 
     harness.roll();
     assertThat(harness.startsSince(initialStarts)).isEqualTo(Map.of(1, 1, 2, 1));
-    assertThat(lastJournalEntry().path("how").asText()).isEqualTo("finished");
+    assertThat(lastJournalEntry().path("result").asText()).isEqualTo("finished");
     assertThat(harness.status()).contains(" finished: ");
   }
 
@@ -238,25 +241,25 @@ class RollFailureIT {
     try (var roll = harness.startRoll()) {
       assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isEqualTo(3);
       var outcome = RollTestHarness.result(roll).path("result");
-      assertThat(outcome.path("message").asText()).contains("node " + downNodeId);
+      assertThat(outcome.path("failedNodeIds")).hasToString("[" + downNodeId + "]");
       assertThat(outcome.path("logTail").path("" + downNodeId).toString())
           .contains("num.partitions");
     }
     assertThat(harness.downNodeIds()).containsExactly(downNodeId);
 
     var entry = lastJournalEntry();
-    assertThat(entry.path("how").asText()).isEqualTo("halted");
+    assertThat(entry.path("result").asText()).isEqualTo("halted");
     // The journal has fractional seconds, but the command prints whole ones.
     var reason =
-        entry.path("sentence").asText().replaceFirst("^halted: ", "").replaceAll("\\.\\d+Z", "Z");
+        entry.path("message").asText().replaceFirst("^halted: ", "").replaceAll("\\.\\d+Z", "Z");
     assertThat(reason).contains("node " + downNodeId);
     assertThat(harness.status()).contains(" halted: " + reason);
     return downNodeId;
   }
 
   private void assertStatusShowsRunningRoll(SluiceProcess roll) throws Exception {
-    assertThat(lastJournalEntry().path("kind").asText()).isEqualTo("acts");
-    var url = STATUS_URL.matcher(roll.output()).results().findFirst().orElseThrow().group(1);
+    assertThat(lastJournalEntry().path("type").asText()).isIn("batch", "step");
+    var url = managementUrl(roll);
     var status =
         new ObjectMapper()
             .readTree(
@@ -275,13 +278,21 @@ class RollFailureIT {
     return harness.activeController() == 101 ? 102 : 101;
   }
 
-  /** Returns the last progress that the roller reported. */
-  private static int logsLeft(SluiceProcess roll) {
-    return RECOVERY_PROGRESS
-        .matcher(roll.output())
-        .results()
-        .mapToInt(line -> Integer.parseInt(line.group(1)))
-        .reduce(Integer.MAX_VALUE, (_, last) -> last);
+  private static String managementUrl(SluiceProcess roll) {
+    return STATUS_URL.matcher(roll.output()).results().findFirst().orElseThrow().group(1);
+  }
+
+  /** Returns the progress that the roller reports now. */
+  private static int logsLeft(SluiceProcess roll) throws IOException {
+    try (var status =
+        URI.create(managementUrl(roll) + "/api/v1/rolls/current").toURL().openStream()) {
+      return RECOVERY_PROGRESS
+          .matcher(new ObjectMapper().readTree(status).path("message").asText())
+          .results()
+          .mapToInt(line -> Integer.parseInt(line.group(1)))
+          .findFirst()
+          .orElse(Integer.MAX_VALUE);
+    }
   }
 
   private static void awaitOutput(SluiceProcess roll, String pattern) {

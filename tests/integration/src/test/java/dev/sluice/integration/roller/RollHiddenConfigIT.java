@@ -98,9 +98,13 @@ class RollHiddenConfigIT {
   }
 
   private String roll(String command, String yaml) throws Exception {
-    var policy = command.equals("plan") ? RollTestHarness.PLAN_POLICY : RollTestHarness.POLICY;
+    boolean plan = command.equals("plan");
+    var policy = plan ? RollTestHarness.PLAN_POLICY : RollTestHarness.POLICY;
     var file = Files.writeString(dir.resolve("roll.yaml"), yaml + policy);
-    try (var process = SluiceProcess.start("roll", command, "-c", file.toString())) {
+    try (var process =
+        plan
+            ? SluiceProcess.start("roll", command, "-c", file.toString())
+            : SluiceProcess.start("roll", command, "-c", file.toString(), "--verbose")) {
       assertThat(process.awaitExit(ROLL_TIMEOUT)).as(process.output()).isZero();
       assertThat(process.output()).doesNotContain("hunter", "alice");
       return process.stdout();

@@ -35,10 +35,10 @@ class RollSmokeIT {
         assertThat(RollTestHarness.batches(result))
             .containsExactlyInAnyOrder(List.of(1), List.of(2), List.of(3));
         assertThat(result.required("report").required("underMinIsr")).isEmpty();
-        assertThat(roll.output().lines().filter(line -> line.startsWith("NODE ")))
-            .as("one node table per batch")
-            .hasSize(3);
-        assertThat(roll.output()).contains("[####################] 3/3");
+        assertThat(roll.output())
+            .containsPattern(
+                "\\[3/3] node \\d  stopped \\w+, started \\w+, in sync \\w+, leading \\w+  OK")
+            .doesNotContain("NODE ");
       }
 
       assertThat(harness.startCounts().values()).containsOnly(2);

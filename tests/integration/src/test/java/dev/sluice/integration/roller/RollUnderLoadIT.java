@@ -38,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RollUnderLoadIT {
 
   private static final String[] REQUEST = {"--reason", "a roll that is killed"};
+  private static final String BATCH_STARTED = "  restart: on request";
   private static final int KILLED_STATUS = 137;
 
   /** Tells this test's topics from those of other tests, whose clients use the same logger. */
@@ -72,15 +73,15 @@ class RollUnderLoadIT {
   }
 
   private static void rollWithKills(RollTestHarness harness) throws Exception {
-    // A restart that was journaled but not begun is repeated after this timeout.
-    harness.configure(RollTestHarness.policyWith("actionStartTimeout: 10s"));
+    // A restart that was journaled but not begun is repeated after a fifth of this timeout.
+    harness.configure(RollTestHarness.policyWith("startupTimeout: 1m"));
     int activeController = harness.activeController();
     var before = harness.startCounts();
 
     // As the first batch begins, as the second node starts, and between the last two batches.
-    killRollerWhen(harness, output -> output.contains("NODE "));
+    killRollerWhen(harness, output -> output.contains(BATCH_STARTED));
     killRollerWhen(harness, _ -> harness.startsSince(before).size() >= 2);
-    killRollerWhen(harness, output -> output.contains(" is ready") || output.contains("NODE "));
+    killRollerWhen(harness, output -> output.contains("  OK") || output.contains(BATCH_STARTED));
     harness.roll(REQUEST);
 
     assertThat(harness.startsSince(before))

@@ -84,7 +84,7 @@ class SecuredRollIT {
     var before = cluster.kafka().statuses();
     var roller =
         new SecuredRoller(cluster, directory, USER).useControllerListener().brokerPassword("wrong");
-    try (var roll = roller.start("run", "--reason", "test")) {
+    try (var roll = roller.start("run", "--reason", "test", "--verbose")) {
       assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isEqualTo(3);
       assertThat(cluster.kafka().statuses()).isEqualTo(before);
       assertThat(roll.stdout())

@@ -56,16 +56,13 @@ class SecuredUpgradeIT {
             SecuredCluster.start(directory, 3, _ -> KafkaVersion.V3_9, UnaryOperator.identity())) {
       var kafka = cluster.kafka();
       sshd.manage(kafka);
-      cluster.allow(
-          USER, SecuredCluster.CLUSTER, AclOperation.ALTER, AclOperation.DESCRIBE_CONFIGS);
-      new SecuredRoller(cluster, directory, USER).grantMinimumAcls();
+      new SecuredRoller(cluster, directory, USER).grantRunAcls();
       for (var node : kafka.nodes()) {
         assertThat(runningVersion(node)).isEqualTo("3.9.1");
         node.updateClasspath(KafkaVersion.V4_4.classpath());
       }
 
-      // Each poll logs in to six hosts.
-      var run = "run " + options(cluster, sshd, RollTestHarness.policyWith("pollInterval: 1s"));
+      var run = "run --expect-version=4.4 " + options(cluster, sshd, RollTestHarness.POLICY);
       try (var audit = startAudit(cluster)) {
         assertThat(audit.warmUp(System.out::println)).as("clients without progress").isEmpty();
         audit.enterPhase(AuditPhase.EVENT);
@@ -86,7 +83,7 @@ class SecuredUpgradeIT {
       }
 
       var plan = "plan " + options(cluster, sshd, RollTestHarness.PLAN_POLICY);
-      assertThat(runOnTerminal(plan, "", 0)).contains(NOTICE);
+      assertThat(runOnTerminal(plan, "", 0)).contains(NOTICE).containsPattern(" 4\\.4 +ready");
       finalizeUpgrade(cluster);
       assertThat(runOnTerminal(plan, "", 0)).doesNotContain("metadata.version");
     }
@@ -100,8 +97,11 @@ class SecuredUpgradeIT {
     var output = runOnTerminal(run + " --reason upgrade -o json >" + resultFile, "y", 0);
 
     System.out.println(output);
-    assertThat(output).contains("[y/N]", NOTICE, "upgrade --release-version 4.4-IV2");
+    assertThat(output)
+        .containsPattern(" 3\\.9 +ready")
+        .contains("[y/N]", NOTICE, "upgrade --release-version 4.4-IV2");
     var result = new ObjectMapper().readTree(resultFile.toFile());
+    assertThat(result.required("nodes").findValuesAsText("version")).hasSize(6).containsOnly("4.4");
     var batches = RollTestHarness.batches(result);
     assertThat(batches).hasSize(6).allMatch(batch -> batch.size() == 1);
     assertThat(batches.get(2)).containsExactly(activeController);

@@ -6,12 +6,16 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.LoopbackSshServer;
+import dev.sluice.planner.history.NodeMaintenance;
+import dev.sluice.planner.model.MaintenanceStep;
+import dev.sluice.planner.model.StepResult;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.platform.CommandPlatform;
 import dev.sluice.roller.platform.SshSystemdCommands;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -40,9 +44,9 @@ class SshSystemdCommandsIT {
       assertThat(platform.status(NODE).since()).isEqualTo(Instant.ofEpochSecond(1_700_000_000));
       sshd.install("id", "echo 0");
       assertThat(platform.logTail(NODE, 5)).containsExactly("log of kafka\\x2da@1");
-      platform.restart(NODE, Optional.empty());
+      stopAndStart(platform);
       sshd.install("id", "echo 1000");
-      platform.restart(NODE, Optional.empty());
+      stopAndStart(platform);
 
       assertThat(Files.readAllLines(dir.resolve("calls")))
           .containsExactly(
@@ -59,7 +63,11 @@ class SshSystemdCommandsIT {
       Path gate = dir.resolve("gate");
       var command =
           new SshSystemdCommands("kafka", Optional.empty(), sshd.clientOptions())
-              .hook("mkfifo '%1$s' && timeout 600 cat '%1$s'".formatted(gate)).arguments().stream()
+                  .hook(
+                      "mkfifo '%1$s' && timeout 600 cat '%1$s'".formatted(gate),
+                      Duration.ofHours(1))
+                  .arguments()
+                  .stream()
                   .map(word -> word.replace("{host}", "127.0.0.1").replace("{id}", "1"))
                   .toList();
       var builder = new ProcessBuilder(command).redirectErrorStream(true);
@@ -93,6 +101,26 @@ class SshSystemdCommandsIT {
       assertThatThrownBy(() -> verifyWithout("UserKnownHostsFile", sshd))
           .hasMessageContaining("Host key verification failed");
       assertThat(dir.resolve("calls")).doesNotExist();
+    }
+  }
+
+  private static void stopAndStart(CommandPlatform platform) throws Exception {
+    var executor = platform.stepExecutor(List.of(NODE)).orElseThrow();
+    for (var step : List.of(MaintenanceStep.STOP, MaintenanceStep.START)) {
+      var running =
+          new NodeMaintenance(
+              NODE.id(),
+              List.of(step),
+              NodeMaintenance.Status.RUNNING,
+              Instant.now(),
+              Optional.empty(),
+              "");
+      executor.start(running);
+      var result =
+          await()
+              .atMost(JavaClients.TIMEOUT)
+              .until(() -> executor.poll(running), Optional::isPresent);
+      assertThat(result).contains(new StepResult.Succeeded());
     }
   }
 

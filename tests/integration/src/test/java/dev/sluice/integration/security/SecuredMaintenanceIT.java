@@ -72,7 +72,7 @@ class SecuredMaintenanceIT {
           proxy.awaitServing();
           awaitProgress("process restart with SIG" + signal, oldClient, newClient);
         }
-        var roller = new SecuredRoller(cluster, directory, "roller").grantMinimumAcls();
+        var roller = new SecuredRoller(cluster, directory, "roller").grantRunAcls();
         try (var roll = roller.start("run", "--reason", "OS patch", "--node", "1,2")) {
           assertThat(roll.awaitExit(Duration.ofMinutes(6))).as(roll.output()).isZero();
         }

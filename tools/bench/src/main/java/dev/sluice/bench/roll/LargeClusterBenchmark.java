@@ -119,7 +119,13 @@ final class LargeClusterBenchmark {
                   .formatted(cluster.bootstrapServer(), dir));
       int brokerId = StubCluster.BROKER_IDS.getFirst();
       var result =
-          cli.run("run", "-c", file.toString(), "--reason=benchmark", "--node=" + brokerId);
+          cli.run(
+              "run",
+              "-c",
+              file.toString(),
+              "--reason=benchmark",
+              "--node=" + brokerId,
+              "--no-lock");
       if (!result.executedBatches().equals(List.of(Set.of(brokerId)))) {
         throw new IOException("expected one restart, but got " + result.executedBatches());
       }

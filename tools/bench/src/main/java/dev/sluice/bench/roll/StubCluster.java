@@ -31,6 +31,7 @@ import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsPartition;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsResult;
@@ -42,6 +43,10 @@ import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.DescribeTopicPartitionsResponsePartition;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.DescribeTopicPartitionsResponseTopic;
 import org.apache.kafka.common.message.ListConfigResourcesResponseData;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListOffsetsResponseData;
+import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
+import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsTopicResponse;
 import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
@@ -61,6 +66,8 @@ import org.apache.kafka.common.utils.Utils;
 /**
  * Serves the metadata of a healthy cluster over the Kafka protocol, with one port per broker and
  * full-size responses. Each partition has one replica in each of three racks.
+ *
+ * <p>A broker keeps serving and leading while it is restarted, so the roller elects no leaders.
  */
 final class StubCluster implements AutoCloseable {
   private static final int RACKS = 3;
@@ -97,6 +104,7 @@ final class StubCluster implements AutoCloseable {
       return switch (key) {
         case API_VERSIONS, SASL_HANDSHAKE -> key.latestVersion();
         case METADATA -> 12;
+        case LIST_OFFSETS -> this == KAFKA_3_9 ? 9 : 8;
         case DESCRIBE_CONFIGS, DESCRIBE_LOG_DIRS -> 4;
         case LIST_PARTITION_REASSIGNMENTS -> 0;
         case DESCRIBE_CLUSTER -> this == KAFKA_3_9 ? 1 : 0;
@@ -194,7 +202,8 @@ final class StubCluster implements AutoCloseable {
           case METADATA -> metadata((MetadataRequestData) request);
           case DESCRIBE_CLUSTER -> describeCluster();
           case DESCRIBE_QUORUM -> describeQuorum();
-          case DESCRIBE_LOG_DIRS -> describeLogDirs(brokerId);
+          case DESCRIBE_LOG_DIRS -> describeLogDirs(brokerId, (DescribeLogDirsRequestData) request);
+          case LIST_OFFSETS -> listOffsets((ListOffsetsRequestData) request);
           case DESCRIBE_CONFIGS -> describeConfigs((DescribeConfigsRequestData) request);
           case DESCRIBE_TOPIC_PARTITIONS ->
               describePartitions((DescribeTopicPartitionsRequestData) request);
@@ -309,7 +318,15 @@ final class StubCluster implements AutoCloseable {
     return response;
   }
 
-  private ApiMessage describeLogDirs(Integer brokerId) {
+  private ApiMessage describeLogDirs(Integer brokerId, DescribeLogDirsRequestData request) {
+    // The roller asks for either all partitions or none.
+    var dir = new DescribeLogDirsResult().setLogDir("/data");
+    return new DescribeLogDirsResponseData()
+        .setResults(
+            List.of(request.topics() == null ? dir.setTopics(hostedTopics(brokerId)) : dir));
+  }
+
+  private List<DescribeLogDirsTopic> hostedTopics(Integer brokerId) {
     var topics = new ArrayList<DescribeLogDirsTopic>();
     assignments.forEach(
         (name, assignment) -> {
@@ -322,8 +339,21 @@ final class StubCluster implements AutoCloseable {
             topics.add(new DescribeLogDirsTopic().setName(name).setPartitions(hosted));
           }
         });
-    return new DescribeLogDirsResponseData()
-        .setResults(List.of(new DescribeLogDirsResult().setLogDir("/data").setTopics(topics)));
+    return topics;
+  }
+
+  /** Every partition is empty. */
+  private static ApiMessage listOffsets(ListOffsetsRequestData request) {
+    var response = new ListOffsetsResponseData();
+    for (var topic : request.topics()) {
+      var result = new ListOffsetsTopicResponse().setName(topic.name());
+      for (var partition : topic.partitions()) {
+        var offset = new ListOffsetsPartitionResponse().setOffset(0);
+        result.partitions().add(offset.setPartitionIndex(partition.partitionIndex()));
+      }
+      response.topics().add(result);
+    }
+    return response;
   }
 
   private ApiMessage listConfigResources() {

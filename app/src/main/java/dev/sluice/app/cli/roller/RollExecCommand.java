@@ -1,0 +1,146 @@
+package dev.sluice.app.cli.roller;
+
+import dev.sluice.app.console.CommandFailedException;
+import dev.sluice.app.console.DurationConverter;
+import dev.sluice.app.console.Signals;
+import dev.sluice.app.console.Terminal;
+import dev.sluice.app.roller.RollSession;
+import dev.sluice.app.roller.config.RollConfig;
+import dev.sluice.roller.CompositeRollListener;
+import dev.sluice.roller.LockHeldException;
+import dev.sluice.roller.RollOptions;
+import dev.sluice.roller.RollStatusTracker;
+import dev.sluice.roller.cluster.RollRunner;
+import dev.sluice.roller.platform.CommandTemplate;
+import dev.sluice.roller.platform.StepCommand;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.function.Function;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Implements {@code sluice roll exec}. */
+@Command(
+    name = "exec",
+    description = {
+      "Restart one node with your own command, for Ansible and scripts. Waits for the cluster's lock and until the node can stop safely, runs the command, and verifies the node.",
+      "Exit status: 0 if the node restarted and is healthy, 1 if Sluice failed or was stopped early, 3 if the command failed or Sluice halted for safety."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  sluice roll exec --bootstrap-server kafka-1:9092 --node 3 -- systemctl restart kafka",
+      "  sluice roll exec -c roll.yaml --node 3 --expect-version 4.4 -- ssh {host} ./upgrade-kafka"
+    })
+public final class RollExecCommand implements Callable<Integer> {
+  private static final Duration LOCK_RETRY_INTERVAL = Duration.ofSeconds(2);
+
+  private final Terminal terminal;
+
+  @Mixin private final RollConfigAndApprovalOptions configOptions;
+  @Mixin private final ForbidOutagesOption forbidOutages = new ForbidOutagesOption();
+  @Mixin private final ExpectVersionOption expectVersion = new ExpectVersionOption();
+  @Mixin private final RollExecutionOptions execution = new RollExecutionOptions();
+
+  @Spec private CommandSpec commandSpec = CommandSpec.create();
+
+  @Option(
+      names = "--node",
+      required = true,
+      paramLabel = "ID",
+      description = "The node that the command restarts.")
+  private int nodeId;
+
+  @Option(
+      names = "--timeout",
+      converter = DurationConverter.class,
+      paramLabel = "DURATION",
+      description = "Kill the command after this long. Default: 30m.")
+  private Duration timeout = Duration.ofMinutes(30);
+
+  @Parameters(
+      arity = "1..*",
+      paramLabel = "COMMAND",
+      description =
+          "The program and its arguments, after '--'. It must stop the node and start it again. {id} and {host} are replaced.")
+  private List<String> command = List.of();
+
+  public RollExecCommand(Terminal terminal, Function<String, Optional<String>> environment) {
+    this.terminal = terminal;
+    this.configOptions = new RollConfigAndApprovalOptions(environment);
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    if (command.getFirst().isBlank()) {
+      throw new ParameterException(
+          commandSpec.commandLine(), "The command must start with the name of a program.");
+    }
+    if (!timeout.isPositive()) {
+      throw new ParameterException(commandSpec.commandLine(), "--timeout must be positive.");
+    }
+    var config =
+        expectVersion.applyTo(forbidOutages.applyTo(configOptions.loadConfig(terminal, _ -> {})));
+    if (config.platform() instanceof RollConfig.PlatformConfig.Kubernetes) {
+      throw new CommandFailedException(
+          "'roll exec' does not support Kubernetes. Use 'roll run', or the eviction webhook.");
+    }
+    // Only the same command resumes a roll. The arguments are left out because they may be secret.
+    var reason = "exec %s #%06x".formatted(command.getFirst(), command.hashCode() & 0xffffff);
+    var options =
+        execution.toOptions(
+            Optional.of(reason), Set.of(nodeId), Optional.empty(), Optional.empty());
+    try (var session =
+        RollSession.open(
+            config.withRestartCommand(new StepCommand(new CommandTemplate(command), timeout)))) {
+      return runWhenLocked(
+          session.runner(),
+          options,
+          Instant.now().plus(config.policy().timeouts().blockedTimeout()));
+    } catch (IOException | UncheckedIOException e) {
+      throw new CommandFailedException(String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  private int runWhenLocked(RollRunner runner, RollOptions options, Instant deadline)
+      throws IOException, InterruptedException {
+    runner.verifyPlatform(options);
+    for (boolean first = true; ; first = false) {
+      try {
+        var resumed = runner.unfinishedRoll().filter(roll -> options.resumes(roll.request()));
+        var tracker = new RollStatusTracker();
+        var outcome =
+            runner.run(
+                options,
+                new CompositeRollListener(
+                    List.of(tracker, new RollProgressPrinter(terminal, execution.verbose()))),
+                (_, _, loop) ->
+                    Signals.onTermination(name -> loop.stopAfterBatch("received " + name)));
+        return execution.printOutcome(
+            outcome,
+            tracker.status().orElseThrow(),
+            resumed.map(RollNotices::reportScope),
+            terminal);
+      } catch (LockHeldException e) {
+        if (Instant.now().isAfter(deadline)) {
+          throw e;
+        }
+        if (first) {
+          terminal.err().println("Waiting for the lock of another roller (" + e.owner() + ")");
+        }
+        Thread.sleep(LOCK_RETRY_INTERVAL);
+      }
+    }
+  }
+}

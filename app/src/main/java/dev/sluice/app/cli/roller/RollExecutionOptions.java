@@ -1,0 +1,117 @@
+package dev.sluice.app.cli.roller;
+
+import dev.sluice.app.console.ExitStatus;
+import dev.sluice.app.console.OutputOption;
+import dev.sluice.app.console.Terminal;
+import dev.sluice.app.http.Json;
+import dev.sluice.app.roller.api.RollJson;
+import dev.sluice.roller.RollOptions;
+import dev.sluice.roller.RollOutcome;
+import dev.sluice.roller.RollStatusTracker;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Optional;
+import java.util.Set;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+import picocli.CommandLine.Spec.Target;
+
+/** Options shared by {@code roll run} and {@code roll exec}. */
+final class RollExecutionOptions {
+  @Mixin private final OutputOption output = new OutputOption();
+
+  @Spec(Target.MIXEE)
+  private CommandSpec commandSpec = CommandSpec.create();
+
+  @Option(
+      names = {"-v", "--verbose"},
+      description = "Print every state change and step, and the tables of nodes and batches.")
+  private boolean verbose;
+
+  @Option(
+      names = "--resume",
+      description =
+          "Resume an unfinished roll with the same options even if it is more than a day old.")
+  private boolean resume;
+
+  @Option(
+      names = "--no-resume",
+      description =
+          "Discard an unfinished roll, including its record of failed nodes, and start a new one.")
+  private boolean noResume;
+
+  @Option(
+      names = "--no-lock",
+      description =
+          "Do not take the lock in Kafka. Nothing then keeps a roller on another machine from stopping a node at the same time.")
+  private boolean noLock;
+
+  OutputOption output() {
+    return output;
+  }
+
+  boolean verbose() {
+    return verbose;
+  }
+
+  RollOptions toOptions(
+      Optional<String> reason,
+      Set<Integer> nodeIds,
+      Optional<Integer> maxParallel,
+      Optional<Instant> until) {
+    if (resume && noResume) {
+      throw new ParameterException(
+          commandSpec.commandLine(), "Pass either --resume or --no-resume.");
+    }
+    var mode =
+        noResume
+            ? RollOptions.Resume.NEVER
+            : resume ? RollOptions.Resume.ALWAYS : RollOptions.Resume.IF_RECENT;
+    return new RollOptions(reason, nodeIds, maxParallel, until, mode, noLock);
+  }
+
+  /**
+   * Prints the result of a run, with what is wrong in the last lines, and returns the exit status.
+   */
+  int printOutcome(
+      RollOutcome outcome,
+      RollStatusTracker.Status status,
+      Optional<String> notice,
+      Terminal terminal) {
+    var table = output.format() == OutputOption.Format.table;
+    var lines = new ArrayList<String>();
+    if (table && verbose) {
+      lines.addAll(RollTable.format(status.decision().nodes()));
+      lines.addAll(RollTable.formatConfigChanges(status.decision().nodes()));
+      lines.addAll(RollTable.format(status.report()));
+    }
+    if (table && outcome instanceof RollOutcome.Halted halted) {
+      halted
+          .logTails()
+          .forEach(
+              (id, tail) -> {
+                if (!tail.isEmpty()) {
+                  lines.add("Last log lines of node " + id + ":");
+                }
+                tail.forEach(line -> lines.add("  " + line));
+              });
+    }
+    status.planSupplier().get().ifPresent(plan -> lines.addAll(RollTable.formatWarnings(plan)));
+    notice.ifPresent(lines::add);
+    if (table) {
+      lines.addAll(RollTable.formatSummary(outcome, status.report()));
+      lines.forEach(terminal.out()::println);
+    } else {
+      lines.forEach(terminal.err()::println);
+      terminal.out().println(output.serialize(Json.toTree(RollJson.of(status))));
+    }
+    return switch (outcome) {
+      case RollOutcome.Finished _ -> ExitStatus.SUCCESS;
+      case RollOutcome.Halted _ -> ExitStatus.HALTED_FOR_SAFETY;
+      case RollOutcome.Stopped _ -> ExitStatus.FAILURE;
+    };
+  }
+}

@@ -1,0 +1,84 @@
+package dev.sluice.app.roller;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.sluice.app.config.ConfigSchema;
+import dev.sluice.app.roller.config.RollConfig;
+import dev.sluice.app.roller.config.RollConfigLoader;
+import dev.sluice.roller.LogRecoveryProbe;
+import dev.sluice.roller.RollNode;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class RollComponentsFactoryTest {
+
+  @TempDir private Path dir;
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "log: [awk, '{print}']",
+        "revision: [awk, '{print}']",
+        "hooks: { afterReady: { command: [awk, '{print}'] } }"
+      })
+  void shouldRejectUndefinedPlaceholderInAnyCommand(String command) {
+    var factory = factory(load(command, ""));
+
+    assertThatThrownBy(() -> factory.planColdStart(_ -> true))
+        .hasMessageContainingAll("node 1", "variables.print", "\\{print}");
+  }
+
+  @Test
+  void shouldNotRequireVariablesOfSkippedNodeOrUnknownHost() throws Exception {
+    var config = load("log: [echo, '{host}', '{unit}']", "");
+
+    assertThat(new RollNodeResolver(config, "c").offline())
+        .extracting(RollNode::id)
+        .containsExactly(1);
+  }
+
+  @Test
+  void shouldKeepRecoveryProbeWhileCredentialsFileIsUnusable() throws Exception {
+    var token = Files.writeString(dir.resolve("token"), "secret");
+    var factory =
+        factory(load("", "recovery: { agent: 'http://a', token: { passwordFile: token } }"));
+    var probe = factory.recoveryProbe(LogRecoveryProbe.NONE);
+
+    Files.delete(token);
+
+    assertThat(factory.recoveryProbe(LogRecoveryProbe.NONE)).isSameAs(probe);
+  }
+
+  private static RollComponentsFactory factory(RollConfig config) {
+    return new RollComponentsFactory(config, "c", Optional.empty());
+  }
+
+  private RollConfig load(String command, String section) {
+    var yaml =
+        """
+        kafka: { bootstrapServers: "a:1" }
+        stateDir: .
+        platform:
+          command:
+            status: [echo, "{id}"]
+            restart: [echo, "{id}"]
+            %s
+        nodes:
+          - { id: 1, roles: [broker, controller], variables: { host: a, unit: kafka } }
+          - { id: 2, roles: [broker], variables: { unit: kafka } }
+          - { id: 3, roles: [broker], variables: { host: c }, skip: true }
+        %s
+        """
+            .formatted(command, section);
+    var result =
+        new RollConfigLoader(ConfigSchema.loadRoll(), _ -> Optional.empty()).load(yaml, dir);
+    assertThat(result).isInstanceOf(RollConfigLoader.Result.Accepted.class);
+    return ((RollConfigLoader.Result.Accepted) result).config();
+  }
+}

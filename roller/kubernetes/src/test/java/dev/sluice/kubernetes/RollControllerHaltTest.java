@@ -1,0 +1,226 @@
+package dev.sluice.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.kubernetes.coordination.ConfigMapJournal;
+import dev.sluice.planner.Planner;
+import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.LogRecoveryStatus;
+import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.snapshot.NodeStatus;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.Obstacles;
+import dev.sluice.planner.snapshot.PartitionTable;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.planner.snapshot.QuorumStatus;
+import dev.sluice.planner.snapshot.Reassignments;
+import dev.sluice.planner.snapshot.ServerInfo;
+import dev.sluice.planner.snapshot.StartupConfig;
+import dev.sluice.roller.JournalEntry;
+import dev.sluice.roller.Observation;
+import dev.sluice.roller.RollActionExecutor;
+import dev.sluice.roller.RollListener;
+import dev.sluice.roller.RollLoop;
+import dev.sluice.roller.RollLoopConfig;
+import dev.sluice.roller.RollOptions;
+import dev.sluice.roller.RollOutcome;
+import dev.sluice.roller.RollStatusTracker;
+import dev.sluice.roller.cluster.RollRunner;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeMap;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Reconciles three simulated brokers, of which the first fails verification after its restart. */
+class RollControllerHaltTest {
+
+  private static final int[] BROKER_IDS = {0, 1, 2};
+  private static final int CONTROLLER_ID = 100;
+  private static final RollPolicy POLICY = RollPolicy.DEFAULT;
+
+  /** Defects with which a node looks ready to a planner that does not know of its restart. */
+  enum Defect {
+    OFFLINE_LOG_DIRECTORY,
+    UNKNOWN_LOG_DIRECTORIES
+  }
+
+  private record Pod(Instant startedAt, String revision, Optional<Defect> defect) {}
+
+  private final SimApiServer apiServer = new SimApiServer();
+  private final KubernetesClient client = apiServer.client();
+  private final RollStatusTracker tracker = new RollStatusTracker();
+  private final Map<Integer, Pod> pods = new HashMap<>();
+  private final List<Integer> restartedIds = new ArrayList<>();
+  private Instant now = Instant.parse("2026-01-01T00:00:00Z");
+  private String desiredRevision = "b";
+  private Optional<Defect> defectOfNewPods = Optional.empty();
+
+  @AfterEach
+  void tearDown() {
+    client.close();
+    apiServer.close();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void shouldRestartNothingUntilFailedPodIsReplaced(Defect defect) throws Exception {
+    defectOfNewPods = Optional.of(defect);
+
+    reconcileRepeatedly();
+
+    assertThat(restartedIds).containsExactly(0);
+    assertThat(tracker.status().orElseThrow().decision().message()).startsWith("halted: node 0 ");
+
+    defectOfNewPods = Optional.empty();
+    replacePod(0);
+    reconcileRepeatedly();
+
+    assertThat(restartedIds).containsExactly(0, 1, 2);
+    assertThat(tracker.status().orElseThrow().decision()).isInstanceOf(RollDecision.Done.class);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void shouldRetryOnlyFailedPodOncePerDesiredRevision(Defect defect) throws Exception {
+    defectOfNewPods = Optional.of(defect);
+    reconcileRepeatedly();
+
+    desiredRevision = "c";
+    reconcileRepeatedly();
+
+    assertThat(restartedIds).containsExactly(0, 0);
+
+    desiredRevision = "d";
+    defectOfNewPods = Optional.empty();
+    reconcileRepeatedly();
+
+    assertThat(restartedIds).containsExactly(0, 0, 0, 1, 2);
+  }
+
+  private void reconcileRepeatedly() throws Exception {
+    for (int i = 0; i < 3; i++) {
+      var journal = ConfigMapJournal.open(new NamespacedApi(client, SimKubelet.NAMESPACE), "c");
+      RollController.reconcile(
+          journal, new SimRoller(journal), tracker, new RollControllerHealth(() -> now));
+    }
+  }
+
+  private void replacePod(int id) {
+    pods.put(id, new Pod(now.plusSeconds(1), desiredRevision, defectOfNewPods));
+  }
+
+  /** Advances the clock, so that the policy's timeouts expire without a wait. */
+  private Observation observe() {
+    now = now.plusSeconds(20);
+    var nodes = new TreeMap<Integer, NodeStatus>();
+    for (int id : BROKER_IDS) {
+      nodes.put(id, nodeStatus(id));
+    }
+    var voter =
+        new QuorumStatus.Replica(CONTROLLER_ID, QuorumStatus.NO_DIRECTORY_ID, now.toEpochMilli());
+    var quorum =
+        new QuorumStatus(
+            OptionalInt.of(CONTROLLER_ID), List.of(voter), List.of(), Duration.ofSeconds(2));
+    var partitions =
+        PartitionTable.builder().topic("t", 2).partition(0, BROKER_IDS, BROKER_IDS).build();
+    return Observation.of(
+        new ClusterSnapshot(
+            now,
+            nodes,
+            Observed.known(quorum, now),
+            Observed.known(partitions, now),
+            Observed.known(Reassignments.NONE, now),
+            Obstacles.NONE));
+  }
+
+  private NodeStatus nodeStatus(int id) {
+    var pod = pods.getOrDefault(id, new Pod(Instant.ofEpochSecond(1), "a", Optional.empty()));
+    var process =
+        new PlatformStatus(
+            ProcessState.RUNNING,
+            pod.startedAt(),
+            true,
+            "",
+            pod.revision(),
+            desiredRevision,
+            List.of());
+    Observed<List<String>> offlineLogDirs =
+        pod.defect().equals(Optional.of(Defect.UNKNOWN_LOG_DIRECTORIES))
+            ? Observed.missing("timed out")
+            : Observed.known(pod.defect().map(_ -> "/data").stream().toList(), now);
+    return new NodeStatus(
+        id,
+        Set.of(NodeRole.BROKER),
+        Observed.known(process, now),
+        Observed.known(LogRecoveryStatus.NOT_RECOVERING, now),
+        Observed.known(true, now),
+        Observed.known(false, now),
+        Observed.known(ConfigDiff.NONE, now),
+        new ServerInfo(Optional.empty(), offlineLogDirs),
+        StartupConfig.UNCHANGED);
+  }
+
+  private final class SimRoller implements RollController.Roller, RollActionExecutor {
+    private final ConfigMapJournal journal;
+
+    SimRoller(ConfigMapJournal journal) {
+      this.journal = journal;
+    }
+
+    @Override
+    public RollDecision nextDecision(RollListener observer) {
+      var observation = observe();
+      var decision = Planner.decide(observation.snapshot(), RollHistory.EMPTY, POLICY);
+      observer.onDecision(observation, decision);
+      return decision;
+    }
+
+    @Override
+    public RollOutcome run(RollOptions options) throws InterruptedException {
+      var unfinished = journal.unfinishedRoll();
+      var history = RollRunner.initialHistory(unfinished, options, POLICY);
+      if (unfinished.isEmpty()) {
+        journal.append(
+            new JournalEntry.Request(now, options.reason(), options.nodeIds(), Map.of()));
+      }
+      var config = new RollLoopConfig(Duration.ZERO, Optional.empty());
+      return new RollLoop((_, _) -> observe(), this, journal, tracker, config).run(history, POLICY);
+    }
+
+    @Override
+    public List<ActionResult> execute(RollDecision.Execute batch) {
+      var results = new ArrayList<ActionResult>();
+      for (int id : batch.targets().keySet()) {
+        restartedIds.add(id);
+        replacePod(id);
+        results.add(new ActionResult(id, Optional.empty()));
+      }
+      return results;
+    }
+
+    @Override
+    public void electPreferredLeaders(List<TopicPartition> partitions) {}
+
+    @Override
+    public List<String> logTail(int nodeId) {
+      return List.of();
+    }
+  }
+}

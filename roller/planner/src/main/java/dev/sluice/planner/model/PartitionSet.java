@@ -1,0 +1,63 @@
+package dev.sluice.planner.model;
+
+import dev.sluice.planner.snapshot.PartitionCursor;
+import dev.sluice.planner.snapshot.PartitionTable;
+import java.util.Collections;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * A set of partitions that takes bounded memory.
+ *
+ * @param names the first {@link #MAX_NAMES} partitions
+ * @param count the number of all partitions
+ */
+public record PartitionSet(Set<String> names, int count) {
+  public static final PartitionSet EMPTY = new PartitionSet(Set.of(), 0);
+
+  public static final int MAX_NAMES = 1_000;
+  private static final int MAX_NAMES_IN_MESSAGE = 5;
+
+  public PartitionSet {
+    names = Collections.unmodifiableSet(new TreeSet<>(names));
+  }
+
+  public static PartitionSet of(PartitionTable table, Predicate<PartitionCursor> filter) {
+    Set<String> names = new TreeSet<>();
+    int[] count = {0};
+    table.forEach(
+        partition -> {
+          if (filter.test(partition) && ++count[0] <= MAX_NAMES) {
+            names.add(partition.name());
+          }
+        });
+    return count[0] == 0 ? EMPTY : new PartitionSet(names, count[0]);
+  }
+
+  public boolean isEmpty() {
+    return count == 0;
+  }
+
+  /**
+   * Returns the partitions that are not in the other set. Compares only sizes if that is too large.
+   */
+  public PartitionSet minus(PartitionSet other) {
+    if (other.count > other.names.size()) {
+      return count > other.count ? new PartitionSet(Set.of(), count - other.count) : EMPTY;
+    }
+    Set<String> added = new TreeSet<>(names);
+    added.removeAll(other.names);
+    return new PartitionSet(added, Math.max(added.size(), count - other.count));
+  }
+
+  /** Returns the number of partitions and a few examples. */
+  public String describe() {
+    String examples = names.stream().limit(MAX_NAMES_IN_MESSAGE).collect(Collectors.joining(", "));
+    return PlannerMessageFormat.count(count, "partition")
+        + (examples.isEmpty()
+            ? ""
+            : " (" + examples + (count > MAX_NAMES_IN_MESSAGE ? ", ...)" : ")"));
+  }
+}

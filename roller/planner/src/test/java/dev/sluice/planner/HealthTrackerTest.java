@@ -1,0 +1,180 @@
+package dev.sluice.planner;
+
+import static dev.sluice.planner.MockCluster.replicas;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.Incident;
+import dev.sluice.planner.model.NodeState;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.SafetyRule;
+import dev.sluice.planner.model.WaitReason;
+import dev.sluice.planner.policy.RollPolicy;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Tests that a roll succeeds only if it saw no unannounced harm and left the cluster healthy. */
+class HealthTrackerTest {
+
+  private final MockCluster cluster =
+      MockCluster.create()
+          .brokers(1, 2, 3, 4)
+          .controllers(7, 8, 9)
+          .topic("a", 2, replicas(1, 2, 3), 1, 2, 3)
+          .topic("b", 2, replicas(2, 3, 4), 2, 3, 4);
+
+  @Test
+  void shouldHaltAfterBatchIfBrokerStillLedAfterItsExit() {
+    var roll = restartNode1(RollPolicy.DEFAULT, () -> cluster.exited(1));
+
+    assertIncident(roll, Incident.Type.UNCLEAN_SHUTDOWN);
+  }
+
+  @Test
+  void shouldHaltAfterBatchIfBrokerHadToRecoverItsLogs() {
+    var roll =
+        restartNode1(
+            RollPolicy.DEFAULT,
+            () -> cluster.shrinkIsr("a", 1).unresponsive(1).recovering(1, 1, 5));
+
+    assertIncident(roll, Incident.Type.UNCLEAN_SHUTDOWN);
+  }
+
+  @Test
+  void shouldAcceptControlledShutdownAndAnnouncedOutages() {
+    cluster.topic("single", 1, replicas(1), 1).topic("pair", 2, replicas(1, 2), 1, 2);
+    var roll = RollTestDriver.begin(cluster.outdated(1), RollPolicy.DEFAULT);
+    cluster.exited(1).shrinkIsr("a", 1).shrinkIsr("pair", 1);
+    roll.step();
+    cluster.leader("single", -1);
+    roll.step();
+    cluster.started(1).expandIsr("a", 1).expandIsr("pair", 1).leader("single", 1);
+
+    assertThat(roll.finish().isDone()).isTrue();
+  }
+
+  @Test
+  void shouldAcceptUncleanShutdownOfExemptBroker() {
+    var roll =
+        restartNode1(
+            TestPolicies.exempting(1, SafetyRule.CONTROLLED_SHUTDOWN), () -> cluster.exited(1));
+
+    assertThat(roll.isDone()).isTrue();
+  }
+
+  @Test
+  void shouldHaltAfterPartitionWasBelowMinIsr() {
+    assertIncident(
+        restartNode1(RollPolicy.DEFAULT, () -> cluster.isr("b", 2)), Incident.Type.UNDER_MIN_ISR);
+  }
+
+  @Test
+  void shouldHaltAfterPartitionWasOffline() {
+    assertIncident(restartNode1(RollPolicy.DEFAULT, () -> cluster.isr("b")), Incident.Type.OFFLINE);
+  }
+
+  @Test
+  void shouldHaltAfterPartitionWentOfflineThatWasAnnouncedToStayReadable() {
+    cluster.topic("a", 3, replicas(1, 2, 3), 1, 2, 3);
+
+    assertIncident(restartNode1(RollPolicy.DEFAULT, () -> cluster.isr("a")), Incident.Type.OFFLINE);
+  }
+
+  @Test
+  void shouldHaltAfterQuorumWasLost() {
+    assertIncident(restartNode1(RollPolicy.DEFAULT, cluster::noLeader), Incident.Type.QUORUM_LOST);
+  }
+
+  @Test
+  void shouldDropBatchIfIncidentAppearsBeforeRecheck() {
+    var roll = RollTestDriver.begin(cluster.outdated(7, 8), RollPolicy.DEFAULT);
+    roll.step();
+    roll.step();
+    var batch =
+        (RollDecision.Execute) Planner.decide(cluster.snapshot(), roll.history, RollPolicy.DEFAULT);
+
+    var snapshot = cluster.isr("b", 2).snapshot();
+    RollHistory tracked = Planner.track(snapshot, roll.history, RollPolicy.DEFAULT);
+
+    assertThat(Planner.recheck(batch, snapshot, tracked, RollPolicy.DEFAULT)).isNotEmpty();
+  }
+
+  @Test
+  void shouldTolerateDamageFromBeforeRoll() {
+    cluster.isr("b", 2).topic("lost", 1, replicas(4)).voterLag(9, 60_000).fenced(true, 4);
+
+    var roll = RollTestDriver.run(cluster.outdated(1));
+
+    assertThat(roll.restartOrder()).containsExactly(1);
+    assertThat(roll.isDone()).isTrue();
+  }
+
+  static Stream<Named<Consumer<MockCluster>>> regressions() {
+    return Stream.of(
+        Named.of("a broker is fenced", live -> live.fenced(true, 4)),
+        Named.of("a replica is out of sync", live -> live.shrinkIsr("b", 4)),
+        Named.of("a voter lags", live -> live.voterLag(9, 60_000)),
+        Named.of("the partitions are unknown", live -> live.partitionsUnavailable(true)));
+  }
+
+  @ParameterizedTest
+  @MethodSource("regressions")
+  void shouldNotSucceedWhileClusterIsLessHealthyThanBefore(Consumer<MockCluster> regression) {
+    var roll = RollTestDriver.begin(cluster.outdated(8), RollPolicy.DEFAULT);
+    regression.accept(cluster);
+
+    assertThat(roll.finish().haltReason()).isInstanceOf(HaltReason.ClusterDegraded.class);
+    assertThat(roll.resume().finish().haltReason()).isInstanceOf(HaltReason.ClusterDegraded.class);
+  }
+
+  @Test
+  void shouldWaitForClusterToRecover() {
+    var roll = RollTestDriver.begin(cluster.outdated(1), RollPolicy.DEFAULT);
+    cluster.shrinkIsr("b", 4);
+    IntStream.range(0, 5).forEach(_ -> roll.step());
+    assertThat(roll.waitReason()).isInstanceOf(WaitReason.ClusterDegraded.class);
+
+    cluster.expandIsr("b", 4);
+
+    assertThat(roll.step()).isInstanceOf(RollDecision.Done.class);
+  }
+
+  @Test
+  void shouldNotSucceedOnResumeWhileReportedOutageLasts() {
+    var roll = RollTestDriver.begin(cluster.outdated(1), RollPolicy.DEFAULT);
+    cluster.leader("b", -1);
+
+    assertThat(roll.finish().haltReason()).isInstanceOf(HaltReason.Incidents.class);
+    assertThat(roll.resume().finish().haltReason()).isInstanceOf(HaltReason.ClusterDegraded.class);
+  }
+
+  /** Rolls nodes 1 and 2. The harm is visible in one observation during the restart of node 1. */
+  private RollTestDriver restartNode1(RollPolicy policy, Runnable harm) {
+    var roll = RollTestDriver.begin(cluster.outdated(1, 2), policy);
+    harm.run();
+    roll.step();
+    cluster.started(1).isr("a", 1, 2, 3).isr("b", 2, 3, 4).activeController(7);
+    return roll.finish();
+  }
+
+  private static void assertIncident(RollTestDriver roll, Incident.Type type) {
+    assertThat(roll.haltReason())
+        .isInstanceOfSatisfying(
+            HaltReason.Incidents.class,
+            reason ->
+                assertThat(reason.incidents()).extracting(Incident::type).containsExactly(type));
+    assertThat(roll.haltReason().nodeIds()).containsExactly(1);
+    assertThat(roll.restartOrder()).containsExactly(1);
+    assertThat(roll.stateOf(1)).isInstanceOf(NodeState.Ready.class);
+
+    RollTestDriver resumed = roll.resume().finish();
+    assertThat(resumed.restartOrder()).containsExactly(2);
+    assertThat(resumed.isDone()).isTrue();
+  }
+}

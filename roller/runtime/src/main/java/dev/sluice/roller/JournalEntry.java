@@ -1,0 +1,134 @@
+package dev.sluice.roller;
+
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonSubTypes.Type;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import dev.sluice.planner.history.ClusterHealth;
+import dev.sluice.planner.history.HaltSnapshot;
+import dev.sluice.planner.history.NodeHistory;
+import dev.sluice.planner.history.NodeMaintenance;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.Incident;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.RollStage;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** One line of a roll's journal. {@link JournalCodec} stores the components under their names. */
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
+@JsonSubTypes({
+  @Type(value = JournalEntry.Request.class, name = "request"),
+  @Type(value = JournalEntry.Batch.class, name = "batch"),
+  @Type(value = JournalEntry.Step.class, name = "step"),
+  @Type(value = JournalEntry.Failure.class, name = "failure"),
+  @Type(value = JournalEntry.Outcome.class, name = "outcome"),
+  @Type(value = JournalEntry.Checkpoint.class, name = "checkpoint"),
+  @Type(value = JournalEntry.Halt.class, name = "halt")
+})
+public sealed interface JournalEntry {
+  Instant time();
+
+  /**
+   * The start of a roll.
+   *
+   * @param nodeIds empty for all nodes
+   * @param inherited the nodes whose restart by an earlier roll was never verified
+   */
+  record Request(
+      Instant time,
+      Optional<String> reason,
+      Set<Integer> nodeIds,
+      Map<Integer, NodeHistory> inherited)
+      implements JournalEntry {
+    public static Request of(RollRequest request, RollHistory history) {
+      return new Request(
+          request.requestedAt(), request.reason(), request.nodeIds(), history.nodes());
+    }
+  }
+
+  /** A batch that is about to be executed, with a description of the action on each node. */
+  record Batch(Instant time, RollStage stage, Map<Integer, String> actions, List<String> exemptions)
+      implements JournalEntry {
+    public static Batch of(RollDecision.Execute batch) {
+      Map<Integer, String> actions = new TreeMap<>();
+      batch.targets().forEach((id, action) -> actions.put(id, action.message()));
+      return new Batch(
+          batch.time(),
+          batch.stage(),
+          actions,
+          batch.exempted().stream().map(BlockedNode::message).toList());
+    }
+  }
+
+  /** A step whose command is about to start or has ended. */
+  record Step(Instant time, NodeMaintenance step) implements JournalEntry {
+    public static Step of(NodeMaintenance step) {
+      return new Step(step.since(), step);
+    }
+  }
+
+  /** A restart or config update that the platform or Kafka rejected. */
+  record Failure(Instant time, int nodeId, String message) implements JournalEntry {}
+
+  /**
+   * The end of a run.
+   *
+   * @param result see {@link RollOutcome#label}
+   */
+  record Outcome(Instant time, String result, String message) implements JournalEntry {
+    public static Outcome of(RollOutcome outcome, Instant time) {
+      return new Outcome(time, outcome.label(), outcome.message());
+    }
+  }
+
+  /**
+   * The changes to the history that a later run needs.
+   *
+   * @param baseline empty if it has not changed
+   */
+  record Checkpoint(
+      Instant time,
+      Map<Integer, NodeHistory> nodes,
+      Optional<Instant> lastActionAt,
+      Optional<ClusterHealth> baseline,
+      List<Incident> incidents)
+      implements JournalEntry {
+    /** Returns the checkpoint that turns one history into the other, or empty if none is needed. */
+    public static Optional<Checkpoint> between(
+        RollHistory before, RollHistory after, Instant time) {
+      Map<Integer, NodeHistory> changed = new TreeMap<>();
+      Stream.concat(before.nodes().keySet().stream(), after.nodes().keySet().stream())
+          .forEach(id -> changed.put(id, after.forNode(id).withoutProgress()));
+      changed
+          .entrySet()
+          .removeIf(
+              node -> node.getValue().equals(before.forNode(node.getKey()).withoutProgress()));
+      // Until the first action, the baseline follows the cluster.
+      Optional<ClusterHealth> baseline =
+          after
+              .health()
+              .baseline()
+              .filter(
+                  _ ->
+                      after.lastActionAt().isPresent()
+                          && !after.health().baseline().equals(before.health().baseline()));
+      return changed.isEmpty()
+              && baseline.isEmpty()
+              && after.lastActionAt().equals(before.lastActionAt())
+              && after.health().incidents().equals(before.health().incidents())
+          ? Optional.empty()
+          : Optional.of(
+              new Checkpoint(
+                  time, changed, after.lastActionAt(), baseline, after.health().incidents()));
+    }
+  }
+
+  /** The state after a halt, by which an unattended roller tells when it may continue. */
+  record Halt(Instant time, HaltSnapshot snapshot) implements JournalEntry {}
+}

@@ -1,0 +1,59 @@
+package dev.sluice.roller;
+
+import dev.sluice.planner.history.HealthHistory;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.roller.RollJournal.UnfinishedRoll;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** Rebuilds the latest roll from journal entries, oldest first. Not thread-safe. */
+public final class JournalReplay implements Consumer<JournalEntry> {
+  private Optional<UnfinishedRoll> roll = Optional.empty();
+
+  /** Returns the latest roll unless it finished. */
+  public Optional<UnfinishedRoll> unfinishedRoll() {
+    return roll;
+  }
+
+  @Override
+  public void accept(JournalEntry entry) {
+    roll =
+        switch (entry) {
+          case JournalEntry.Request(var time, var reason, var nodeIds, var inherited) ->
+              Optional.of(
+                  new UnfinishedRoll(
+                      new RollRequest(time, reason, nodeIds),
+                      RollHistory.EMPTY.withNodes(inherited, Optional.empty()),
+                      time));
+          case JournalEntry.Outcome outcome
+              when outcome.result().equals(RollOutcome.Finished.LABEL) ->
+              Optional.empty();
+          default ->
+              roll.map(
+                  before ->
+                      new UnfinishedRoll(
+                          before.request(), apply(entry, before.history()), entry.time()));
+        };
+  }
+
+  private static RollHistory apply(JournalEntry entry, RollHistory history) {
+    return switch (entry) {
+      case JournalEntry.Checkpoint(_, var nodes, var lastActionAt, var baseline, var incidents) ->
+          history
+              .withNodes(nodes, lastActionAt)
+              .withHealth(
+                  new HealthHistory(
+                      baseline.or(history.health()::baseline), Optional.empty(), incidents));
+      case JournalEntry.Step(_, var step) -> history.afterStep(step);
+      case JournalEntry.Failure(_, int nodeId, String message) ->
+          history.withActionFailure(nodeId, message);
+      case JournalEntry.Outcome outcome when outcome.result().equals(RollOutcome.Halted.LABEL) ->
+          history.afterHalt();
+      case JournalEntry.Request _,
+          JournalEntry.Batch _,
+          JournalEntry.Outcome _,
+          JournalEntry.Halt _ ->
+          history;
+    };
+  }
+}

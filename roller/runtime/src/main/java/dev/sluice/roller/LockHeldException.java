@@ -1,0 +1,22 @@
+package dev.sluice.roller;
+
+import java.io.IOException;
+
+/** Thrown when another roller holds the lock. */
+public final class LockHeldException extends IOException {
+  private static final long serialVersionUID = 1L;
+
+  private final String owner;
+
+  public LockHeldException(String owner) {
+    super(
+        "Another roller ("
+            + owner
+            + ") holds the lock for this cluster. Wait for it to finish, or stop it.");
+    this.owner = owner;
+  }
+
+  public String owner() {
+    return owner;
+  }
+}

@@ -1,0 +1,178 @@
+package dev.sluice.roller.platform;
+
+import dev.sluice.planner.history.NodeMaintenance;
+import dev.sluice.planner.model.MaintenanceStep;
+import dev.sluice.planner.model.StepResult;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.roller.Platform;
+import dev.sluice.roller.RollNode;
+import dev.sluice.roller.StepExecutor;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Restarts nodes with one command of the operator's, and leaves everything else to another
+ * platform.
+ *
+ * <p>Without a platform, only Kafka can tell that a node has restarted. The moment at which its
+ * listener closes then stands in for the start time of the new process. It is kept in a file, so
+ * that a later run knows it too.
+ */
+public final class ExecPlatform implements Platform {
+  /** Much shorter than any restart of Kafka. */
+  private static final Duration WATCH_INTERVAL = Duration.ofMillis(250);
+
+  private static final Logger LOG = LoggerFactory.getLogger(ExecPlatform.class);
+
+  private final Platform delegate;
+  private final StepCommand command;
+  private final Map<Integer, Map<String, String>> variables;
+  private final Path stateDir;
+  private final Predicate<RollNode> refusesConnections;
+
+  /**
+   * Creates the platform.
+   *
+   * @param stateDir holds the output and results of the commands of this cluster
+   * @param refusesConnections tests a node's listener; may block
+   */
+  public ExecPlatform(
+      Platform delegate,
+      StepCommand command,
+      Map<Integer, Map<String, String>> variables,
+      Path stateDir,
+      Predicate<RollNode> refusesConnections) {
+    this.delegate = delegate;
+    this.command = command;
+    this.variables = variables;
+    this.stateDir = stateDir;
+    this.refusesConnections = refusesConnections;
+  }
+
+  @Override
+  public String name() {
+    return "using the given command";
+  }
+
+  @Override
+  public void verify(List<RollNode> nodes, Set<Integer> skippedIds)
+      throws IOException, InterruptedException {
+    for (RollNode node : nodes.stream().filter(node -> !skippedIds.contains(node.id())).toList()) {
+      if (needsWatching() && node.address().isEmpty()) {
+        throw new IOException(
+            "Cannot tell when node %d restarts. Set its address and roles under 'nodes', or configure a platform."
+                .formatted(node.id()));
+      }
+      try {
+        var _ = expand(command.template(), node);
+      } catch (IllegalArgumentException e) {
+        throw new IOException(e.getMessage(), e);
+      }
+    }
+    delegate.verify(nodes, skippedIds);
+  }
+
+  @Override
+  public PlatformStatus status(RollNode node) throws IOException, InterruptedException {
+    return needsWatching() && Files.exists(marker(node))
+        ? new PlatformStatus(
+            ProcessState.RUNNING,
+            Files.getLastModifiedTime(marker(node)).toInstant(),
+            true,
+            "",
+            "",
+            "",
+            List.of())
+        : delegate.status(node);
+  }
+
+  @Override
+  public List<String> logTail(RollNode node, int maxLines) {
+    return delegate.logTail(node, maxLines);
+  }
+
+  @Override
+  public Optional<StepExecutor> stepExecutor(List<RollNode> nodes) {
+    Map<Integer, RollNode> byId =
+        nodes.stream().collect(Collectors.toMap(RollNode::id, node -> node));
+    var executor =
+        new CommandStepExecutor(
+            Map.of(MaintenanceStep.RESTART, command),
+            (template, id) -> expand(template, Objects.requireNonNull(byId.get(id))),
+            stateDir,
+            Clock.systemUTC());
+    Map<Integer, Thread> watchers = new HashMap<>();
+    return Optional.of(
+        new StepExecutor() {
+          @Override
+          public List<MaintenanceStep> steps() {
+            return executor.steps();
+          }
+
+          @Override
+          public void start(NodeMaintenance step) throws IOException {
+            executor.start(step);
+            watch(step);
+          }
+
+          @Override
+          public Optional<StepResult> poll(NodeMaintenance step)
+              throws IOException, InterruptedException {
+            if (!watchers.containsKey(step.nodeId())) {
+              watch(step); // An earlier run started the command.
+            }
+            return executor.poll(step);
+          }
+
+          private void watch(NodeMaintenance step) {
+            if (needsWatching()) {
+              RollNode node = Objects.requireNonNull(byId.get(step.nodeId()));
+              watchers.compute(
+                  node.id(),
+                  (_, watcher) ->
+                      watcher != null && watcher.isAlive()
+                          ? watcher
+                          : Thread.ofVirtual().start(() -> awaitShutdown(node)));
+            }
+          }
+        });
+  }
+
+  private void awaitShutdown(RollNode node) {
+    try {
+      while (!refusesConnections.test(node)) {
+        Thread.sleep(WATCH_INTERVAL);
+      }
+      Files.writeString(marker(node), Instant.now() + "\n");
+    } catch (IOException | InterruptedException e) {
+      LOG.warn("Cannot record the restart of node {}: {}", node.id(), e.toString());
+    }
+  }
+
+  private boolean needsWatching() {
+    return delegate instanceof ReadOnlyPlatform;
+  }
+
+  private List<String> expand(CommandTemplate template, RollNode node) {
+    return template.expand(node, variables.getOrDefault(node.id(), Map.of()));
+  }
+
+  private Path marker(RollNode node) {
+    return stateDir.resolve("node-" + node.id()).resolve("last-shutdown");
+  }
+}

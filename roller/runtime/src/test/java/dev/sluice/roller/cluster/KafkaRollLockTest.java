@@ -1,0 +1,284 @@
+package dev.sluice.roller.cluster;
+
+import static dev.sluice.roller.cluster.KafkaRollLock.LEASE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.sluice.roller.LockHeldException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class KafkaRollLockTest {
+  private static final int SEEDS = 200;
+  private static final int STEPS = 400;
+
+  private final FakeCluster cluster = new FakeCluster();
+
+  @Test
+  void shouldNameHolderUntilItReleasesLock() throws Exception {
+    var first = acquire("alice");
+
+    assertThatThrownBy(() -> acquire("bob")).hasMessageContainingAll("alice", "holds the lock");
+    first.close();
+
+    assertThat(first.failure()).isPresent();
+    assertThat(acquire("bob").failure()).isEmpty();
+  }
+
+  @Test
+  void shouldExpireOneLeaseAfterLastRenewal() throws Exception {
+    var first = acquire("alice");
+    cluster.advance(LEASE.dividedBy(2));
+    first.tryRenew();
+
+    cluster.advance(LEASE.minusMillis(1));
+    assertThatThrownBy(() -> acquire("bob")).isInstanceOf(LockHeldException.class);
+    cluster.advance(Duration.ofMillis(1));
+
+    assertThat(acquire("bob").failure()).isEmpty();
+    assertThat(first.failure()).isPresent();
+  }
+
+  /** A delayed removal of a recent entry could delete the lock that its owner has taken again. */
+  @Test
+  void shouldRemoveEntryOfAnotherRollerOnlyLongAfterItExpired() throws Exception {
+    acquire("alice");
+    cluster.advance(Duration.ofHours(1));
+    var lock = acquire("bob");
+    assertThat(cluster.read()).containsOnlyKeys("alice", "bob");
+
+    cluster.advance(Duration.ofDays(1));
+    lock.tryRenew();
+    assertThat(cluster.read()).containsOnlyKeys("bob");
+  }
+
+  @Test
+  void shouldLetSameOwnerTakeOverAtOnce() throws Exception {
+    acquire("alice");
+
+    assertThat(acquire("alice").failure()).isEmpty();
+  }
+
+  @Test
+  void shouldLapseDuringOutageAndRecoverAfterIt() throws Exception {
+    var lock = acquire("alice");
+    cluster.available = false;
+    lock.tryRenew();
+    assertThat(lock.failure()).isEmpty();
+
+    cluster.advance(LEASE.dividedBy(2));
+    assertThat(lock.failure().orElseThrow()).hasMessage("Kafka is down");
+
+    cluster.advance(LEASE);
+    cluster.available = true;
+    lock.tryRenew();
+    assertThat(lock.failure()).isEmpty();
+  }
+
+  @Test
+  void shouldReportLossAndLeaveLockToNewHolder() throws Exception {
+    var wakeUp = new Semaphore(0);
+    var lost = new CompletableFuture<String>();
+    try (var first = new KafkaRollLock(cluster, "alice", cluster::nanos, _ -> wakeUp.acquire())) {
+      first.start(lost::complete);
+      cluster.advance(LEASE);
+      acquire("bob");
+      wakeUp.release();
+
+      assertThat(lost.get(1, TimeUnit.MINUTES)).contains("lost the lock", "bob");
+      assertThat(first.failure()).isPresent();
+    }
+    assertThat(cluster.read()).containsOnlyKeys("bob");
+  }
+
+  @Test
+  void shouldNeverHaveTwoHolders() throws Exception {
+    Set<String> holders = new TreeSet<>();
+    for (int seed = 0; seed < SEEDS; seed++) {
+      holders.addAll(new Interleaving(seed, true).run());
+    }
+    assertThat(holders).hasSize(3);
+  }
+
+  @Test
+  void shouldDetectTwoHoldersIfReadsAreNotOrdered() {
+    assertThatThrownBy(
+            () -> {
+              for (int seed = 0; seed < SEEDS; seed++) {
+                new Interleaving(seed, false).run();
+              }
+            })
+        .hasMessageContaining("holders");
+  }
+
+  private KafkaRollLock acquire(String owner) throws Exception {
+    var lock = new KafkaRollLock(cluster, owner, cluster::nanos, cluster::advance);
+    lock.tryRenew();
+    return lock;
+  }
+
+  /** A metadata log and a clock. */
+  private static final class FakeCluster implements KafkaRollLock.Entries {
+    final List<Map<String, Long>> versions = new ArrayList<>(List.of(Map.of()));
+    boolean available = true;
+    private long millis;
+
+    void advance(Duration duration) {
+      millis += duration.toMillis();
+    }
+
+    long nanos() {
+      return TimeUnit.MILLISECONDS.toNanos(millis);
+    }
+
+    @Override
+    public long now() throws IOException {
+      if (!available) {
+        throw new IOException("Kafka is down");
+      }
+      return millis;
+    }
+
+    @Override
+    public Map<String, Long> read() {
+      return versions.getLast();
+    }
+
+    @Override
+    public void write(String owner, OptionalLong expiry) {
+      var next = new TreeMap<>(read());
+      expiry.ifPresentOrElse(value -> next.put(owner, value), () -> next.remove(owner));
+      versions.add(next);
+    }
+  }
+
+  /**
+   * Runs three rollers, one request at a time in an order that the seed determines. Reads are
+   * stale, writes time out with or without effect, and a roller can pause for longer than a lease.
+   */
+  private static final class Interleaving {
+    private final FakeCluster cluster = new FakeCluster();
+    private final Semaphore schedulerTurn = new Semaphore(0);
+    private final int seed;
+    private final boolean orderedReads;
+    private final SplittableRandom random;
+
+    Interleaving(int seed, boolean orderedReads) {
+      this.seed = seed;
+      this.orderedReads = orderedReads;
+      this.random = new SplittableRandom(seed);
+    }
+
+    /** Returns the rollers that held the lock at some time. */
+    Set<String> run() throws InterruptedException {
+      var rollers = List.of(new Roller("alice"), new Roller("bob"), new Roller("carol"));
+      var threads = new ArrayList<Thread>();
+      Set<String> allHolders = new TreeSet<>();
+      try {
+        for (Roller roller : rollers) {
+          threads.add(Thread.ofVirtual().start(roller::run));
+          awaitSchedulerTurn();
+        }
+        for (int step = 0; step < STEPS; step++) {
+          cluster.advance(Duration.ofMillis(1 + random.nextInt(3_000)));
+          Roller next = rollers.get(random.nextInt(rollers.size()));
+          if (step >= next.pausedUntilStep) {
+            next.pausedUntilStep = random.nextInt(12) == 0 ? step + random.nextInt(200) : 0;
+            next.turn.release();
+            awaitSchedulerTurn();
+          }
+          var holders =
+              rollers.stream()
+                  .filter(roller -> roller.lock.failure().isEmpty())
+                  .map(roller -> roller.owner)
+                  .toList();
+          assertThat(holders).as("holders with seed %d at step %d", seed, step).hasSizeLessThan(2);
+          allHolders.addAll(holders);
+        }
+      } finally {
+        threads.forEach(Thread::interrupt);
+      }
+      return allHolders;
+    }
+
+    private void awaitSchedulerTurn() throws InterruptedException {
+      assertThat(schedulerTurn.tryAcquire(1, TimeUnit.MINUTES)).isTrue();
+    }
+
+    private final class Roller implements KafkaRollLock.Entries {
+      final Semaphore turn = new Semaphore(0);
+      final String owner;
+      final KafkaRollLock lock;
+      int pausedUntilStep;
+
+      Roller(String owner) {
+        this.owner = owner;
+        this.lock = new KafkaRollLock(this, owner, cluster::nanos, _ -> awaitTurn());
+      }
+
+      void run() {
+        try {
+          while (true) {
+            try {
+              lock.tryRenew();
+            } catch (LockHeldException _) {
+              continue;
+            }
+            if (random.nextInt(4) == 0) {
+              lock.close();
+            }
+          }
+        } catch (InterruptedException _) {
+          // The interleaving has ended.
+        }
+      }
+
+      private void awaitTurn() throws InterruptedException {
+        schedulerTurn.release();
+        turn.acquire();
+      }
+
+      @Override
+      public long now() throws IOException, InterruptedException {
+        awaitTurn();
+        return cluster.now();
+      }
+
+      @Override
+      public Map<String, Long> read() throws InterruptedException {
+        awaitTurn();
+        int version = Math.max(0, cluster.versions.size() - 1 - random.nextInt(4));
+        var expiries = new TreeMap<>(cluster.versions.get(version));
+        if (!orderedReads) {
+          expiries.compute(owner, (_, _) -> cluster.read().get(owner));
+        }
+        return expiries;
+      }
+
+      @Override
+      public void write(String entryOwner, OptionalLong expiry)
+          throws IOException, InterruptedException {
+        awaitTurn();
+        boolean timesOut = random.nextInt(10) == 0;
+        if (!timesOut || random.nextBoolean()) {
+          cluster.write(entryOwner, expiry);
+        }
+        if (timesOut) {
+          throw new IOException("timed out");
+        }
+      }
+    }
+  }
+}

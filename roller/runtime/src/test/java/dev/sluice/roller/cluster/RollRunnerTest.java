@@ -1,0 +1,79 @@
+package dev.sluice.roller.cluster;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.roller.FileRollStore;
+import dev.sluice.roller.JournalEntry;
+import dev.sluice.roller.LogRecoveryProbe;
+import dev.sluice.roller.RollListener;
+import dev.sluice.roller.RollLoopConfig;
+import dev.sluice.roller.RollNode;
+import dev.sluice.roller.RollOptions;
+import dev.sluice.roller.platform.ReadOnlyPlatform;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class RollRunnerTest {
+  @TempDir private Path dir;
+
+  @ParameterizedTest
+  @CsvSource({
+    "23, patch, IF_RECENT, resumed",
+    "25, patch, IF_RECENT, A roll with the same options has been unfinished since",
+    "25, patch, ALWAYS, resumed",
+    "25, patch, NEVER, new roll",
+    "25, upgrade, IF_RECENT, new roll"
+  })
+  void shouldResumeOldRollOnlyOnRequest(
+      int hoursSinceLastEntry, String reason, RollOptions.Resume resume, String expected)
+      throws Exception {
+    var store = new FileRollStore(dir, "cluster");
+    var lastEntryAt = Instant.now().minus(Duration.ofHours(hoursSinceLastEntry));
+    try (var journal = store.openJournal()) {
+      journal.append(
+          new JournalEntry.Request(Instant.EPOCH, Optional.of("patch"), Set.of(), Map.of()));
+      journal.append(new JournalEntry.Outcome(lastEntryAt, "halted", "a test"));
+    }
+    var options =
+        new RollOptions(
+            Optional.of(reason), Set.of(), Optional.empty(), Optional.empty(), resume, true);
+
+    try (var server = new SyntheticClusterServer(1, 1);
+        var clients = AdminClients.open(server.address(), Optional.empty(), Map.of())) {
+      var context =
+          new ClusterObserver.Context(
+              "generated",
+              clients,
+              new ReadOnlyPlatform(),
+              LogRecoveryProbe.NONE,
+              DesiredConfigSource.NONE,
+              List.of(new RollNode(1, Set.of(NodeRole.BROKER), Optional.empty())),
+              Optional.empty(),
+              Duration.ofMinutes(1));
+      var runner =
+          new RollRunner(
+              () -> context, store, List.of(), RollPolicy.DEFAULT, RollLoopConfig.DEFAULT);
+
+      assertThatThrownBy(
+              () ->
+                  runner.run(
+                      options,
+                      new RollListener() {},
+                      (_, resumed, _) -> {
+                        throw new CancellationException(resumed ? "resumed" : "new roll");
+                      }))
+          .hasMessageStartingWith(expected);
+    }
+  }
+}

@@ -1,0 +1,130 @@
+package dev.sluice.roller.platform;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.planner.history.NodeMaintenance;
+import dev.sluice.planner.model.MaintenanceStep;
+import dev.sluice.planner.model.StepResult;
+import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.roller.Platform;
+import dev.sluice.roller.RollNode;
+import dev.sluice.roller.StepExecutor;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ExecPlatformTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final RollNode NODE =
+      new RollNode(3, Set.of(NodeRole.BROKER), Optional.of("kafka-3:9092"));
+
+  private final NodeMaintenance step =
+      new NodeMaintenance(
+          NODE.id(),
+          List.of(MaintenanceStep.RESTART),
+          NodeMaintenance.Status.RUNNING,
+          Instant.now(),
+          Optional.empty(),
+          "");
+  private final AtomicInteger listenerChecks = new AtomicInteger();
+  private volatile boolean listenerClosed;
+
+  @TempDir private Path dir;
+
+  @Test
+  void shouldReportNewProcessOnlyOnceListenerHasClosed() throws Exception {
+    var platform = platform(new ReadOnlyPlatform(), "test", "{host}", "=", "kafka-3");
+    Instant before = platform.status(NODE).since();
+    var executor = stepExecutor(platform);
+
+    executor.start(step);
+    assertThat(awaitResult(executor)).isEqualTo(new StepResult.Succeeded());
+    await().atMost(TIMEOUT).until(() -> listenerChecks.get() > 1);
+    assertThat(platform.status(NODE).since()).isEqualTo(before);
+
+    listenerClosed = true;
+    var laterRun = platform(new ReadOnlyPlatform(), "true");
+    await().atMost(TIMEOUT).until(() -> laterRun.status(NODE).since().isAfter(before));
+  }
+
+  @Test
+  void shouldWatchListenerForCommandOfEarlierRun() throws Exception {
+    stepExecutor(platform(commandPlatform(), "true")).start(step);
+    var platform = platform(new ReadOnlyPlatform(), "false");
+    Instant before = platform.status(NODE).since();
+    listenerClosed = true;
+
+    assertThat(awaitResult(stepExecutor(platform))).isEqualTo(new StepResult.Succeeded());
+    await().atMost(TIMEOUT).until(() -> platform.status(NODE).since().isAfter(before));
+  }
+
+  @Test
+  void shouldReplaceOnlyRestartCommandOfConfiguredPlatform() throws Exception {
+    var platform = platform(commandPlatform(), "true");
+    var executor = stepExecutor(platform);
+    listenerClosed = true;
+
+    executor.start(step);
+
+    assertThat(awaitResult(executor)).isEqualTo(new StepResult.Succeeded());
+    assertThat(platform.status(NODE).since()).isEqualTo(Instant.ofEpochSecond(7));
+    assertThat(listenerChecks).hasValue(0);
+  }
+
+  @Test
+  void shouldRejectSelectedNodeWithoutAddressOrPlaceholderValue() throws Exception {
+    var platform = platform(new ReadOnlyPlatform(), "echo", "{unit}");
+    var controller = new RollNode(9, Set.of(NodeRole.CONTROLLER), Optional.empty());
+    var nodes = List.of(NODE, controller);
+
+    assertThatThrownBy(() -> platform.verify(nodes, Set.of(3)))
+        .hasMessageContaining("Cannot tell when node 9 restarts");
+    assertThatThrownBy(() -> platform.verify(nodes, Set.of(9))).hasMessageContaining("{unit}");
+  }
+
+  private ExecPlatform platform(Platform delegate, String... command) {
+    return new ExecPlatform(
+        delegate,
+        new StepCommand(new CommandTemplate(List.of(command)), TIMEOUT),
+        Map.of(),
+        dir,
+        _ -> {
+          listenerChecks.incrementAndGet();
+          return listenerClosed;
+        });
+  }
+
+  private Platform commandPlatform() {
+    return new CommandPlatform(
+        new CommandPlatform.Commands(
+            new CommandTemplate(List.of("false")),
+            new CommandTemplate(List.of("echo", "state=running\nsince=7")),
+            Optional.empty(),
+            Optional.empty(),
+            TIMEOUT,
+            TIMEOUT),
+        new TreeMap<>(),
+        dir);
+  }
+
+  private static StepExecutor stepExecutor(Platform platform) {
+    return platform.stepExecutor(List.of(NODE)).orElseThrow();
+  }
+
+  private StepResult awaitResult(StepExecutor executor) {
+    return await()
+        .atMost(TIMEOUT)
+        .until(() -> executor.poll(step), Optional::isPresent)
+        .orElseThrow();
+  }
+}
