@@ -1,0 +1,248 @@
+package dev.sluice.integration.roller;
+
+import static dev.sluice.integration.fixture.JavaClients.getResult;
+import static dev.sluice.integration.fixture.RollTestHarness.ROLL_TIMEOUT;
+import static dev.sluice.integration.fixture.RollTestHarness.result;
+import static dev.sluice.integration.roller.WatchedCluster.MIN_ISR;
+import static dev.sluice.integration.roller.WatchedCluster.eventually;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.integration.fixture.KafkaVersion;
+import dev.sluice.integration.fixture.MinIsrMonitor;
+import dev.sluice.integration.fixture.Subprocess;
+import dev.sluice.integration.roller.WatchedCluster.Roller;
+import dev.sluice.localcluster.LocalCluster;
+import dev.sluice.localcluster.LocalClusterConfig;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.apache.kafka.clients.admin.LogDirDescription;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Continues {@link RollGuaranteesIT} on Kafka 3.9, whose brokers can disagree about min ISR. Node 2
+ * has a higher default than the others, and node 1 has a second log directory.
+ */
+@Tag("acceptance")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class RollGuaranteesOnKafka39IT {
+
+  private static final Pattern TIMESTAMP = Pattern.compile("\\d{4}-\\d\\d-\\d\\dT[\\d:.]+Z");
+  private static final String OS_PATCH = "--reason=OS patch";
+
+  @TempDir private Path dir;
+  private Path secondLogDir;
+  private WatchedCluster cluster;
+
+  @BeforeAll
+  void startCluster(@TempDir Path clusterDir) throws Exception {
+    secondLogDir = clusterDir.resolve("disk2");
+    var config =
+        LocalClusterConfig.combined(3)
+            .withClasspath(KafkaVersion.V3_9.classpath())
+            .withProperty(MIN_ISR, "1")
+            .withNodeProperty(2, MIN_ISR, "2")
+            .withNodeProperty(1, "log.dirs", clusterDir.resolve("disk1") + "," + secondLogDir);
+    cluster = new WatchedCluster(config, clusterDir);
+  }
+
+  @BeforeEach
+  void restoreCluster() throws Exception {
+    cluster.restore();
+  }
+
+  @AfterAll
+  void stopCluster() {
+    cluster.close();
+  }
+
+  @Test
+  void shouldKeepStrictestMinIsrWhenBrokersDisagree() throws Exception {
+    var topic = cluster.createTopicWithLaggingFollower(List.of(2, 3, 1));
+
+    var roller = cluster.roller(dir).withPolicy("blockedTimeout", "8s");
+    try (var roll = roller.start("run", "--reason=a test", "--node=3")) {
+      cluster.assertExit(roll, 3, 0);
+      assertThat(roll.output()).contains(topic + "-0", "min ISR 2");
+    }
+    cluster.assertWritable(topic);
+  }
+
+  @Test
+  void shouldRejectRollerOnAnotherMachineAndNameLockOwner() throws Exception {
+    cluster.createBusyTopic();
+    var owner = cluster.roller(dir.resolve("owner")).withRestartScript("pause; node restart");
+    var other = cluster.roller(dir.resolve("other"));
+
+    try (var isrMonitor = new MinIsrMonitor(cluster.kafka());
+        var first = owner.start("run", "--reason=a test", "--node=1")) {
+      owner.awaitPause(first);
+      try (var second = other.start("run", "--reason=a test", "--node=2")) {
+        cluster.assertExit(second, 1, 0);
+        assertThat(second.output())
+            .contains("holds the lock", System.getProperty("user.name") + "@");
+      }
+      owner.release();
+      cluster.assertExit(first, 0, 1);
+      assertThat(isrMonitor.underMinIsrPartitions()).isEmpty();
+    }
+    assertThat(cluster.starts()).isEqualTo(Map.of(1, 1));
+  }
+
+  @Test
+  void shouldCompleteRestartCommandAfterCtrlC() throws Exception {
+    Subprocess.assumeInstalled("setsid");
+    var roller =
+        cluster
+            .roller(dir)
+            .withRestartScript(
+                """
+                trap 'echo interrupted >>ends; exit 130' INT
+                node stop
+                pause
+                node start
+                echo completed >>ends""");
+
+    try (var roll = roller.startInProcessGroup("run", "--reason=a test", "--node=1,2")) {
+      roller.awaitPause(roll);
+      // A terminal signals the whole foreground process group.
+      var kill = Subprocess.run(List.of("bash", "-c", "kill -INT -- -" + roll.pid()), "");
+      assertThat(kill.exitStatus()).as(kill.output()).isZero();
+      roller.release();
+
+      eventually(() -> assertThat(dir.resolve("ends")).isNotEmptyFile());
+      assertThat(dir.resolve("ends")).hasContent("completed");
+      cluster.assertExit(roll, 1, 1);
+    }
+    assertThat(cluster.starts().values()).containsExactly(1);
+    assertThat(getResult(cluster.admin().describeCluster().nodes())).hasSize(3);
+  }
+
+  @Test
+  void shouldHaltAndNameLogDirectoryThatDoesNotComeBack() throws Exception {
+    // Kafka puts one partition in each directory.
+    var topic = cluster.createTopic(List.of(List.of(1), List.of(1)), Map.of(MIN_ISR, "1"));
+    var lostPartition =
+        describeSecondLogDir().replicaInfos().keySet().stream()
+            .filter(partition -> partition.topic().equals(topic))
+            .findFirst()
+            .orElseThrow();
+    // The next process cannot lock the directory. Unlike permissions, this also works for root.
+    var lockFile = secondLogDir.resolve(".lock");
+    Files.delete(lockFile);
+    Files.createSymbolicLink(lockFile, Path.of("missing", "lock"));
+
+    var roller = cluster.roller(dir);
+    try (var roll = roller.start("run", "--reason=a test", "--node=1")) {
+      roll.awaitExit(ROLL_TIMEOUT);
+      assertOffline(lostPartition);
+      cluster.assertExit(roll, 3, 1);
+      assertThat(cluster.assertHaltNamesOnlyRestartedNode(roll)).isEqualTo(1);
+      assertThat(result(roll).at("/result/message").asText()).contains(secondLogDir.toString());
+
+      try (var plan = cluster.roller(dir.resolve("other")).start("plan")) {
+        assertThat(plan.awaitExit()).as(plan.output()).isIn(0, 3);
+        assertThat(result(plan).path("nodes").findValues("offlineLogDirs").toString())
+            .containsOnlyOnce(secondLogDir.toString());
+        assertThat(result(plan).path("warnings").toString())
+            .contains(secondLogDir.toString(), lostPartition.toString());
+      }
+    } finally {
+      Files.deleteIfExists(lockFile);
+      cluster.kafka().node(1).restart();
+    }
+  }
+
+  @Test
+  void shouldRestartNodeForRequestEvenIfOperatorRestartedItAfterHalt() throws Exception {
+    var roller = haltBeforeFirstRestart();
+    cluster.kafka().node(1).restart();
+    cluster.kafka().awaitReady(LocalCluster.START_TIMEOUT);
+    cluster.resetStarts();
+
+    try (var roll =
+        roller.withPolicy("forbidOutages", "false").start("run", OS_PATCH, "--node=1")) {
+      cluster.assertExit(roll, 0, 1);
+      assertThat(cluster.starts()).as(roll.output()).isEqualTo(Map.of(1, 1));
+    }
+  }
+
+  @Test
+  void shouldResumeOldRollOnlyWhenTold() throws Exception {
+    var roller = haltBeforeFirstRestart();
+    var journal = Files.readString(roller.journalFile());
+    var oldJournal =
+        TIMESTAMP
+            .matcher(journal)
+            .replaceAll(time -> Instant.parse(time.group()).minus(Duration.ofDays(30)).toString());
+    assertThat(oldJournal).isNotEqualTo(journal);
+    Files.writeString(roller.journalFile(), oldJournal);
+
+    try (var roll = roller.start("run", OS_PATCH, "--node=1")) {
+      cluster.assertExit(roll, 1, 0);
+      assertThat(roll.output()).contains("--resume", "--no-resume");
+    }
+    // Node 1 started after the request, but not for it. So its restart is due, and halts again.
+    for (var option : List.of("--resume", "--no-resume")) {
+      Files.writeString(roller.journalFile(), oldJournal);
+      try (var roll = roller.start("run", OS_PATCH, "--node=1", option)) {
+        cluster.assertExit(roll, 3, 0);
+      }
+    }
+  }
+
+  @Test
+  void shouldShowKafkaVersionOfEachNodeInPlan() throws Exception {
+    try (var plan = cluster.roller(dir).start("plan")) {
+      cluster.assertExit(plan, 0, 0);
+      assertThat(result(plan).path("nodes"))
+          .hasSize(3)
+          .allSatisfy(node -> assertThat(node.path("version").asText()).startsWith("3.9"));
+    }
+  }
+
+  @Test
+  void shouldHaltAtFirstNodeThatStartsUnexpectedVersion() throws Exception {
+    try (var roll = cluster.roller(dir).start("run", "--reason=upgrade", "--expect-version=4.4")) {
+      cluster.assertExit(roll, 3, 1);
+      cluster.assertHaltNamesOnlyRestartedNode(roll);
+      assertThat(result(roll).at("/result/message").asText()).contains("3.9", "4.4");
+    }
+  }
+
+  /** Leaves an unfinished roll of node 1, which halted because it would cause an outage. */
+  private Roller haltBeforeFirstRestart() throws Exception {
+    cluster.createTopic(List.of(List.of(1)), Map.of(MIN_ISR, "1"));
+    var roller = cluster.roller(dir).withPolicy("forbidOutages", "true");
+    try (var roll = roller.start("run", OS_PATCH, "--node=1")) {
+      cluster.assertExit(roll, 3, 0);
+    }
+    return roller;
+  }
+
+  private void assertOffline(TopicPartition partition) {
+    eventually(
+        () -> {
+          assertThat(describeSecondLogDir().error()).isNotNull();
+          assertThat(cluster.partitions(partition.topic()).get(partition.partition()).leader())
+              .isNull();
+        });
+  }
+
+  private LogDirDescription describeSecondLogDir() throws Exception {
+    var brokers = getResult(cluster.admin().describeLogDirs(List.of(1)).allDescriptions());
+    return requireNonNull(requireNonNull(brokers.get(1)).get(secondLogDir.toString()));
+  }
+}

@@ -1,0 +1,414 @@
+package dev.sluice.integration.roller;
+
+import static dev.sluice.integration.fixture.JavaClients.getResult;
+import static dev.sluice.integration.fixture.RollTestHarness.ROLL_TIMEOUT;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.integration.fixture.CommandPlatformConfig;
+import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.RollTestHarness;
+import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.localcluster.LocalCluster;
+import dev.sluice.localcluster.LocalClusterConfig;
+import dev.sluice.localcluster.LocalClusterRollPlatform;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.quota.ClientQuotaAlteration;
+import org.apache.kafka.common.quota.ClientQuotaFilter;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ThrowingRunnable;
+
+/**
+ * Three combined nodes on which tests take turns. Sets up faults, and watches the cluster with its
+ * own clients and the supervisor, so that no test depends on the roller's observations.
+ */
+final class WatchedCluster implements AutoCloseable {
+
+  static final String MIN_ISR = "min.insync.replicas";
+  static final String INTER_BROKER_LISTENER = "INTERNAL";
+  static final List<Integer> NODE_IDS = List.of(1, 2, 3);
+
+  /** Kafka removes a follower from the ISR after at most 1.5 times this long. */
+  static final Duration MAX_REPLICA_LAG = Duration.ofSeconds(10);
+
+  private static final String THROTTLE_RATE = "leader.replication.throttled.rate";
+  private static final int FETCH_BYTES = 16 << 10;
+
+  private final RollTestHarness harness;
+  private final LocalCluster kafka;
+  private final JavaClients clients;
+  private final Admin admin;
+  private final Map<Path, String> originalFiles = new HashMap<>();
+  private Map<Integer, Integer> initialStarts = Map.of();
+  private Runnable stopWrites = () -> {};
+  private int topicCount;
+
+  WatchedCluster(LocalClusterConfig threeCombinedNodes, Path dir) throws Exception {
+    harness =
+        RollTestHarness.start(
+            threeCombinedNodes
+                .withStaticQuorum()
+                .withListener(INTER_BROKER_LISTENER, "PLAINTEXT")
+                .withProperty("inter.broker.listener.name", INTER_BROKER_LISTENER)
+                .withProperty("auto.create.topics.enable", "false")
+                .withProperty("auto.leader.rebalance.enable", "false")
+                .withProperty("replica.lag.time.max.ms", "" + MAX_REPLICA_LAG.toMillis())
+                .withProperty("replica.fetch.max.bytes", "" + FETCH_BYTES),
+            dir);
+    kafka = harness.kafka();
+    clients = new JavaClients(kafka.bootstrapServers());
+    admin = Admin.create(clients.config(Map.of("request.timeout.ms", "10000")));
+    for (int id : NODE_IDS) {
+      originalFiles.put(propertiesFile(id), Files.readString(propertiesFile(id)));
+    }
+  }
+
+  LocalCluster kafka() {
+    return kafka;
+  }
+
+  Admin admin() {
+    return admin;
+  }
+
+  /** Undoes whatever the previous test did, even if it failed. */
+  void restore() throws Exception {
+    stopWrites.run();
+    restoreFiles();
+    for (var node : kafka.nodes()) {
+      // Starting first waits for a restart that is in progress.
+      if (node.start().isOutdated()) {
+        node.kill();
+        node.start();
+      }
+    }
+    kafka.awaitReady(LocalCluster.START_TIMEOUT);
+    eventually(() -> getResult(admin.deleteTopics(getResult(admin.listTopics().names())).all()));
+    for (int id : NODE_IDS) {
+      alterConfig(broker(id), THROTTLE_RATE, "", AlterConfigOp.OpType.DELETE);
+    }
+    // A roller that was killed leaves its lock, which is a quota.
+    var removals = new ArrayList<ClientQuotaAlteration>();
+    getResult(admin.describeClientQuotas(ClientQuotaFilter.all()).entities())
+        .forEach(
+            (entity, quotas) -> {
+              var ops =
+                  quotas.keySet().stream().map(key -> new ClientQuotaAlteration.Op(key, null));
+              removals.add(new ClientQuotaAlteration(entity, ops.toList()));
+            });
+    getResult(admin.alterClientQuotas(removals).all());
+    resetStarts();
+  }
+
+  /** Rewrites each node's properties file as it was when the cluster started. */
+  void restoreFiles() throws IOException {
+    for (var file : originalFiles.entrySet()) {
+      Files.writeString(file.getKey(), file.getValue());
+    }
+  }
+
+  /** Creates a topic with the given replicas of each partition, and returns its unique name. */
+  String createTopic(List<List<Integer>> replicas, Map<String, String> configs) throws Exception {
+    topicCount++;
+    var topic = "topic" + topicCount;
+    var assignments = new HashMap<Integer, List<Integer>>();
+    replicas.forEach(nodeIds -> assignments.put(assignments.size(), nodeIds));
+    getResult(admin.createTopics(List.of(new NewTopic(topic, assignments).configs(configs))).all());
+    assertWritable(topic);
+    return topic;
+  }
+
+  /**
+   * Creates a topic whose partition N - 1 prefers node N, and writes to each partition with {@code
+   * acks=all} until the cluster is restored.
+   */
+  String createBusyTopic() throws Exception {
+    var topic =
+        createTopic(
+            List.of(List.of(1, 2, 3), List.of(2, 3, 1), List.of(3, 1, 2)), Map.of(MIN_ISR, "2"));
+    var producer = clients.producer(Map.of("acks", "all"));
+    var scheduler = Executors.newSingleThreadScheduledExecutor();
+    Runnable write =
+        () -> {
+          for (int id : NODE_IDS) {
+            var _ = producer.send(new ProducerRecord<>(topic, id - 1, "key", "value"));
+          }
+        };
+    var _ = scheduler.scheduleWithFixedDelay(write, 0, 200, TimeUnit.MILLISECONDS);
+    stopWrites =
+        () -> {
+          scheduler.shutdownNow();
+          producer.close(Duration.ZERO);
+        };
+    return topic;
+  }
+
+  /**
+   * Creates a topic of one partition whose last replica is running, but stays out of the ISR. The
+   * topic has no min ISR of its own.
+   */
+  String createTopicWithLaggingFollower(List<Integer> replicas) throws Exception {
+    // Below min ISR the high watermark stands still, so the follower would have nothing to fetch.
+    var topic =
+        createTopic(
+            List.of(replicas), Map.of(MIN_ISR, "1", "leader.replication.throttled.replicas", "*"));
+    alterConfig(broker(replicas.getFirst()), THROTTLE_RATE, "1", AlterConfigOp.OpType.SET);
+
+    // A throttle applies only outside the ISR, and still allows a fetch every ten seconds.
+    var follower = kafka.node(replicas.getLast());
+    follower.stop();
+    try (var producer = clients.producer(Map.of("acks", "all"))) {
+      for (int i = 0; i < 100; i++) {
+        var _ = producer.send(new ProducerRecord<>(topic, "x".repeat(FETCH_BYTES)));
+      }
+    }
+    follower.start();
+    kafka.awaitReady(LocalCluster.START_TIMEOUT);
+    alterConfig(topic(topic), MIN_ISR, "", AlterConfigOp.OpType.DELETE);
+    assertIsr(topic, 0, replicas.subList(0, replicas.size() - 1));
+    resetStarts();
+    return topic;
+  }
+
+  void setMinIsr(String topic, int minIsr) {
+    alterConfig(topic(topic), MIN_ISR, "" + minIsr, AlterConfigOp.OpType.SET);
+  }
+
+  List<TopicPartitionInfo> partitions(String topic) throws Exception {
+    var topics = getResult(admin.describeTopics(Set.of(topic)).allTopicNames());
+    return requireNonNull(topics.get(topic)).partitions();
+  }
+
+  void assertIsr(String topic, int partition, List<Integer> expected) {
+    eventually(
+        () ->
+            assertThat(partitions(topic).get(partition).isr())
+                .extracting(Node::id)
+                .containsExactlyInAnyOrderElementsOf(expected));
+  }
+
+  /** Asserts that every partition accepts a write with {@code acks=all}. */
+  void assertWritable(String topic) throws Exception {
+    try (var producer = clients.producer(Map.of("acks", "all"))) {
+      for (var partition : producer.partitionsFor(topic)) {
+        producer.send(new ProducerRecord<>(topic, partition.partition(), "key", "value")).get();
+      }
+    }
+  }
+
+  /** Returns how often each node has started since the test was set up, omitting zeros. */
+  Map<Integer, Integer> starts() {
+    return harness.startsSince(initialStarts);
+  }
+
+  void resetStarts() {
+    initialStarts = harness.startCounts();
+  }
+
+  /** Asserts the exit status, and fails as soon as more nodes than allowed have been stopped. */
+  void assertExit(SluiceProcess process, int status, int maxStoppedNodes) throws Exception {
+    Awaitility.await()
+        .atMost(ROLL_TIMEOUT)
+        .pollInterval(Duration.ofMillis(250))
+        .until(() -> process.exitsWithin(Duration.ZERO) || stoppedNodes().size() > maxStoppedNodes);
+    assertThat(stoppedNodes())
+        .as("stopped nodes; output: %s", process.output())
+        .hasSizeLessThanOrEqualTo(maxStoppedNodes);
+    assertThat(process.awaitExit())
+        .as("exit status; output: %s", process.output())
+        .isEqualTo(status);
+  }
+
+  /** Asserts that one node restarted, once, and that the halt blames it. Returns its ID. */
+  int assertHaltNamesOnlyRestartedNode(SluiceProcess roll) throws IOException {
+    var starts = starts();
+    assertThat(starts.values()).as(roll.output()).containsExactly(1);
+    int nodeId = starts.keySet().iterator().next();
+    var result = RollTestHarness.result(roll).path("result");
+    assertThat(result.path("failedNodeIds")).as(roll.output()).hasToString("[" + nodeId + "]");
+    assertThat(result.path("message").asText()).contains("node " + nodeId);
+    return nodeId;
+  }
+
+  /** Repeats the step until it passes, because brokers learn of a change one after another. */
+  static void eventually(ThrowingRunnable step) {
+    Awaitility.await()
+        .atMost(JavaClients.TIMEOUT)
+        .pollDelay(Duration.ZERO)
+        .ignoreExceptionsMatching(
+            e -> e instanceof ExecutionException || e instanceof TimeoutException)
+        .untilAsserted(step);
+  }
+
+  /** Returns a roller that shares nothing but the cluster with those in other directories. */
+  Roller roller(Path dir) throws IOException {
+    return new Roller(Files.createDirectories(dir));
+  }
+
+  @Override
+  public void close() {
+    stopWrites.run();
+    admin.close(Duration.ZERO);
+    harness.close();
+  }
+
+  private Set<Integer> stoppedNodes() {
+    var nodeIds = new TreeSet<>(harness.downNodeIds());
+    nodeIds.addAll(starts().keySet());
+    return nodeIds;
+  }
+
+  private Path propertiesFile(int id) {
+    return LocalClusterRollPlatform.propertiesFile(kafka.dir(), id);
+  }
+
+  private void alterConfig(
+      ConfigResource resource, String key, String value, AlterConfigOp.OpType type) {
+    var ops = List.of(new AlterConfigOp(new ConfigEntry(key, value), type));
+    eventually(() -> getResult(admin.incrementalAlterConfigs(Map.of(resource, ops)).all()));
+  }
+
+  private static ConfigResource broker(int id) {
+    return new ConfigResource(ConfigResource.Type.BROKER, Integer.toString(id));
+  }
+
+  private static ConfigResource topic(String name) {
+    return new ConfigResource(ConfigResource.Type.TOPIC, name);
+  }
+
+  /** Runs {@code sluice roll} on the command platform, as if from a machine of its own. */
+  final class Roller {
+
+    private final Path dir;
+    private final Map<String, String> policy =
+        new HashMap<>(Map.of("minReadyTime", "500ms", "startupTimeout", "30m"));
+    private String platform;
+    private String script = "node restart";
+
+    private Roller(Path dir) throws IOException {
+      this.dir = dir;
+      this.platform =
+          CommandPlatformConfig.yaml(kafka, dir)
+              .replaceFirst("restart: .*", "restart: [bash, '%s', '{id}']".formatted(scriptFile()));
+    }
+
+    Roller withPolicy(String key, String value) {
+      policy.put(key, value);
+      return this;
+    }
+
+    /** Compares each node's configuration with the file that it loads at its next start. */
+    Roller withDesiredFiles() {
+      platform +=
+          "configuration: { file: '%s/server-{id}/server.properties' }\n".formatted(kafka.dir());
+      return this;
+    }
+
+    Roller withoutPlatform() {
+      platform = "";
+      return this;
+    }
+
+    /**
+     * Sets the restart command, which runs in the roller's directory. It can use {@code $id},
+     * {@code node stop|start|restart}, and {@code pause}, which waits for {@link #release}.
+     */
+    Roller withRestartScript(String newScript) {
+      script = newScript;
+      return this;
+    }
+
+    SluiceProcess start(String command, String... options) throws IOException {
+      return launch(List.of(), command, options);
+    }
+
+    /** Starts the roller as the leader of a process group, as an interactive shell does. */
+    SluiceProcess startInProcessGroup(String command, String... options) throws IOException {
+      return launch(List.of("setsid"), command, options);
+    }
+
+    /** Starts {@code sluice roll exec} with the restart script as its command. */
+    SluiceProcess startExec(int nodeId, String... options) throws IOException {
+      var arguments = new ArrayList<>(List.of(options));
+      arguments.addAll(List.of("--node=" + nodeId, "--", "bash", "" + scriptFile(), "" + nodeId));
+      return start("exec", arguments.toArray(String[]::new));
+    }
+
+    boolean hasPaused() {
+      return Files.exists(dir.resolve("paused"));
+    }
+
+    void awaitPause(SluiceProcess process) {
+      Awaitility.await()
+          .atMost(ROLL_TIMEOUT)
+          .until(() -> hasPaused() || process.exitsWithin(Duration.ZERO));
+      assertThat(hasPaused()).as("script has paused; output: %s", process.output()).isTrue();
+    }
+
+    void release() throws IOException {
+      Files.createFile(dir.resolve("released"));
+    }
+
+    Path journalFile() {
+      return dir.resolve("state").resolve(kafka.clusterId()).resolve("journal.jsonl");
+    }
+
+    private Path scriptFile() {
+      return dir.resolve("restart.sh");
+    }
+
+    /** A script that is paused when its test ends exits, so it cannot disturb the next test. */
+    private String scriptHeader() {
+      return """
+        set -e
+        cd '%s'
+        id=$1
+        node() { bash server.sh '%s' "$1" "$id"; }
+        pause() {
+          touch paused
+          until [ -e released ]; do [ -e paused ]; sleep 0.1; done
+        }
+        """
+          .formatted(dir, kafka.dir());
+    }
+
+    private SluiceProcess launch(List<String> prefix, String command, String... options)
+        throws IOException {
+      Files.writeString(scriptFile(), scriptHeader() + script + "\n");
+      var policyYaml = new StringBuilder("policy:\n");
+      policy.forEach((key, value) -> policyYaml.append("  %s: %s\n".formatted(key, value)));
+      harness.withDirectory(dir).configure(platform, policyYaml.toString());
+
+      var line = new ArrayList<>(prefix);
+      line.addAll(List.of(SluiceProcess.home() + "/bin/sluice", "roll", command));
+      line.addAll(List.of("-c", dir.resolve("roll.yaml").toString(), "-o", "json"));
+      line.addAll(List.of(options));
+      var javaOptions = System.getenv().getOrDefault("JAVA_OPTS", "") + " -Djava.io.tmpdir=" + dir;
+      return SluiceProcess.start(
+          Map.of("JAVA_OPTS", javaOptions),
+          Path.of(line.getFirst()),
+          line.stream().skip(1).toArray(String[]::new));
+    }
+  }
+}
