@@ -60,7 +60,6 @@ final class EvictionSimulation implements Simulation {
   private final SimKafkaCluster cluster;
   private final RollPolicy policy;
   private final List<Replica> replicas = List.of(new Replica(), new Replica());
-  private final Roller roller = new Roller();
   private final int[] podGenerations;
   private final Set<Integer> terminatingIds = new TreeSet<>();
 
@@ -92,7 +91,7 @@ final class EvictionSimulation implements Simulation {
     replicas.forEach(Replica::poll);
     if (!random.oneIn(3)) {
       cluster.setDesiredRevision("r1");
-      time.schedule(random.durationMs(0, 60_000), roller::observe);
+      time.schedule(random.durationMs(0, 60_000), new Roller()::observe);
     }
     int windowMs = random.oneOf(List.of(1_000, 60_000, 400_000));
     for (int i = random.between(2, 6); i > 0; i--) {
@@ -190,12 +189,17 @@ final class EvictionSimulation implements Simulation {
   private void checkTermination(SimNode node) {
     int servingMask = cluster.servingMask();
     for (SimPartition partition : cluster.partitions) {
-      boolean inSync = (partition.isr & servingMask & (1 << node.id)) != 0;
+      int liveIsr = partition.isr & servingMask;
+      if ((liveIsr & node.bit()) == 0) {
+        continue;
+      }
       RollInvariant.MIN_ISR_IS_PRESERVED.require(
-          !inSync
-              || !partition.hasSpareReplica()
-              || partition.liveIsrSize(servingMask) > partition.minIsr,
+          !partition.hasSpareReplica(liveIsr)
+              || Integer.bitCount(liveIsr) > partition.minIsr(liveIsr),
           () -> "terminating %s takes %s below min ISR".formatted(node, partition));
+      RollInvariant.LAST_IN_SYNC_REPLICA_IS_PRESERVED.require(
+          liveIsr != node.bit() || partition.replicaCount() == 1,
+          () -> "terminating %s takes %s offline".formatted(node, partition));
     }
     long caughtUp =
         cluster.nodes.stream().filter(voter -> voter.canVote() && voter.caughtUp).count();
@@ -271,7 +275,8 @@ final class EvictionSimulation implements Simulation {
             afterDelay(
                 20_000,
                 () -> {
-                  var observer = SimObserver.start(cluster);
+                  var observation =
+                      new SimObserver(cluster, List.of()).start(RollHistory.EMPTY, policy);
                   afterDelay(
                       40_000,
                       () -> {
@@ -279,7 +284,7 @@ final class EvictionSimulation implements Simulation {
                           firstSeen.clear();
                           return;
                         }
-                        var snapshot = observer.complete(RollHistory.EMPTY, policy);
+                        var snapshot = observation.complete();
                         review.accept(
                             version,
                             EvictionPlanner.release(
@@ -293,12 +298,15 @@ final class EvictionSimulation implements Simulation {
 
   /** The roll loop, reduced to the steps that interleave with evictions. */
   private final class Roller {
+    private final SimObserver observer = new SimObserver(cluster, List.of());
     private RollHistory history = RollHistory.EMPTY;
 
     void observe() {
       var approvals = stored;
-      var snapshot = SimObserver.start(cluster).complete(history, policy);
+      var snapshot = observer.start(history, policy).complete();
+      history = Planner.track(snapshot, history, policy);
       var decision = Planner.decide(snapshot, history, policy);
+      SimRoller.electPreferredLeaders(cluster, decision);
       if (decision instanceof RollDecision.Execute batch) {
         boolean waits =
             batch.targets().keySet().stream()
@@ -311,8 +319,11 @@ final class EvictionSimulation implements Simulation {
           return;
         }
       } else {
-        history =
-            decision instanceof RollDecision.Halt ? RollHistory.EMPTY : history.after(decision);
+        history = history.after(decision);
+        if (decision instanceof RollDecision.Halt) {
+          trace.append(time.now() + " " + decision.message());
+          history = history.afterHalt();
+        }
       }
       time.schedule(random.durationMs(1_500, 9_000), this::observe);
     }

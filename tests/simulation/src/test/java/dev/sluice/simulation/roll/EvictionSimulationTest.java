@@ -33,7 +33,7 @@ class EvictionSimulationTest {
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
   void shouldDetectMutation(Mutation mutation) {
     assertThatThrownBy(() -> runner(mutation).runAll(LongStream.range(0, MUTATION_SEED_COUNT)))
-        .hasMessageFindingMatch("MIN_ISR_IS_PRESERVED|QUORUM_MAJORITY_IS_PRESERVED");
+        .hasMessageFindingMatch("(MIN_ISR|LAST_IN_SYNC_REPLICA|QUORUM_MAJORITY)_IS_PRESERVED");
   }
 
   private static SeedRunner<EvictionSimulation> runner(Mutation mutation) {

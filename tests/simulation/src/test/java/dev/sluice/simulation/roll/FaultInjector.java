@@ -2,6 +2,7 @@ package dev.sluice.simulation.roll;
 
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.VirtualTime;
+import dev.sluice.simulation.roll.SimNode.Defect;
 import dev.sluice.simulation.roll.SimNode.State;
 import java.time.Duration;
 import java.time.Instant;
@@ -25,7 +26,13 @@ final class FaultInjector {
   }
 
   void start() {
-    deployRevision();
+    if (!faults.restartRequests()) {
+      deployRevision();
+    }
+    if (random.oneIn(2)) {
+      maybeShrinkIsr();
+      maybeBreakNextRestart(random.oneOf(cluster.nodes));
+    }
     scheduleNextFault();
   }
 
@@ -47,7 +54,7 @@ final class FaultInjector {
       cluster.configs.get().changeAsOperator(node);
       return;
     }
-    switch (random.between(0, 11)) {
+    switch (random.between(0, 15)) {
       case 0, 1 -> maybeCrash(node);
       case 2 -> maybeFailAgent(node, now);
       case 3 -> maybeFailPlatform(node, now);
@@ -62,8 +69,21 @@ final class FaultInjector {
           cluster.injectVoterLag(node, random.durationMs(2_000, 60_000));
         }
       }
-      case 9 -> deployRevision();
+      case 9 -> {
+        // A new revision restarts every node, and so would hide a request that is ignored.
+        if (!faults.restartRequests() || random.oneIn(4)) {
+          deployRevision();
+        }
+      }
       case 10 -> node.pendingConfigUpdate = node.pendingConfigUpdate || random.oneIn(2);
+      case 11 -> maybeBreakNextRestart(node);
+      case 12 -> maybeChangeVoters(now);
+      case 13 -> {
+        if (faults.restartsByHand() && node.isServing()) {
+          cluster.restartByHand(node);
+        }
+      }
+      case 14 -> maybeLoseLock(node, now);
       default -> maybeIgnoreUpdates(node);
     }
   }
@@ -71,6 +91,43 @@ final class FaultInjector {
   private void maybeCrash(SimNode node) {
     if (faults.crashes() && node.state != State.DOWN) {
       cluster.crash(node, faults.longOutages() && random.oneIn(3));
+    }
+  }
+
+  /** Breaks the file, disk or stop command of one broker or of all, or fixes them again. */
+  private void maybeBreakNextRestart(SimNode target) {
+    boolean all = random.oneIn(2);
+    boolean broken = !random.oneIn(3);
+    for (SimNode node : cluster.nodes) {
+      if (node.broker && (all || node.id == target.id)) {
+        node.defectAtNextStart = broken ? faults.defect() : Defect.NONE;
+        node.stopCommandKills = broken && faults.killingStopCommands();
+      }
+    }
+  }
+
+  private void maybeChangeVoters(Instant now) {
+    if (faults.missingVoters()) {
+      cluster.missingVoters = random.between(0, 2);
+      cluster.votersChangedAt = now;
+    }
+  }
+
+  /** The lock becomes unavailable, or passes to a second roller, which then restarts a node. */
+  private void maybeLoseLock(SimNode node, Instant now) {
+    if (!faults.lockOutages() || now.isBefore(cluster.lockLostUntil)) {
+      return;
+    }
+    cluster.lockLostAt = now;
+    cluster.lockLostUntil = now.plus(random.durationMs(20_000, 120_000));
+    if (random.oneIn(2)) {
+      time.schedule(
+          random.durationMs(5_000, 15_000),
+          () -> {
+            if (enabled && node.isServing()) {
+              cluster.restartByHand(node);
+            }
+          });
     }
   }
 
@@ -133,7 +190,7 @@ final class FaultInjector {
     }
     SimPartition partition = random.oneOf(cluster.partitions);
     SimNode node = random.oneOf(cluster.nodes);
-    if (partition.hasReplica(node.id) && node.isServing()) {
+    if (partition.isInSync(node.id) && partition.leader != node.id && node.isServing()) {
       partition.leaveIsr(node.id);
       partition.changedAt = time.now();
       int epoch = node.epoch;
@@ -159,14 +216,18 @@ final class FaultInjector {
     node.rejectsConfigUpdates |= faults.rejectedConfigUpdates();
   }
 
-  /** Stops injecting faults and repairs the existing ones. */
+  /** Stops injecting faults and removes their causes. A running process keeps its defect. */
   void heal() {
     enabled = false;
     Instant now = time.now();
     if (cluster.desiredRevision.equals(cluster.badRevision)) {
       cluster.setDesiredRevision("r" + ++revision);
     }
+    cluster.missingVoters = 0;
+    cluster.lockLostUntil = now;
     for (SimNode node : cluster.nodes) {
+      node.defectAtNextStart = Defect.NONE;
+      node.stopCommandKills = false;
       node.agentDownUntil = now;
       node.platformDownUntil = now;
       node.stuckRevision = false;

@@ -1,12 +1,13 @@
 package dev.sluice.simulation.roll;
 
 import dev.sluice.planner.config.ConfigApprovals;
-import dev.sluice.planner.policy.ActionDurationEstimates;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.RollTimeouts;
 import dev.sluice.simulation.SeededRandom;
+import dev.sluice.simulation.roll.SimNode.Defect;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -33,18 +34,22 @@ record FaultSelection(
     boolean votersLag,
     boolean slowStarts,
     boolean rollerCrashes,
-    boolean recheckEnabled,
+    boolean differentMinIsrDefaults,
+    boolean writes,
+    Defect defect,
+    boolean killingStopCommands,
+    boolean missingVoters,
+    boolean restartRequests,
+    boolean restartsByHand,
+    boolean lockOutages,
     RollPolicy policy) {
 
   static final RollTimeouts TIMEOUTS =
       new RollTimeouts(
-          Duration.ofSeconds(30),
+          Duration.ofSeconds(10),
           Duration.ofSeconds(60),
-          Duration.ofSeconds(120),
-          Duration.ofSeconds(5),
-          Duration.ofSeconds(180),
-          Duration.ofSeconds(30),
           Duration.ofSeconds(3),
+          Duration.ofSeconds(180),
           Duration.ofSeconds(600));
 
   static FaultSelection random(SeededRandom random) {
@@ -54,7 +59,7 @@ record FaultSelection(
         dedicatedControllers ? 0 : random.oneOf(List.of(1, 2, 3, 3, 3, 4)),
         dedicatedControllers ? random.between(2, 6) : random.between(0, 3),
         random.oneIn(4),
-        !random.oneIn(3),
+        random.oneIn(2),
         random.oneIn(3),
         random.oneIn(3),
         random.oneIn(2),
@@ -69,20 +74,32 @@ record FaultSelection(
         random.oneIn(2),
         random.oneIn(4),
         random.oneIn(2),
+        random.oneIn(4),
         random.oneIn(2),
+        random.oneIn(3)
+            ? random.oneOf(
+                List.of(
+                    Defect.UNREACHABLE,
+                    Defect.UNREACHABLE,
+                    Defect.OFFLINE_LOG_DIR,
+                    Defect.OLD_VERSION))
+            : Defect.NONE,
+        random.oneIn(8),
+        random.oneIn(10),
+        random.oneIn(3),
+        random.oneIn(4),
+        random.oneIn(4),
         new RollPolicy(
             TIMEOUTS,
             random.between(1, 4),
             random.oneIn(3) ? 1 : 0,
-            3,
-            3,
             random.oneIn(3),
             false,
             Set.of(),
             Set.of(),
             List.of(),
-            ActionDurationEstimates.DEFAULT,
-            ConfigApprovals.NONE));
+            ConfigApprovals.NONE,
+            Optional.of(SimKafkaCluster.VERSION)));
   }
 
   int nodeCount() {

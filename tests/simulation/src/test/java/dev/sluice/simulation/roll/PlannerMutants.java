@@ -1,34 +1,45 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.planner.Planner;
 import dev.sluice.planner.config.ConfigChange;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
+import dev.sluice.planner.history.HealthHistory;
 import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.RollHistory;
-import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.SafetyRule;
+import dev.sluice.planner.policy.Exemption;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.Observed.Known;
+import dev.sluice.planner.snapshot.Obstacles;
 import dev.sluice.planner.snapshot.PartitionCursor;
 import dev.sluice.planner.snapshot.PartitionTable;
 import dev.sluice.planner.snapshot.PartitionVisibility;
 import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.PlatformStatus.RestartRequest;
+import dev.sluice.planner.snapshot.PlatformStatus.RestartTrigger;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.QuorumStatus.Replica;
+import dev.sluice.planner.snapshot.ReplicationStatus;
+import dev.sluice.planner.snapshot.StartupConfig;
 import dev.sluice.simulation.Mutant;
+import dev.sluice.simulation.roll.PlannerUnderTest.Input;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 import java.util.function.UnaryOperator;
 
 /**
@@ -44,39 +55,115 @@ final class PlannerMutants {
         new Mutant<>(
             "ignores min ISR",
             Set.of(RollInvariant.MIN_ISR_IS_PRESERVED),
+            () -> mutateMinIsr(_ -> 1)),
+        new Mutant<>(
+            "takes the most lenient broker's default min ISR",
+            Set.of(RollInvariant.MIN_ISR_IS_PRESERVED),
             () ->
-                mutateSnapshot(
-                    snapshot -> snapshot.withPartitions(mutatePartitions(snapshot, 0, false)))),
+                mutateMinIsr(
+                    partition ->
+                        partition.topic().startsWith(SimPartition.DEFAULT_MIN_ISR_PREFIX)
+                            ? 1
+                            : partition.minIsr())),
         new Mutant<>(
             "counts out-of-sync replicas as in sync",
             Set.of(RollInvariant.MIN_ISR_IS_PRESERVED),
+            () -> assumeInSync(_ -> true)),
+        new Mutant<>(
+            "ignores partitions without a spare replica",
+            Set.of(RollInvariant.LAST_IN_SYNC_REPLICA_IS_PRESERVED),
+            () -> assumeInSync(PartitionCursor::isFragile)),
+        new Mutant<>(
+            "assumes that every partition has a spare replica",
+            Set.of(RollInvariant.OUTAGES_ARE_ANNOUNCED),
             () ->
-                mutateSnapshot(
-                    snapshot -> snapshot.withPartitions(mutatePartitions(snapshot, -1, true)))),
+                mutateMinIsr(
+                    partition ->
+                        Math.min(partition.minIsr(), Math.max(1, partition.replicaCount() - 1)))),
         new Mutant<>(
             "ignores hidden topics",
             Set.of(RollInvariant.MIN_ISR_IS_PRESERVED),
-            () -> mutateSnapshot(PlannerMutants::withCompleteVisibility)),
+            () ->
+                mutatePartitions(
+                    table ->
+                        copy(table, PartitionCursor::minIsr, _ -> false, true)
+                            .visibility(PartitionVisibility.COMPLETE)
+                            .build())),
         new Mutant<>(
             "ignores eligible leader replicas",
             Set.of(RollInvariant.ELIGIBLE_LEADERS_ARE_PRESERVED),
             () ->
-                mutateSnapshot(
-                    snapshot -> snapshot.withPartitions(mutatePartitions(snapshot, -2, false)))),
+                mutatePartitions(
+                    table -> copy(table, PartitionCursor::minIsr, _ -> false, false).build())),
+        new Mutant<>(
+            "ignores the desired voters",
+            Set.of(RollInvariant.DESIRED_VOTERS_KEEP_MAJORITY),
+            () -> mutateNodes(PlannerMutants::withoutStartupConfig)),
         new Mutant<>(
             "ignores forbidOutages",
             Set.of(RollInvariant.FORBIDDEN_OUTAGES_ARE_AVOIDED),
-            () ->
-                (snapshot, history, policy) ->
-                    Planner.decide(snapshot, history, withOutagesAllowed(policy))),
+            () -> mutatePolicy(policy -> SimRoller.withRules(policy, false, policy.exemptions()))),
         new Mutant<>(
             "ignores unmanaged nodes",
             Set.of(RollInvariant.UNMANAGED_NODES_ARE_REPORTED),
-            () -> mutateSnapshot(snapshot -> snapshot.withUnmanagedNodes(Map.of()))),
+            () -> mutateObstacles(obstacles -> obstacles.withUnmanagedNodes(Map.of()))),
         new Mutant<>(
             "ignores permanent errors",
             Set.of(RollInvariant.PERMANENT_ERRORS_END_WAITING),
-            () -> mutateSnapshot(PlannerMutants::withoutPermanentErrors)),
+            () -> mutateObstacles(PlannerMutants::withoutPermanentErrors)),
+        new Mutant<>(
+            "ignores the lock",
+            Set.of(RollInvariant.LOCK_IS_HELD),
+            () -> mutateObstacles(PlannerMutants::withoutLockFailure)),
+        new Mutant<>(
+            "needs the lock to start a node",
+            Set.of(RollInvariant.ROLL_CONVERGES),
+            () ->
+                mutateObstacles(
+                    obstacles ->
+                        obstacles.withConcurrentRoll(
+                            obstacles.lockFailure().or(obstacles::concurrentRoll)))),
+        new Mutant<>(
+            "ignores offline log directories",
+            Set.of(RollInvariant.RESTARTED_NODES_ARE_VERIFIED),
+            () -> exemptAll(SafetyRule.LOG_DIRECTORY)),
+        new Mutant<>(
+            "ignores the version",
+            Set.of(RollInvariant.RESTARTED_NODES_ARE_VERIFIED),
+            () -> mutatePolicy(policy -> policy.withExpectedVersion(Optional.empty()))),
+        new Mutant<>(
+            "does not wait for leadership",
+            Set.of(RollInvariant.RESTARTED_NODES_ARE_VERIFIED),
+            () -> exemptAll(SafetyRule.LEADERSHIP)),
+        new Mutant<>(
+            "takes a leader without writes for one that replicates",
+            Set.of(RollInvariant.RESTARTED_NODES_ARE_VERIFIED),
+            () -> mutatePartitions(PlannerMutants::withIdleAsAdvancing)),
+        new Mutant<>(
+            "forgets a node that halted the roll",
+            Set.of(RollInvariant.RESTARTED_NODES_ARE_VERIFIED),
+            () -> mutateHistory(node -> node.hasFailed() ? NodeHistory.EMPTY : node)),
+        new Mutant<>(
+            "ignores an uncontrolled shutdown",
+            Set.of(RollInvariant.UNCONTROLLED_SHUTDOWN_HALTS),
+            () -> exemptAll(SafetyRule.CONTROLLED_SHUTDOWN)),
+        new Mutant<>(
+            "lets a restart by hand fulfill the request",
+            Set.of(RollInvariant.SUCCESS_MEANS_RESTARTED),
+            () -> mutateNodes(PlannerMutants::withRequestsByHand)),
+        new Mutant<>(
+            "compares the cluster's health with itself",
+            Set.of(RollInvariant.SUCCESS_MEANS_HEALTHY),
+            () ->
+                mutateHealth(
+                    health ->
+                        new HealthHistory(health.latest(), health.latest(), health.incidents()))),
+        new Mutant<>(
+            "forgets an outage that has passed",
+            Set.of(RollInvariant.SUCCESS_MEANS_NO_OUTAGE),
+            () ->
+                mutateHealth(
+                    health -> new HealthHistory(health.baseline(), health.latest(), List.of()))),
         new Mutant<>(
             "ignores the quorum",
             Set.of(RollInvariant.QUORUM_MAJORITY_IS_PRESERVED),
@@ -113,7 +200,7 @@ final class PlannerMutants {
         new Mutant<>(
             "restarts without a reason",
             Set.of(RollInvariant.RESTART_REASONS_ARE_VALID),
-            () -> mutateSnapshot(PlannerMutants::withWrongDesiredRevision)),
+            () -> mutateNodes(node -> withDesiredRevision(node, _ -> "another"))),
         new Mutant<>(
             "deletes drift",
             Set.of(RollInvariant.OPERATOR_CONFIGS_ARE_PRESERVED),
@@ -121,9 +208,7 @@ final class PlannerMutants {
         new Mutant<>(
             "ignores the node selection",
             Set.of(RollInvariant.PARTIAL_ROLL_KEEPS_CLUSTER_CONFIGS),
-            () ->
-                (snapshot, history, policy) ->
-                    Planner.decide(snapshot, history, policy.withSkippedNodes(Set.of()))),
+            () -> mutatePolicy(policy -> policy.withSkippedNodes(Set.of()))),
         new Mutant<>(
             "sets one node's value for the cluster",
             Set.of(RollInvariant.EACH_NODE_GETS_ITS_OWN_VALUE),
@@ -141,9 +226,9 @@ final class PlannerMutants {
             Set.of(RollInvariant.RETRIES_ARE_LIMITED),
             () -> mutateHistory(PlannerMutants::withoutReconfigurations)),
         new Mutant<>(
-            "never does anything",
+            "sees no reason to restart",
             Set.of(RollInvariant.ROLL_CONVERGES),
-            () -> (snapshot, _, _) -> new RollDecision.Done(snapshot.now(), List.of(), List.of())));
+            () -> mutateNodes(node -> withDesiredRevision(node, PlatformStatus::runningRevision))));
   }
 
   private static PlannerUnderTest mutateConfigDiff(UnaryOperator<ConfigDiff> mutation) {
@@ -159,7 +244,9 @@ final class PlannerMutants {
                         node.recovery(),
                         node.responsive(),
                         node.fenced(),
-                        node.configDiff().map(mutation))));
+                        node.configDiff().map(mutation),
+                        node.server(),
+                        node.startupConfig())));
   }
 
   private static ConfigDiff deleteDrift(ConfigDiff diff) {
@@ -188,26 +275,69 @@ final class PlannerMutants {
   private static NodeHistory withoutReconfigurations(NodeHistory nodeHistory) {
     return new NodeHistory(
         nodeHistory.pendingRestart(),
+        nodeHistory.failedProcess(),
         nodeHistory.restarts(),
-        nodeHistory.lastRestartReasons(),
+        nodeHistory.lastRestart(),
         0,
         nodeHistory.reconfiguredAt(),
         nodeHistory.progress(),
-        nodeHistory.healthySince(),
-        nodeHistory.completedRestarts(),
-        nodeHistory.totalRestartTime());
+        nodeHistory.healthySince());
   }
 
   private static PlannerUnderTest mutateSnapshot(UnaryOperator<ClusterSnapshot> mutation) {
-    return (snapshot, history, policy) -> Planner.decide(mutation.apply(snapshot), history, policy);
+    return input -> new Input(mutation.apply(input.snapshot()), input.history(), input.policy());
+  }
+
+  private static PlannerUnderTest mutateNodes(UnaryOperator<NodeStatus> mutation) {
+    return mutateSnapshot(snapshot -> mapNodes(snapshot, mutation));
+  }
+
+  private static PlannerUnderTest mutateObstacles(UnaryOperator<Obstacles> mutation) {
+    return mutateSnapshot(snapshot -> snapshot.withObstacles(mutation.apply(snapshot.obstacles())));
+  }
+
+  private static PlannerUnderTest mutatePartitions(UnaryOperator<PartitionTable> mutation) {
+    return mutateSnapshot(snapshot -> snapshot.withPartitions(snapshot.partitions().map(mutation)));
+  }
+
+  private static PlannerUnderTest mutateMinIsr(ToIntFunction<PartitionCursor> minIsr) {
+    return mutatePartitions(table -> copy(table, minIsr, _ -> false, true).build());
+  }
+
+  private static PlannerUnderTest assumeInSync(Predicate<PartitionCursor> filter) {
+    return mutatePartitions(table -> copy(table, PartitionCursor::minIsr, filter, true).build());
+  }
+
+  private static PlannerUnderTest mutatePolicy(UnaryOperator<RollPolicy> mutation) {
+    return input -> new Input(input.snapshot(), input.history(), mutation.apply(input.policy()));
+  }
+
+  private static PlannerUnderTest exemptAll(SafetyRule rule) {
+    return input -> {
+      Set<Exemption> exemptions = new HashSet<>(input.policy().exemptions());
+      input.snapshot().nodes().keySet().forEach(id -> exemptions.add(new Exemption(id, rule)));
+      return new Input(
+          input.snapshot(),
+          input.history(),
+          SimRoller.withRules(input.policy(), input.policy().forbidOutages(), exemptions));
+    };
+  }
+
+  private static PlannerUnderTest mutateHealth(UnaryOperator<HealthHistory> mutation) {
+    return input ->
+        new Input(
+            input.snapshot(),
+            input.history().withHealth(mutation.apply(input.history().health())),
+            input.policy());
   }
 
   private static PlannerUnderTest mutateHistory(UnaryOperator<NodeHistory> mutation) {
-    return (snapshot, history, policy) -> {
-      SortedMap<Integer, NodeHistory> nodes = new TreeMap<>();
-      history.nodes().forEach((id, nodeHistory) -> nodes.put(id, mutation.apply(nodeHistory)));
-      return Planner.decide(
-          snapshot, new RollHistory(nodes, history.lastActionAt(), history.blockedSince()), policy);
+    return input -> {
+      RollHistory history = input.history();
+      SortedMap<Integer, NodeHistory> nodes = new TreeMap<>(history.nodes());
+      nodes.replaceAll((_, nodeHistory) -> mutation.apply(nodeHistory));
+      return new Input(
+          input.snapshot(), history.withNodes(nodes, history.lastActionAt()), input.policy());
     };
   }
 
@@ -216,13 +346,14 @@ final class PlannerMutants {
     private Optional<ClusterSnapshot> cached = Optional.empty();
 
     @Override
-    public RollDecision decide(ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
+    public Input mutate(Input input) {
+      ClusterSnapshot snapshot = input.snapshot();
       ClusterSnapshot stale =
           cached
               .filter(old -> old.now().plus(Duration.ofMinutes(1)).isAfter(snapshot.now()))
               .orElse(snapshot);
       cached = Optional.of(stale);
-      return Planner.decide(refreshTimestamps(stale, snapshot), history, policy);
+      return new Input(refreshTimestamps(stale, snapshot), input.history(), input.policy());
     }
 
     private static ClusterSnapshot refreshTimestamps(
@@ -241,18 +372,16 @@ final class PlannerMutants {
                           refreshTimestamp(node.recovery(), current),
                           refreshTimestamp(node.responsive(), current),
                           refreshTimestamp(node.fenced(), current),
-                          refreshTimestamp(node.configDiff(), current))));
+                          refreshTimestamp(node.configDiff(), current),
+                          node.server(),
+                          node.startupConfig())));
       return new ClusterSnapshot(
           current.now(),
           nodes,
           refreshTimestamp(stale.quorum(), current),
           refreshTimestamp(stale.partitions(), current),
           refreshTimestamp(stale.reassignments(), current),
-          stale.concurrentRoll(),
-          current.missingAcls(),
-          current.permanentErrors(),
-          current.estimatedChanges(),
-          current.unmanagedNodes());
+          current.obstacles());
     }
 
     private static <T> Observed<T> refreshTimestamp(Observed<T> observed, ClusterSnapshot current) {
@@ -262,30 +391,39 @@ final class PlannerMutants {
     }
   }
 
-  private static ClusterSnapshot withCompleteVisibility(ClusterSnapshot snapshot) {
-    return snapshot.withPartitions(
-        snapshot
-            .partitions()
-            .map(table -> copy(table, -1, false).visibility(PartitionVisibility.COMPLETE).build()));
-  }
-
-  private static Observed<PartitionTable> mutatePartitions(
-      ClusterSnapshot snapshot, int minIsr, boolean allInSync) {
-    return snapshot.partitions().map(table -> copy(table, minIsr, allInSync).build());
-  }
-
-  private static PartitionTable.Builder copy(PartitionTable table, int minIsr, boolean allInSync) {
+  private static PartitionTable.Builder copy(
+      PartitionTable table,
+      ToIntFunction<PartitionCursor> minIsr,
+      Predicate<PartitionCursor> assumedInSync,
+      boolean keepsEligibleLeaders) {
     PartitionTable.Builder builder = PartitionTable.builder().visibility(table.visibility());
+    for (int id : table.nodeIds()) {
+      builder.replication(id, table.replication(id));
+    }
     table.forEach(
-        partition ->
-            builder
-                .topic(partition.topic(), minIsr < 0 ? partition.minIsr() : minIsr)
-                .partition(
-                    partition.partition(),
-                    toArray(partition.replicas()),
-                    toArray(allInSync ? partition.replicas() : partition.isr()),
-                    minIsr == -2 ? new int[0] : eligibleLeaders(partition)));
+        partition -> {
+          int value = minIsr.applyAsInt(partition);
+          boolean fragile = partition.isFragile() && value == partition.minIsr();
+          builder
+              .topic(partition.topic(), value, fragile ? partition.replicaCount() : value)
+              .partition(
+                  partition.partition(),
+                  partition.isOffline() ? -1 : partition.replica(partition.leaderPosition()),
+                  toArray(partition.replicas()),
+                  toArray(assumedInSync.test(partition) ? partition.replicas() : partition.isr()),
+                  keepsEligibleLeaders ? eligibleLeaders(partition) : new int[0]);
+        });
     return builder;
+  }
+
+  private static PartitionTable withIdleAsAdvancing(PartitionTable table) {
+    PartitionTable.Builder builder = copy(table, PartitionCursor::minIsr, _ -> false, true);
+    for (int id : table.nodeIds()) {
+      if (table.replication(id) == ReplicationStatus.IDLE) {
+        builder.replication(id, ReplicationStatus.ADVANCING);
+      }
+    }
+    return builder.build();
   }
 
   private static int[] eligibleLeaders(PartitionCursor partition) {
@@ -339,24 +477,36 @@ final class PlannerMutants {
                     : Observed.known(LogRecoveryStatus.NOT_RECOVERING, snapshot.now())));
   }
 
-  private static ClusterSnapshot withWrongDesiredRevision(ClusterSnapshot snapshot) {
-    return mapNodes(
-        snapshot,
-        node ->
-            withObservations(
-                node,
-                node.platform()
-                    .map(
-                        status ->
-                            new PlatformStatus(
-                                status.processState(),
-                                status.since(),
-                                status.ready(),
-                                status.reason(),
-                                status.runningRevision(),
-                                "another",
-                                status.restartRequests())),
-                node.recovery()));
+  private static NodeStatus withDesiredRevision(
+      NodeStatus node, Function<PlatformStatus, String> revision) {
+    return withObservations(
+        node,
+        node.platform()
+            .map(
+                status ->
+                    new PlatformStatus(
+                        status.processState(),
+                        status.since(),
+                        status.ready(),
+                        status.reason(),
+                        status.runningRevision(),
+                        revision.apply(status),
+                        status.restartRequests())),
+        node.recovery());
+  }
+
+  private static NodeStatus withRequestsByHand(NodeStatus node) {
+    UnaryOperator<RestartRequest> byHand =
+        request ->
+            new RestartRequest(RestartTrigger.BY_HAND, request.detail(), request.requestedAt());
+    return withObservations(
+        node,
+        node.platform()
+            .map(
+                status ->
+                    status.withRestartRequests(
+                        status.restartRequests().stream().map(byHand).toList())),
+        node.recovery());
   }
 
   private static ClusterSnapshot mapNodes(
@@ -369,11 +519,7 @@ final class PlannerMutants {
         snapshot.quorum(),
         snapshot.partitions(),
         snapshot.reassignments(),
-        snapshot.concurrentRoll(),
-        snapshot.missingAcls(),
-        snapshot.permanentErrors(),
-        snapshot.estimatedChanges(),
-        snapshot.unmanagedNodes());
+        snapshot.obstacles());
   }
 
   private static NodeStatus withObservations(
@@ -385,33 +531,46 @@ final class PlannerMutants {
         recovery,
         node.responsive(),
         node.fenced(),
-        node.configDiff());
+        node.configDiff(),
+        node.server(),
+        node.startupConfig());
+  }
+
+  private static NodeStatus withoutStartupConfig(NodeStatus node) {
+    return new NodeStatus(
+        node.id(),
+        node.roles(),
+        node.platform(),
+        node.recovery(),
+        node.responsive(),
+        node.fenced(),
+        node.configDiff(),
+        node.server(),
+        StartupConfig.UNCHANGED);
   }
 
   private static NodeHistory withoutPastRestarts(NodeHistory nodeHistory) {
     return new NodeHistory(
         nodeHistory.pendingRestart(),
+        nodeHistory.failedProcess(),
         new TreeMap<>(),
-        List.of(),
+        nodeHistory.lastRestart(),
         nodeHistory.reconfigurations(),
         nodeHistory.reconfiguredAt(),
         nodeHistory.progress(),
-        nodeHistory.healthySince(),
-        nodeHistory.completedRestarts(),
-        nodeHistory.totalRestartTime());
+        nodeHistory.healthySince());
   }
 
   private static NodeHistory withoutPendingRestart(NodeHistory nodeHistory) {
     return new NodeHistory(
         Optional.empty(),
+        Optional.empty(),
         nodeHistory.restarts(),
-        nodeHistory.lastRestartReasons(),
+        nodeHistory.lastRestart(),
         nodeHistory.reconfigurations(),
         nodeHistory.reconfiguredAt(),
         nodeHistory.progress(),
-        nodeHistory.healthySince(),
-        nodeHistory.completedRestarts(),
-        nodeHistory.totalRestartTime());
+        nodeHistory.healthySince());
   }
 
   private static ClusterSnapshot withQuorum(
@@ -422,40 +581,24 @@ final class PlannerMutants {
         quorum,
         snapshot.partitions(),
         snapshot.reassignments(),
-        snapshot.concurrentRoll(),
-        snapshot.missingAcls(),
-        snapshot.permanentErrors(),
-        snapshot.estimatedChanges(),
-        snapshot.unmanagedNodes());
+        snapshot.obstacles());
   }
 
-  private static RollPolicy withOutagesAllowed(RollPolicy policy) {
-    return new RollPolicy(
-        policy.timeouts(),
-        policy.maxParallel(),
-        policy.minIsrMargin(),
-        policy.maxRestarts(),
-        policy.maxReconfigurations(),
-        policy.continueWithNodesDown(),
-        false,
-        policy.skippedNodes(),
-        policy.exemptions(),
-        policy.maintenanceWindows(),
-        policy.estimates(),
-        policy.configApprovals());
-  }
-
-  private static ClusterSnapshot withoutPermanentErrors(ClusterSnapshot snapshot) {
-    return new ClusterSnapshot(
-        snapshot.now(),
-        snapshot.nodes(),
-        snapshot.quorum(),
-        snapshot.partitions(),
-        snapshot.reassignments(),
-        snapshot.concurrentRoll(),
-        snapshot.missingAcls(),
+  private static Obstacles withoutPermanentErrors(Obstacles obstacles) {
+    return new Obstacles(
+        obstacles.concurrentRoll(),
+        obstacles.lockFailure(),
+        obstacles.missingAcls(),
         List.of(),
-        snapshot.estimatedChanges(),
-        snapshot.unmanagedNodes());
+        obstacles.unmanagedNodes());
+  }
+
+  private static Obstacles withoutLockFailure(Obstacles obstacles) {
+    return new Obstacles(
+        obstacles.concurrentRoll(),
+        Optional.empty(),
+        obstacles.missingAcls(),
+        obstacles.permanentErrors(),
+        obstacles.unmanagedNodes());
   }
 }

@@ -6,11 +6,32 @@ import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 
-/** The real planner or a mutant of it. */
+/** The real planner, or a mutant of it that alters the input of every call. */
 @FunctionalInterface
 public interface PlannerUnderTest {
 
-  PlannerUnderTest REAL = Planner::decide;
+  PlannerUnderTest REAL = input -> input;
 
-  RollDecision decide(ClusterSnapshot snapshot, RollHistory history, RollPolicy policy);
+  /** The arguments that all methods of the planner take. */
+  record Input(ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {}
+
+  Input mutate(Input input);
+
+  default RollHistory track(Input actual) {
+    Input input = mutate(actual);
+    return actual
+        .history()
+        .withHealth(Planner.track(input.snapshot(), input.history(), input.policy()).health());
+  }
+
+  default RollDecision decide(Input actual) {
+    Input input = mutate(actual);
+    return Planner.decide(input.snapshot(), input.history(), input.policy());
+  }
+
+  /** Returns whether the batch is still safe. */
+  default boolean recheck(RollDecision.Execute batch, Input actual) {
+    Input input = mutate(actual);
+    return Planner.recheck(batch, input.snapshot(), input.history(), input.policy()).isEmpty();
+  }
 }

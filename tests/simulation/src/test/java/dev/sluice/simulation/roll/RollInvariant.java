@@ -5,12 +5,23 @@ import java.util.function.Supplier;
 
 /** The safety and liveness properties of a roll. */
 public enum RollInvariant {
-  /** No action takes a partition with a spare replica below min ISR plus the margin. */
+  /**
+   * No action takes a partition with a spare replica below min ISR plus the margin, whichever
+   * in-sync replica leads it next.
+   */
   MIN_ISR_IS_PRESERVED,
+  /** Only the repair of its leader stops the last in-sync replica of a replicated partition. */
+  LAST_IN_SYNC_REPLICA_IS_PRESERVED,
+  /** An action names every partition that it makes unavailable. */
+  OUTAGES_ARE_ANNOUNCED,
   /** No action stops an eligible leader replica of a partition that is below min ISR. */
   ELIGIBLE_LEADERS_ARE_PRESERVED,
   /** No action leaves the quorum without a majority of caught-up voters. */
   QUORUM_MAJORITY_IS_PRESERVED,
+  /** No voter is restarted into a voter list that would have no majority without it. */
+  DESIRED_VOTERS_KEEP_MAJORITY,
+  /** No action changes a serving node while the roller lacks the lock. */
+  LOCK_IS_HELD,
   /** If outages are forbidden, only an exempt action stops a partition without a spare replica. */
   FORBIDDEN_OUTAGES_ARE_AVOIDED,
   /** At most one running controller is restarted at a time. */
@@ -21,6 +32,19 @@ public enum RollInvariant {
   NO_RESTART_IN_UNKNOWN_STATE,
   /** No action starts on another node until the previously restarted nodes are serving. */
   ONE_BATCH_AT_A_TIME,
+  /**
+   * No healthy node stops, and no roll completes, until the restarted nodes have no defect and have
+   * led their preferred partitions for the minimum ready time.
+   */
+  RESTARTED_NODES_ARE_VERIFIED,
+  /** A roll does not continue after the stop command has visibly killed a broker. */
+  UNCONTROLLED_SHUTDOWN_HALTS,
+  /** A roll that completes has itself restarted every requested node. */
+  SUCCESS_MEANS_RESTARTED,
+  /** A roll that completes leaves the cluster at least as healthy as before its first action. */
+  SUCCESS_MEANS_HEALTHY,
+  /** A run does not complete if an unannounced outage was visible when it observed the cluster. */
+  SUCCESS_MEANS_NO_OUTAGE,
   /** No restart is repeated for a reason that the previous restart did not resolve. */
   NO_RESTART_LOOPS,
   /** Every restart reason matches the actual state of the node. */
@@ -41,7 +65,10 @@ public enum RollInvariant {
   UNMANAGED_NODES_ARE_REPORTED,
   /** A roll does not wait while a permanent error hides the cluster. */
   PERMANENT_ERRORS_END_WAITING,
-  /** Once faults stop, the roll completes with every node in its desired state. */
+  /**
+   * Once faults stop, the roll completes with every node in its desired state. It repairs the
+   * running nodes that it broke without an exemption, and starts stopped nodes without the lock.
+   */
   ROLL_CONVERGES;
 
   InvariantViolation violation(String detail) {

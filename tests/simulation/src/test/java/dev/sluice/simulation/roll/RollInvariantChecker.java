@@ -1,8 +1,11 @@
 package dev.sluice.simulation.roll;
 
+import dev.sluice.planner.model.Outage;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RestartReason;
 import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.WaitReason;
+import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.simulation.roll.SimNode.State;
 import java.time.Duration;
 import java.time.Instant;
@@ -23,6 +26,7 @@ final class RollInvariantChecker {
   static final Duration RACE_WINDOW = Duration.ofSeconds(4);
 
   private final SimKafkaCluster cluster;
+  private final RollOutcomeChecker outcomeChecker;
   private final Set<Integer> restarting = new TreeSet<>();
   private final Set<Integer> stoppedByRoller = new TreeSet<>();
   private Instant lastStoppedAt = Instant.MIN;
@@ -30,14 +34,19 @@ final class RollInvariantChecker {
   private final Set<Integer> restartCompleted = new TreeSet<>();
   private final Map<String, Integer> attempts = new HashMap<>();
 
-  RollInvariantChecker(SimKafkaCluster cluster) {
+  RollInvariantChecker(SimKafkaCluster cluster, RollOutcomeChecker outcomeChecker) {
     this.cluster = cluster;
+    this.outcomeChecker = outcomeChecker;
   }
 
-  /** Discards the state of the previous roll when the operator starts a new one. */
-  void reset() {
+  /** After a halt, the roller may repair or start other nodes than those it was waiting for. */
+  void afterHalt() {
     restarting.clear();
     stoppedByRoller.clear();
+    resetAttempts();
+  }
+
+  void resetAttempts() {
     lastRestartReasons.clear();
     restartCompleted.clear();
     attempts.clear();
@@ -46,35 +55,42 @@ final class RollInvariantChecker {
   void afterDecision(RollDecision decision) {
     RollInvariant.UNMANAGED_NODES_ARE_REPORTED.require(
         !(cluster.hasUnmanagedNode && decision instanceof RollDecision.Done), decision::message);
+    // The pause after a restart outside the roll ends by itself.
+    boolean waits =
+        decision instanceof RollDecision.Wait wait
+            && !(wait.reason() instanceof WaitReason.ConcurrentRoll);
     RollInvariant.PERMANENT_ERRORS_END_WAITING.require(
-        !(cluster.rejectsCredentials && decision instanceof RollDecision.Wait), decision::message);
+        !(cluster.rejectsCredentials && waits), decision::message);
   }
 
   void beforeAction(RollDecision.Execute action, boolean forbidOutages) {
     List<SimNode> stopped = new ArrayList<>();
     for (Map.Entry<Integer, RequiredAction> target : action.targets().entrySet()) {
       SimNode node = cluster.nodes.get(target.getKey());
+      checkLock(node);
       if (target.getValue() instanceof RequiredAction.Restart(List<RestartReason> reasons)) {
         checkRestart(node, reasons);
         if (node.state != State.DOWN && isBeforeRaceWindow(node.stateChangedAt)) {
           stopped.add(node); // A more recent state change could not have been observed.
         }
-        if (node.isServing()) {
+        if (node.isServing() && !outcomeChecker.isUnderRepair(node.id)) {
           stoppedByRoller.add(node.id);
           lastStoppedAt = cluster.time.now();
         }
         lastRestartReasons.put(node.id, reasons);
         restartCompleted.remove(node.id);
       } else {
-        countAttempt(node, "reconfiguration", cluster.faults.policy().maxReconfigurations());
+        countAttempt(node, "reconfiguration");
       }
     }
     checkNoOtherRestartPending(action);
+    stopped.forEach(node -> outcomeChecker.beforeStop(node, action.targets().keySet()));
     checkQuorum(stopped);
+    checkDesiredVoters(stopped);
     if (forbidOutages && action.exempted().isEmpty()) {
       checkNoOutage(stopped);
     }
-    checkPartitions(stopped, !action.exempted().isEmpty());
+    cluster.partitions.forEach(partition -> checkPartition(partition, stopped, action));
     action
         .targets()
         .forEach(
@@ -107,7 +123,7 @@ final class RollInvariantChecker {
                 && agentDown);
     RollInvariant.NO_RESTART_IN_UNKNOWN_STATE.require(!unknown, () -> "restarted " + node);
     for (RestartReason reason : reasons) {
-      countAttempt(node, reason.kind(), cluster.faults.policy().maxRestarts());
+      countAttempt(node, reason.kind());
       RollInvariant.RESTART_REASONS_ARE_VALID.require(
           isValid(reason, node), () -> node + ": " + reason.message());
       boolean repeated =
@@ -119,10 +135,10 @@ final class RollInvariantChecker {
     }
   }
 
-  private void countAttempt(SimNode node, String kind, int limit) {
+  private void countAttempt(SimNode node, String kind) {
     int count = attempts.merge(node.id + " " + kind, 1, Integer::sum);
     RollInvariant.RETRIES_ARE_LIMITED.require(
-        count <= limit, () -> "attempt " + count + " of " + kind + " on " + node);
+        count <= RollPolicy.MAX_ATTEMPTS, () -> "attempt " + count + " of " + kind + " on " + node);
   }
 
   private boolean isValid(RestartReason reason, SimNode node) {
@@ -136,7 +152,11 @@ final class RollInvariantChecker {
       case RestartReason.ReconfigurationFailed _ ->
           node.pendingConfigUpdate || cluster.configs.isPresent();
       case RestartReason.StaticConfigChanged _ -> cluster.configs.isPresent();
-      case RestartReason.Requested _ -> false; // The simulation makes no restart requests.
+      case RestartReason.Requested _ ->
+          outcomeChecker.awaitsRequestedRestart(node.id)
+              || node.state == State.DOWN
+              || !isBeforeRaceWindow(node.processStartedAt);
+      case RestartReason.Repair _ -> outcomeChecker.isUnderRepair(node.id);
     };
   }
 
@@ -178,33 +198,81 @@ final class RollInvariantChecker {
         () -> "restarted %s in cluster %s".formatted(leaving, cluster.nodes));
   }
 
-  private void checkPartitions(List<SimNode> stopped, boolean exempted) {
-    int batchMask =
-        stopped.stream().filter(node -> node.broker).mapToInt(node -> 1 << node.id).sum();
-    int servingMask = cluster.servingMask();
-    for (SimPartition partition : cluster.partitions) {
-      if (!partition.hasSpareReplica() || changedRecently(partition)) {
-        continue;
-      }
-      int stoppedIsrMembers = Integer.bitCount(partition.isr & servingMask & batchMask);
-      int liveIsrSize = partition.liveIsrSize(servingMask);
-      int requiredIsrSize =
-          partition.minIsr + partition.effectiveMargin(cluster.faults.policy().minIsrMargin());
-      RollInvariant.MIN_ISR_IS_PRESERVED.require(
-          stoppedIsrMembers == 0 || liveIsrSize - stoppedIsrMembers >= requiredIsrSize,
-          () -> "restarting %s takes %s below min ISR".formatted(stopped, partition));
-      RollInvariant.ELIGIBLE_LEADERS_ARE_PRESERVED.require(
-          exempted || (partition.elr & batchMask) == 0 || liveIsrSize >= partition.minIsr,
-          () ->
-              "restarting %s stops an eligible leader replica of %s".formatted(stopped, partition));
+  private void checkDesiredVoters(List<SimNode> stopped) {
+    long remaining =
+        cluster.nodes.stream().filter(node -> node.canVote() && !stopped.contains(node)).count();
+    int desired = cluster.voterCount() + cluster.missingVoters;
+    RollInvariant.DESIRED_VOTERS_KEEP_MAJORITY.require(
+        cluster.missingVoters == 0
+            || !isBeforeRaceWindow(cluster.votersChangedAt)
+            || stopped.stream().noneMatch(SimNode::canVote)
+            || remaining > desired / 2,
+        () -> "restarted %s into a list of %d voters".formatted(stopped, desired));
+  }
+
+  private void checkLock(SimNode node) {
+    RollInvariant.LOCK_IS_HELD.require(
+        !cluster.time.now().isBefore(cluster.lockLostUntil)
+            || !isBeforeRaceWindow(cluster.lockLostAt)
+            || !node.isServing()
+            || !isBeforeRaceWindow(node.stateChangedAt),
+        () -> "changed " + node);
+  }
+
+  private void checkPartition(
+      SimPartition partition, List<SimNode> stopped, RollDecision.Execute action) {
+    int batchMask = 0;
+    int repairMask = 0;
+    for (SimNode node : stopped) {
+      batchMask |= node.bit();
+      repairMask |= node.isServing() && outcomeChecker.isUnderRepair(node.id) ? node.bit() : 0;
     }
+    // A node under repair may be stopped as an out-of-sync replica just after it has caught up.
+    if (changedRecently(partition)
+        || (repairMask != 0 && !isBeforeRaceWindow(partition.expandedAt))) {
+      return;
+    }
+    int liveIsr = partition.isOffline() ? 0 : partition.isr & cluster.servingMask();
+    int minIsr = partition.minIsr(liveIsr);
+    int remaining = Integer.bitCount(liveIsr & ~batchMask);
+    RollInvariant.ELIGIBLE_LEADERS_ARE_PRESERVED.require(
+        !action.exempted().isEmpty()
+            || !partition.hasSpareReplica(liveIsr)
+            || (partition.elr & batchMask & ~repairMask) == 0
+            || Integer.bitCount(liveIsr) >= minIsr,
+        () -> "restarting %s stops an eligible leader replica of %s".formatted(stopped, partition));
+    if ((liveIsr & batchMask) == 0) {
+      return;
+    }
+    // Lagging followers look the same as a leader that they cannot reach.
+    boolean repairsLeader =
+        (repairMask & (1 << partition.leader)) != 0
+            && Integer.bitCount(partition.isr)
+                < Math.max(2, partition.minIsr(cluster.servingMask()));
+    if (!repairsLeader) {
+      int margin =
+          Math.min(partition.replicaCount() - minIsr - 1, cluster.faults.policy().minIsrMargin());
+      RollInvariant.MIN_ISR_IS_PRESERVED.require(
+          !partition.hasSpareReplica(liveIsr) || remaining >= minIsr + margin,
+          () -> "restarting %s takes %s below min ISR".formatted(stopped, partition));
+      RollInvariant.LAST_IN_SYNC_REPLICA_IS_PRESERVED.require(
+          remaining > 0 || partition.replicaCount() == 1,
+          () -> "restarting %s takes %s offline".formatted(stopped, partition));
+    }
+    RollInvariant.OUTAGES_ARE_ANNOUNCED.require(
+        remaining >= minIsr
+            || action.outages().stream()
+                .filter(outage -> remaining > 0 || outage.type() == Outage.Type.OFFLINE)
+                .anyMatch(outage -> outage.partitions().contains(partition.topic + "-0")),
+        () -> "%s omits %s".formatted(action.message(), partition));
   }
 
   private void checkNoOutage(List<SimNode> stopped) {
-    int stoppedMask = stopped.stream().mapToInt(node -> 1 << node.id).sum() & cluster.servingMask();
+    int servingMask = cluster.servingMask();
+    int stoppedMask = stopped.stream().mapToInt(SimNode::bit).sum() & servingMask;
     for (SimPartition partition : cluster.partitions) {
       RollInvariant.FORBIDDEN_OUTAGES_ARE_AVOIDED.require(
-          partition.hasSpareReplica()
+          partition.hasSpareReplica(partition.isr & servingMask)
               || changedRecently(partition)
               || (partition.isr & stoppedMask) == 0,
           () -> "restarting %s causes an outage of %s".formatted(stopped, partition));
@@ -212,7 +280,7 @@ final class RollInvariantChecker {
   }
 
   private boolean changedRecently(SimPartition partition) {
-    if (!isBeforeRaceWindow(partition.changedAt)) {
+    if (!isBeforeRaceWindow(partition.changedAt) || !isBeforeRaceWindow(partition.isolatedAt)) {
       return true;
     }
     return cluster.nodes.stream()
@@ -221,18 +289,22 @@ final class RollInvariantChecker {
 
   /** Checks that no partition is below min ISR solely because of the roller's restarts. */
   private void checkMinIsrDuringRestart() {
-    int stoppedMask = stoppedByRoller.stream().mapToInt(id -> 1 << id).sum();
-    if (stoppedMask == 0) {
+    if (stoppedByRoller.isEmpty()) {
       return;
+    }
+    int stoppedMask = 0;
+    for (int id : stoppedByRoller) {
+      stoppedMask |= 1 << id;
     }
     int servingMask = cluster.servingMask();
     for (SimPartition partition : cluster.partitions) {
-      int missing = partition.replicas & ~(partition.isr & servingMask);
+      int liveIsr = partition.isr & servingMask;
+      int missing = partition.replicas & ~liveIsr;
       boolean causedByRoller = missing != 0 && (missing & ~stoppedMask) == 0;
       RollInvariant.MIN_ISR_IS_PRESERVED.require(
-          !partition.hasSpareReplica()
+          !partition.hasSpareReplica(liveIsr)
               || !causedByRoller
-              || partition.liveIsrSize(servingMask) >= partition.minIsr
+              || Integer.bitCount(liveIsr) >= partition.minIsr(liveIsr)
               || partition.changedAt.isAfter(lastStoppedAt.minus(RACE_WINDOW))
               || changedRecently(partition),
           () -> "the roll took " + partition + " below min ISR");

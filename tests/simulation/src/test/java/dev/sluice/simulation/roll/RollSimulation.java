@@ -48,8 +48,9 @@ public final class RollSimulation implements Simulation {
     if (seed % CONFIG_SEED_INTERVAL == 0) {
       cluster.configs = Optional.of(new SimConfigs(cluster));
     }
-    checker = new RollInvariantChecker(cluster);
-    roller = new SimRoller(cluster, planner, checker, onDecision);
+    var outcomeChecker = new RollOutcomeChecker(cluster);
+    checker = new RollInvariantChecker(cluster, outcomeChecker);
+    roller = new SimRoller(cluster, planner, checker, outcomeChecker, onDecision);
     switch (Math.floorMod(seed, HALT_SEED_INTERVAL)) {
       case 24 -> cluster.hasUnmanagedNode = true;
       case 36 ->
@@ -104,6 +105,8 @@ public final class RollSimulation implements Simulation {
         && cluster.nodes.stream()
             .allMatch(
                 node ->
-                    node.state == State.UP && node.runningRevision.equals(cluster.desiredRevision));
+                    node.state == State.UP
+                        && node.defect == SimNode.Defect.NONE
+                        && node.runningRevision.equals(cluster.desiredRevision));
   }
 }

@@ -6,6 +6,7 @@ import dev.sluice.planner.model.AvailabilityWarning;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeAssessment.RestartStatus;
 import dev.sluice.planner.model.NodeState;
@@ -29,8 +30,8 @@ import org.junit.jupiter.api.Test;
 /** Tests the planner in seeded simulations with fault injection. */
 class RollSimulationTest {
 
-  private static final long DEFAULT_SEED_COUNT = 200;
-  private static final long ACCEPTANCE_SEED_COUNT = 6_000;
+  private static final long DEFAULT_SEED_COUNT = 100;
+  private static final long ACCEPTANCE_SEED_COUNT = 20_000;
 
   /**
    * Reasons that never block a simulated decision. Failed rechecks are counted as dropped decisions
@@ -111,7 +112,12 @@ class RollSimulationTest {
           recordCoverage(blocked, covered);
         }
       }
-      case RollDecision.Halt halt -> covered.add(halt.reason().getClass().getSimpleName());
+      case RollDecision.Halt halt -> {
+        covered.add(halt.reason().getClass().getSimpleName());
+        if (halt.reason() instanceof HaltReason.Incidents(List<Incident> incidents)) {
+          incidents.forEach(incident -> covered.add("incident " + incident.type()));
+        }
+      }
       case RollDecision.Done _ -> {}
     }
   }
@@ -134,11 +140,13 @@ class RollSimulationTest {
         .filter(type -> !EXCLUDED_FROM_COVERAGE.contains(type))
         .forEach(type -> expected.add(type.getSimpleName()));
     Stream.of(Outage.Type.values()).forEach(type -> expected.add(type.name()));
+    Stream.of(Incident.Type.values()).forEach(type -> expected.add("incident " + type));
     Stream.of(RollStage.values()).forEach(stage -> expected.add(stage.name()));
     Stream.of(RestartStatus.values()).forEach(status -> expected.add(status.name()));
     expected.addAll(
         List.of(
-            HaltReason.RestartTimedOut.class.getSimpleName(),
+            HaltReason.RestartFailed.class.getSimpleName(),
+            HaltReason.Incidents.class.getSimpleName(),
             HaltReason.MissingAcls.class.getSimpleName(),
             HaltReason.PermanentErrors.class.getSimpleName(),
             HaltReason.UnmanagedNodes.class.getSimpleName(),
@@ -150,6 +158,10 @@ class RollSimulationTest {
             WaitReason.RestartInProgress.class.getSimpleName(),
             WaitReason.AllBlocked.class.getSimpleName(),
             RestartReason.RevisionChanged.class.getSimpleName(),
+            WaitReason.ConcurrentRoll.class.getSimpleName(),
+            WaitReason.ClusterDegraded.class.getSimpleName(),
+            RestartReason.Requested.class.getSimpleName(),
+            RestartReason.Repair.class.getSimpleName(),
             RestartReason.NotServing.class.getSimpleName(),
             RestartReason.ReconfigurationFailed.class.getSimpleName(),
             "BROKER together",

@@ -61,25 +61,19 @@ final class SimConfigs {
     cluster.nodes.forEach(_ -> nodeConfigs.add(new NodeConfig()));
   }
 
-  /** Chooses the approvals and node selection of a roll. */
-  RollPolicy randomRequest(RollPolicy policy) {
-    return policy
-        .withConfigApprovals(new ConfigApprovals(randomKeys(), randomKeys()))
-        .withSkippedNodes(random.oneIn(3) ? Set.of(random.oneOf(cluster.nodes).id) : Set.of());
+  RollPolicy randomApprovals(RollPolicy policy) {
+    return policy.withConfigApprovals(new ConfigApprovals(randomKeys(), randomKeys()));
   }
 
   private Set<String> randomKeys() {
     return Set.copyOf(SETTINGS.stream().filter(_ -> random.oneIn(2)).toList());
   }
 
-  /**
-   * Makes the files agree on the cluster-level setting, selects all nodes and approves everything.
-   */
+  /** Makes the files agree on the cluster-level setting, and approves everything. */
   RollPolicy finalRequest(RollPolicy policy) {
     nodeConfigs.forEach(nodeConfig -> nodeConfig.file.put(MIN_ISR, 2L));
-    return policy
-        .withSkippedNodes(Set.of())
-        .withConfigApprovals(new ConfigApprovals(Set.copyOf(SETTINGS), Set.copyOf(SETTINGS)));
+    return policy.withConfigApprovals(
+        new ConfigApprovals(Set.copyOf(SETTINGS), Set.copyOf(SETTINGS)));
   }
 
   void changeAsOperator(SimNode node) {

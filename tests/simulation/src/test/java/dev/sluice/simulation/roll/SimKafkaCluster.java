@@ -3,6 +3,7 @@ package dev.sluice.simulation.roll;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.Trace;
 import dev.sluice.simulation.VirtualTime;
+import dev.sluice.simulation.roll.SimNode.Defect;
 import dev.sluice.simulation.roll.SimNode.State;
 import java.time.Duration;
 import java.time.Instant;
@@ -18,6 +19,12 @@ final class SimKafkaCluster {
 
   static final Duration FETCH_TIMEOUT = Duration.ofSeconds(2);
 
+  /** {@code replica.lag.time.max.ms}, in the same ratio to {@code minReadyTime} as the defaults. */
+  static final int REPLICA_LAG_TIME_MS = 9_000;
+
+  static final String VERSION = "4.4";
+  static final int ALL_NODES = -1;
+
   final List<SimNode> nodes = new ArrayList<>();
   final List<SimPartition> partitions = new ArrayList<>();
   final FaultSelection faults;
@@ -31,6 +38,20 @@ final class SimKafkaCluster {
   Instant desiredSince;
   String badRevision = "";
   int leader = -1;
+  Instant leaderlessSince;
+
+  /** The brokers whose default min ISR is 2 instead of 1. */
+  final int strictBrokers;
+
+  /** The number of voters that the desired configuration lists although they do not exist. */
+  int missingVoters;
+
+  Instant votersChangedAt = Instant.MIN;
+
+  /** From this time until {@link #lockLostUntil}, the lock fails or another roller holds it. */
+  Instant lockLostAt = Instant.MIN;
+
+  Instant lockLostUntil = Instant.MIN;
   private int nextTopicId;
 
   SimKafkaCluster(FaultSelection faults, SeededRandom random, VirtualTime time, Trace trace) {
@@ -39,6 +60,9 @@ final class SimKafkaCluster {
     this.time = time;
     this.trace = trace;
     this.desiredSince = time.now();
+    this.leaderlessSince = time.now();
+    this.strictBrokers =
+        faults.differentMinIsrDefaults() ? random.between(1, (1 << faults.nodeCount()) - 1) : 0;
     for (int id = 0; id < faults.nodeCount(); id++) {
       boolean controller = id < faults.controllers() + faults.combined();
       nodes.add(new SimNode(id, id >= faults.controllers(), controller, time.now()));
@@ -71,12 +95,72 @@ final class SimKafkaCluster {
       return;
     }
     int replicas = 0;
+    int preferredLeader = -1;
     while (Integer.bitCount(replicas) < replicationFactor) {
-      replicas |= (1 << random.between(0, nodes.size() - 1)) & servingMask;
+      preferredLeader = random.between(0, nodes.size() - 1);
+      replicas |= (1 << preferredLeader) & servingMask;
     }
     int minIsr =
         random.oneIn(6) ? replicationFactor : Math.max(1, replicationFactor - random.between(1, 2));
-    partitions.add(new SimPartition("t" + nextTopicId++, minIsr, replicas, time.now()));
+    var partition =
+        new SimPartition(
+            nextTopicId++,
+            strictBrokers != 0 && random.oneIn(2) ? SimPartition.BROKER_DEFAULT : minIsr,
+            strictBrokers,
+            replicas,
+            preferredLeader,
+            faults.writes() && random.oneIn(2),
+            time.now());
+    partitions.add(partition);
+    setLeader(partition, preferredLeader);
+  }
+
+  /** The lock is stored in Kafka, so it needs a broker and the quorum. */
+  boolean isLockAvailable() {
+    return leader >= 0 && servingMask() != 0 && !time.now().isBefore(lockLostUntil);
+  }
+
+  boolean isReassigning(SimNode node) {
+    return partitions.stream()
+        .anyMatch(partition -> partition.reassigning && partition.hasReplica(node.id));
+  }
+
+  void electPreferredLeader(SimNode node) {
+    for (SimPartition partition : partitions) {
+      if (leader >= 0
+          && partition.preferredLeader == node.id
+          && partition.isInSync(node.id)
+          && !partition.isOffline()
+          && partition.leader != node.id) {
+        setLeader(partition, node.id);
+      }
+    }
+  }
+
+  private void setLeader(SimPartition partition, int nodeId) {
+    Instant now = time.now();
+    partition.leader = nodeId;
+    partition.leaderSince = now;
+    if (nodeId >= 0 && nodes.get(nodeId).defect == Defect.UNREACHABLE) {
+      // Kafka looks for lagging followers at intervals of half the lag time.
+      time.schedule(
+          random.durationMs(REPLICA_LAG_TIME_MS, REPLICA_LAG_TIME_MS * 3 / 2),
+          () -> {
+            if (partition.leader == nodeId && partition.leaderSince.equals(now)) {
+              dropFollowers(partition);
+            }
+          });
+    }
+  }
+
+  private void dropFollowers(SimPartition partition) {
+    for (SimNode node : nodes) {
+      if (node.id != partition.leader && partition.isInSync(node.id)) {
+        partition.leaveIsr(node.id);
+        partition.isolatedAt = time.now();
+        scheduleReplicaCatchUp(node, node.epoch);
+      }
+    }
   }
 
   void setDesiredRevision(String revision) {
@@ -87,6 +171,7 @@ final class SimKafkaCluster {
   void start(SimNode node) {
     int epoch = ++node.epoch;
     node.cannotStart = false;
+    node.defect = node.defectAtNextStart;
     configs.ifPresent(model -> model.onStart(node));
     node.processStartedAt = time.now();
     node.runningRevision = node.stuckRevision ? node.runningRevision : desiredRevision;
@@ -114,7 +199,7 @@ final class SimKafkaCluster {
       node.segments = random.between(3, 60);
       node.recoveryDuration =
           faults.slowRecoveries()
-              ? random.durationMs(60_000, 400_000)
+              ? random.durationMs(60_000, 600_000)
               : random.durationMs(2_000, 60_000);
       node.transitionTo(State.RECOVERING, time.now());
       scheduleVoterCatchUp(node, epoch);
@@ -130,9 +215,10 @@ final class SimKafkaCluster {
     }
     leaveIsrs(node); // The new broker registration replaces the previous one.
     if (node.uncleanShutdown) {
-      partitions.forEach(partition -> partition.onUncleanRestart(node.id));
+      partitions.forEach(partition -> partition.elr &= ~node.bit()); // It may have lost data.
       node.uncleanShutdown = false;
     }
+    node.killed = false;
     node.fenced = node.broker;
     node.transitionTo(State.UP, time.now());
     scheduleVoterCatchUp(node, epoch);
@@ -144,6 +230,11 @@ final class SimKafkaCluster {
   private void onUnfenced(SimNode node, int epoch) {
     if (node.epoch == epoch) {
       node.fenced = false;
+      for (SimPartition partition : partitions) {
+        if (partition.isOffline() && partition.isInSync(node.id) && !node.hasLost(partition)) {
+          setLeader(partition, node.id);
+        }
+      }
       scheduleReplicaCatchUp(node, epoch);
     }
   }
@@ -170,8 +261,7 @@ final class SimKafkaCluster {
           if (node.epoch == epoch && node.isServing()) {
             boolean allInSync = true;
             for (SimPartition partition : partitions) {
-              allInSync &=
-                  !partition.hasReplica(node.id) || partition.tryJoinIsr(node.id, servingMask());
+              allInSync &= tryJoinIsr(partition, node);
             }
             if (!allInSync) {
               scheduleReplicaCatchUp(node, epoch);
@@ -180,11 +270,37 @@ final class SimKafkaCluster {
         });
   }
 
-  /** Shuts the node down cleanly if it is running, then starts it. */
+  /** Returns false if the node has to try again. */
+  private boolean tryJoinIsr(SimPartition partition, SimNode node) {
+    if (!partition.hasReplica(node.id) || partition.isInSync(node.id) || node.hasLost(partition)) {
+      return true;
+    }
+    if (partition.isOffline()
+        || !nodes.get(partition.leader).isServing()
+        || nodes.get(partition.leader).defect == Defect.UNREACHABLE) {
+      return false;
+    }
+    partition.joinIsr(node.id, time.now());
+    return true;
+  }
+
+  /** Restarts a node without the roller's knowledge. */
+  void restartByHand(SimNode node) {
+    trace.append(time.now() + " restarted by hand: " + node);
+    node.lastFaultAt = time.now();
+    restart(node);
+  }
+
+  /** Stops the node if it is running, then starts it. */
   void restart(SimNode node) {
     if (node.state == State.DOWN) {
       node.staysDown = false;
       start(node);
+      return;
+    }
+    if (node.stopCommandKills) {
+      node.killed = true;
+      crash(node, false);
       return;
     }
     int epoch = ++node.epoch;
@@ -239,8 +355,12 @@ final class SimKafkaCluster {
   }
 
   private void leaveIsrs(SimNode node) {
-    if (node.broker) {
-      partitions.forEach(partition -> partition.leaveIsr(node.id));
+    for (SimPartition partition : partitions) {
+      partition.leaveIsr(node.id);
+      if (partition.leader == node.id) {
+        int others = partition.isr & ~node.bit();
+        setLeader(partition, others == 0 ? -1 : Integer.numberOfTrailingZeros(others));
+      }
     }
   }
 
@@ -254,6 +374,7 @@ final class SimKafkaCluster {
     }
     if (leader == node.id) {
       leader = -1;
+      leaderlessSince = time.now();
       maybeScheduleElection();
     }
   }
@@ -294,6 +415,13 @@ final class SimKafkaCluster {
             }
           });
     }
+  }
+
+  /** Returns whether the quorum's leader counts the node as a caught-up voter. */
+  boolean isCaughtUp(SimNode node) {
+    return node.controller
+        && leader >= 0
+        && !caughtUpAt(node).plus(FETCH_TIMEOUT).isBefore(time.now());
   }
 
   Instant caughtUpAt(SimNode voter) {

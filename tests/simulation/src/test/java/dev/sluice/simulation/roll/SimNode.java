@@ -17,6 +17,15 @@ final class SimNode {
     STOPPING
   }
 
+  /** A problem of a broker process that lasts until it is restarted. */
+  enum Defect {
+    NONE,
+    /** It can fetch from other brokers, but they cannot fetch from it. */
+    UNREACHABLE,
+    OFFLINE_LOG_DIR,
+    OLD_VERSION
+  }
+
   final int id;
   final boolean broker;
   final boolean controller;
@@ -31,6 +40,13 @@ final class SimNode {
   int epoch;
 
   String runningRevision = "r0";
+  Defect defect = Defect.NONE;
+  Defect defectAtNextStart = Defect.NONE;
+  boolean stopCommandKills;
+
+  /** Whether the stop command killed the last process, and the next one has not registered yet. */
+  boolean killed;
+
   boolean cannotStart;
   boolean stuckRevision;
   boolean rejectsConfigUpdates;
@@ -61,6 +77,15 @@ final class SimNode {
     this.platformDownUntil = oneHourAgo;
     this.platformDownSince = oneHourAgo;
     this.lastFaultAt = oneHourAgo;
+  }
+
+  int bit() {
+    return 1 << id;
+  }
+
+  /** Every other partition is in the log directory that can fail. */
+  boolean hasLost(SimPartition partition) {
+    return defect == Defect.OFFLINE_LOG_DIR && (partition.id + id) % 2 == 0;
   }
 
   Set<NodeRole> roles() {
@@ -105,6 +130,11 @@ final class SimNode {
 
   @Override
   public String toString() {
-    return id + " " + state + (fenced ? " fenced" : "") + " " + runningRevision;
+    return id
+        + " "
+        + state
+        + (fenced ? " fenced " : " ")
+        + runningRevision
+        + (defect == Defect.NONE ? "" : " " + defect);
   }
 }

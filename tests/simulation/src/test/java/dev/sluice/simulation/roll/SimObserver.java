@@ -9,28 +9,36 @@ import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.Obstacles;
 import dev.sluice.planner.snapshot.PartitionTable;
 import dev.sluice.planner.snapshot.PartitionVisibility;
 import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.PlatformStatus.RestartRequest;
 import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.QuorumStatus.Replica;
 import dev.sluice.planner.snapshot.Reassignments;
+import dev.sluice.planner.snapshot.ReplicationStatus;
+import dev.sluice.planner.snapshot.ServerInfo;
+import dev.sluice.planner.snapshot.StartupConfig;
+import dev.sluice.simulation.roll.SimNode.Defect;
 import dev.sluice.simulation.roll.SimNode.State;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
-/**
- * One observation of the simulated cluster. Reads the platform and probes when it starts, and Kafka
- * when it completes.
- */
+/** Observes the simulated cluster for one run, as {@code ClusterObserver} does. */
 final class SimObserver {
 
   private static final ConfigDiff PENDING_UPDATE =
@@ -40,61 +48,107 @@ final class SimObserver {
                   "log.cleaner.threads", ConfigUpdateMode.PER_BROKER, "2", false)),
           List.of());
 
+  /** As in {@code QuorumLossDetector}, a shorter time without a leader passes for an election. */
+  private static final Duration ELECTION_GRACE_PERIOD = Duration.ofSeconds(5);
+
   private record ProbeResults(
       Observed<PlatformStatus> platform, Observed<LogRecoveryStatus> recovery) {}
 
+  /** The written partitions whose high watermarks were last read from one broker process. */
+  private record ReplicationSample(
+      Instant processStartedAt, List<SimPartition> partitions, boolean advanced) {}
+
   private final SimKafkaCluster cluster;
-  private final SortedMap<Integer, ProbeResults> probeResults = new TreeMap<>();
+  private final List<RestartRequest> requests;
+  private final Map<Integer, ReplicationSample> replicationSamples = new HashMap<>();
 
-  private SimObserver(SimKafkaCluster cluster) {
+  SimObserver(SimKafkaCluster cluster, List<RestartRequest> requests) {
     this.cluster = cluster;
+    this.requests = requests;
   }
 
-  static SimObserver start(SimKafkaCluster cluster) {
-    SimObserver observer = new SimObserver(cluster);
-    Instant now = cluster.time.now();
-    for (SimNode node : cluster.nodes) {
-      observer.probeResults.put(
-          node.id, new ProbeResults(platform(cluster, node, now), recovery(node, now)));
+  Observation start(RollHistory history, RollPolicy policy) {
+    return new Observation(history, policy);
+  }
+
+  /** Reads the platform and the probes when it starts, and Kafka when it completes. */
+  final class Observation {
+    private final RollHistory history;
+    private final RollPolicy policy;
+    private final Instant startedAt = cluster.time.now();
+    private final List<ProbeResults> probeResults = new ArrayList<>();
+    private boolean readsPartitions;
+    private boolean readsQuorum;
+
+    private Observation(RollHistory history, RollPolicy policy) {
+      this.history = history;
+      this.policy = policy;
+      for (SimNode node : cluster.nodes) {
+        probeResults.add(
+            new ProbeResults(platform(node, policy, startedAt), recovery(node, startedAt)));
+      }
     }
-    return observer;
+
+    Instant startedAt() {
+      return startedAt;
+    }
+
+    boolean readsPartitions() {
+      return readsPartitions;
+    }
+
+    boolean readsQuorum() {
+      return readsQuorum;
+    }
+
+    ClusterSnapshot complete() {
+      Instant now = cluster.time.now();
+      readsPartitions = cluster.servingMask() != 0 && requestSucceeds();
+      readsQuorum =
+          (cluster.leader >= 0
+                  || (cluster.leaderlessSince.plus(ELECTION_GRACE_PERIOD).isBefore(now)
+                      && cluster.nodes.stream().anyMatch(SimNode::canVote)))
+              && requestSucceeds();
+      SortedMap<Integer, NodeStatus> nodes = new TreeMap<>();
+      for (SimNode node : cluster.nodes) {
+        nodes.put(node.id, nodeStatus(node, probeResults.get(node.id), now, history, policy));
+      }
+      return new ClusterSnapshot(
+          now,
+          nodes,
+          readsQuorum ? Observed.known(quorum(), now) : Observed.missing("DescribeQuorum failed"),
+          readsPartitions
+              ? Observed.known(partitions(history), now)
+              : Observed.missing("ListTopics failed"),
+          readsPartitions
+              ? Observed.known(reassignments(), now)
+              : Observed.missing("ListPartitionReassignments failed"),
+          new Obstacles(
+              Optional.empty(),
+              Optional.empty(),
+              List.of(),
+              cluster.rejectsCredentials ? List.of("cannot authenticate") : List.of(),
+              cluster.hasUnmanagedNode
+                  ? Map.of(cluster.nodes.size(), "its host is unknown")
+                  : Map.of()));
+    }
   }
 
-  ClusterSnapshot complete(RollHistory history, RollPolicy policy) {
-    Instant now = cluster.time.now();
-    boolean timedOut =
-        cluster.rejectsCredentials
-            || cluster.servingMask() == 0
-            || (cluster.faults.adminTimeouts() && cluster.random.oneIn(12));
-    SortedMap<Integer, NodeStatus> nodes = new TreeMap<>();
-    probeResults.forEach(
-        (id, probes) ->
-            nodes.put(id, nodeStatus(cluster.nodes.get(id), probes, now, history, policy)));
-    return new ClusterSnapshot(
-        now,
-        nodes,
-        cluster.rejectsCredentials ? Observed.missing("cannot authenticate") : quorum(now),
-        timedOut ? Observed.missing("ListTopics timed out") : Observed.known(partitions(), now),
-        timedOut
-            ? Observed.missing("ListPartitionReassignments timed out")
-            : Observed.known(reassignments(), now),
-        Optional.empty(),
-        List.of(),
-        cluster.rejectsCredentials ? List.of("cannot authenticate") : List.of(),
-        Map.of(),
-        cluster.hasUnmanagedNode ? Map.of(cluster.nodes.size(), "its host is unknown") : Map.of());
+  private boolean requestSucceeds() {
+    return !cluster.rejectsCredentials
+        && !(cluster.faults.adminTimeouts() && cluster.random.oneIn(12));
   }
 
-  private static Observed<PlatformStatus> platform(
-      SimKafkaCluster cluster, SimNode node, Instant now) {
+  private Observed<PlatformStatus> platform(SimNode node, RollPolicy policy, Instant now) {
     if (node.isPlatformDown(now)) {
       return Observed.missing("the platform timed out");
     }
-    boolean down = node.state == State.DOWN;
     ProcessState processState =
-        !down
-            ? ProcessState.RUNNING
-            : node.cannotStart ? ProcessState.CANNOT_START : ProcessState.ABSENT;
+        switch (node.state) {
+          case DOWN -> node.cannotStart ? ProcessState.CANNOT_START : ProcessState.ABSENT;
+          case STOPPING -> ProcessState.STOPPING;
+          case STARTING, RECOVERING, UP -> ProcessState.RUNNING;
+        };
     return Observed.known(
         new PlatformStatus(
             processState,
@@ -103,7 +157,7 @@ final class SimObserver {
             node.cannotStart ? "crash loop" : "",
             node.runningRevision,
             cluster.desiredRevision,
-            List.of()),
+            policy.skippedNodes().contains(node.id) ? List.of() : requests),
         now);
   }
 
@@ -135,42 +189,66 @@ final class SimObserver {
                     .map(model -> model.compare(node, history, policy))
                     .orElse(node.pendingConfigUpdate ? PENDING_UPDATE : ConfigDiff.NONE),
                 now)
-            : Observed.missing("no response"));
+            : Observed.missing("no response"),
+        responsive ? serverInfo(node, now) : ServerInfo.UNKNOWN,
+        cluster.faults.missingVoters()
+            ? new StartupConfig(Optional.of(desiredVoters()), List.of())
+            : StartupConfig.UNCHANGED);
   }
 
-  private Observed<QuorumStatus> quorum(Instant now) {
+  private static ServerInfo serverInfo(SimNode node, Instant now) {
+    return new ServerInfo(
+        Optional.of(node.defect == Defect.OLD_VERSION ? "3.9" : SimKafkaCluster.VERSION),
+        Observed.known(node.defect == Defect.OFFLINE_LOG_DIR ? List.of("/data") : List.of(), now));
+  }
+
+  private Set<Integer> desiredVoters() {
+    return IntStream.range(0, cluster.voterCount() + cluster.missingVoters)
+        .mapToObj(id -> id < cluster.voterCount() ? id : 100 + id)
+        .collect(Collectors.toSet());
+  }
+
+  private QuorumStatus quorum() {
     List<Replica> voters = new ArrayList<>();
-    boolean anyVoterUp = false;
     for (SimNode node : cluster.nodes) {
       if (node.controller) {
-        anyVoterUp |= node.canVote();
         voters.add(
             new Replica(
                 node.id, QuorumStatus.NO_DIRECTORY_ID, cluster.caughtUpAt(node).toEpochMilli()));
       }
     }
-    boolean timedOut = cluster.faults.adminTimeouts() && cluster.random.oneIn(12);
-    return timedOut || !anyVoterUp
-        ? Observed.missing("DescribeQuorum timed out")
-        : Observed.known(
-            new QuorumStatus(
-                cluster.leader < 0 ? OptionalInt.empty() : OptionalInt.of(cluster.leader),
-                voters,
-                List.of(),
-                SimKafkaCluster.FETCH_TIMEOUT),
-            now);
+    return new QuorumStatus(
+        cluster.leader < 0 ? OptionalInt.empty() : OptionalInt.of(cluster.leader),
+        voters,
+        List.of(),
+        SimKafkaCluster.FETCH_TIMEOUT);
   }
 
-  private PartitionTable partitions() {
+  private PartitionTable partitions(RollHistory history) {
     PartitionTable.Builder builder = PartitionTable.builder();
     List<String> missingAcls = new ArrayList<>();
     SortedMap<Integer, String> unverifiedBrokers = new TreeMap<>();
+    for (SimNode node : cluster.nodes) {
+      if (node.isServing() && history.forNode(node.id).pendingRestart().isPresent()) {
+        builder.replication(node.id, sampleReplication(node));
+      }
+    }
+    // Only a serving broker can be asked for its default.
+    int servingMask = cluster.servingMask();
+    int lenientMask = servingMask & ~cluster.strictBrokers;
     for (SimPartition partition : cluster.partitions) {
-      if (!cluster.time.now().isBefore(partition.hiddenUntil)) {
+      if (!partition.isHidden(cluster.time.now())) {
         builder
-            .topic(partition.topic, partition.minIsr)
+            .topic(
+                partition.topic,
+                partition.minIsr(lenientMask == 0 ? servingMask : lenientMask),
+                partition.minIsr(servingMask))
             .partition(
-                0, nodeIds(partition.replicas), nodeIds(partition.isr), nodeIds(partition.elr));
+                0,
+                partition.leader,
+                assignment(partition),
+                nodeIds(partition.isr),
+                nodeIds(partition.elr));
       } else if (partition.denied) {
         missingAcls.add("Describe on Topic " + partition.topic);
       } else {
@@ -179,6 +257,37 @@ final class SimObserver {
       }
     }
     return builder.visibility(new PartitionVisibility(missingAcls, unverifiedBrokers)).build();
+  }
+
+  /** Like {@code ReplicationProbe}, needs two samples of a partition to tell anything. */
+  private ReplicationStatus sampleReplication(SimNode node) {
+    List<SimPartition> sampled =
+        cluster.partitions.stream()
+            .filter(partition -> partition.leader == node.id && partition.isr != node.bit())
+            .filter(partition -> partition.hasWrites && !partition.isHidden(cluster.time.now()))
+            .toList();
+    boolean advanced = false;
+    boolean stalled = false;
+    if (replicationSamples.get(node.id) instanceof ReplicationSample previous
+        && previous.processStartedAt().equals(node.processStartedAt)) {
+      boolean written = sampled.stream().anyMatch(previous.partitions()::contains);
+      stalled = written && node.defect == Defect.UNREACHABLE;
+      advanced = previous.advanced() || (written && !stalled);
+    }
+    replicationSamples.put(
+        node.id, new ReplicationSample(node.processStartedAt, sampled, advanced));
+    if (stalled) {
+      return ReplicationStatus.STALLED;
+    }
+    return advanced ? ReplicationStatus.ADVANCING : ReplicationStatus.IDLE;
+  }
+
+  /** Returns the replicas with the preferred leader first. */
+  private static int[] assignment(SimPartition partition) {
+    int[] replicas = nodeIds(partition.replicas);
+    replicas[Arrays.binarySearch(replicas, partition.preferredLeader)] = replicas[0];
+    replicas[0] = partition.preferredLeader;
+    return replicas;
   }
 
   private Reassignments reassignments() {

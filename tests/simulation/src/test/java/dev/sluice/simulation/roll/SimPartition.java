@@ -5,11 +5,22 @@ import java.time.Instant;
 /** The actual state of a simulated partition. Replica sets are bit masks of node IDs. */
 final class SimPartition {
 
+  /** Starts the name of a topic that has no min ISR of its own. */
+  static final String DEFAULT_MIN_ISR_PREFIX = "default";
+
+  /** As a topic's min ISR, stands for the default of its leader. */
+  static final int BROKER_DEFAULT = 0;
+
+  final int id;
   final String topic;
-  final int minIsr;
+  final int topicMinIsr;
+  final int preferredLeader;
+  final boolean hasWrites;
   int replicas;
   int isr;
   int elr;
+  int leader = -1;
+  Instant leaderSince;
   boolean reassigning;
 
   /** Observations omit the partition until this time. */
@@ -21,29 +32,79 @@ final class SimPartition {
   /** The time of the last injected change, which earlier observations cannot reflect. */
   Instant changedAt;
 
-  SimPartition(String topic, int minIsr, int replicas, Instant now) {
-    this.topic = topic;
-    this.minIsr = minIsr;
+  /** When an unreachable leader last dropped its followers. */
+  Instant isolatedAt = Instant.MIN;
+
+  /** When a replica last joined the ISR. */
+  Instant expandedAt = Instant.MIN;
+
+  private final int strictBrokers;
+
+  /**
+   * Creates a partition that has no leader yet.
+   *
+   * @param strictBrokers the brokers whose default min ISR is 2 instead of 1
+   */
+  SimPartition(
+      int id,
+      int topicMinIsr,
+      int strictBrokers,
+      int replicas,
+      int preferredLeader,
+      boolean hasWrites,
+      Instant now) {
+    this.id = id;
+    this.topic = (topicMinIsr == BROKER_DEFAULT ? DEFAULT_MIN_ISR_PREFIX : "t") + id;
+    this.topicMinIsr = topicMinIsr;
+    this.strictBrokers = strictBrokers;
     this.replicas = replicas;
     this.isr = replicas;
+    this.preferredLeader = preferredLeader;
+    this.hasWrites = hasWrites;
+    this.leaderSince = now;
     this.changedAt = now;
   }
 
-  boolean hasSpareReplica() {
-    return Integer.bitCount(replicas) > minIsr;
+  /** Returns the highest min ISR that any of the brokers would apply as the leader. */
+  int minIsr(int brokers) {
+    if (topicMinIsr != BROKER_DEFAULT) {
+      return topicMinIsr;
+    }
+    return (brokers & strictBrokers) == 0 ? 1 : 2;
   }
 
-  int effectiveMargin(int requested) {
-    return Math.clamp(Integer.bitCount(replicas) - minIsr - 1, 0, requested);
+  boolean hasSpareReplica(int brokers) {
+    return replicaCount() > minIsr(brokers);
+  }
+
+  boolean isUnderMinIsr(int brokers) {
+    return isOffline() || Integer.bitCount(isr) < Math.min(minIsr(brokers), replicaCount());
+  }
+
+  int replicaCount() {
+    return Integer.bitCount(replicas);
   }
 
   boolean hasReplica(int nodeId) {
     return (replicas & (1 << nodeId)) != 0;
   }
 
+  boolean isInSync(int nodeId) {
+    return (isr & (1 << nodeId)) != 0;
+  }
+
+  boolean isOffline() {
+    return leader < 0;
+  }
+
+  boolean isHidden(Instant now) {
+    return now.isBefore(hiddenUntil);
+  }
+
   /**
    * Removes a replica from the ISR unless it is the last member. Nothing is committed below min
-   * ISR, so a replica that leaves then remains an eligible leader (KIP-966).
+   * ISR, so a replica that leaves then remains an eligible leader (KIP-966). Kafka does not combine
+   * that feature with per-broker defaults.
    */
   void leaveIsr(int nodeId) {
     int bit = 1 << nodeId;
@@ -51,38 +112,25 @@ final class SimPartition {
       return;
     }
     isr &= ~bit;
-    if (Integer.bitCount(isr) < minIsr) {
+    if (Integer.bitCount(isr) < topicMinIsr) {
       elr |= bit;
     }
   }
 
-  /** Removes a replica that may have lost data from the ISR and the ELR. */
-  void onUncleanRestart(int nodeId) {
-    leaveIsr(nodeId);
-    elr &= ~(1 << nodeId);
-  }
-
-  /** Adds a replica to the ISR and returns true if the partition has a live leader. */
-  boolean tryJoinIsr(int nodeId, int servingMask) {
-    int bit = 1 << nodeId;
-    boolean hasLeader = (isr & servingMask) != 0 || (isr & bit) != 0;
-    if (hasLeader) {
-      isr |= bit;
-      elr &= ~bit;
-      if (Integer.bitCount(isr) >= minIsr) {
-        elr = 0;
-      }
-    }
-    return hasLeader;
-  }
-
-  int liveIsrSize(int servingMask) {
-    return Integer.bitCount(isr & servingMask);
+  void joinIsr(int nodeId, Instant now) {
+    isr |= 1 << nodeId;
+    elr = Integer.bitCount(isr) >= topicMinIsr ? 0 : elr & ~isr;
+    expandedAt = now;
   }
 
   @Override
   public String toString() {
-    return "%s(min ISR %d, replicas %s, ISR %s)"
-        .formatted(topic, minIsr, Integer.toBinaryString(replicas), Integer.toBinaryString(isr));
+    return "%s(min ISR %d, leader %d, replicas %s, ISR %s)"
+        .formatted(
+            topic,
+            minIsr(isr),
+            leader,
+            Integer.toBinaryString(replicas),
+            Integer.toBinaryString(isr));
   }
 }

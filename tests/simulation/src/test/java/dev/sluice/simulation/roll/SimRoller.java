@@ -1,41 +1,60 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.planner.Planner;
+import dev.sluice.planner.history.HealthHistory;
+import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.policy.Exemption;
 import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.NodeStatus;
+import dev.sluice.planner.snapshot.Obstacles;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.PlatformStatus.RestartRequest;
+import dev.sluice.planner.snapshot.PlatformStatus.RestartTrigger;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.VirtualTime;
-import java.time.Duration;
+import dev.sluice.simulation.roll.PlannerUnderTest.Input;
+import java.time.Instant;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Simulates the roll loop, which may crash between any two steps. After a crash, it recovers its
- * history from the journaled actions and halts.
+ * Simulates {@code RollRunner} and {@code RollLoop}, and the operator who starts them. A run may
+ * crash between any two steps, after which the next one has only the journal.
  */
 final class SimRoller {
 
   private final SimKafkaCluster cluster;
   private final PlannerUnderTest planner;
   private final RollInvariantChecker checker;
+  private final RollOutcomeChecker outcomeChecker;
   private final Consumer<RollDecision> onDecision;
   private final SeededRandom random;
   private final VirtualTime time;
-  private RollHistory history = RollHistory.EMPTY;
-  private RollHistory journal = RollHistory.EMPTY;
+
   private RollPolicy policy;
-  private boolean crashesEnabled;
-  private boolean finalRoll;
+  private List<RestartRequest> requests = List.of();
+
+  /** The history at the last checkpoint, of which {@link #replayJournal} recovers a part. */
+  private RollHistory journal = RollHistory.EMPTY;
+
+  /** Incremented to invalidate the steps that were scheduled for a previous run. */
   private int epoch;
+
+  private boolean finalRoll;
   private boolean done;
   private int droppedDecisions;
   private String lastTraceMessage = "";
@@ -44,15 +63,16 @@ final class SimRoller {
       SimKafkaCluster cluster,
       PlannerUnderTest planner,
       RollInvariantChecker checker,
+      RollOutcomeChecker outcomeChecker,
       Consumer<RollDecision> onDecision) {
     this.cluster = cluster;
     this.planner = planner;
     this.checker = checker;
+    this.outcomeChecker = outcomeChecker;
     this.onDecision = onDecision;
     this.random = cluster.random;
     this.time = cluster.time;
     this.policy = cluster.faults.policy();
-    this.crashesEnabled = cluster.faults.rollerCrashes();
   }
 
   void forbidOutages() {
@@ -60,8 +80,8 @@ final class SimRoller {
   }
 
   void start() {
-    cluster.configs.ifPresent(model -> policy = model.randomRequest(policy));
-    observe(epoch);
+    newRequest(cluster.faults.restartRequests());
+    startRun();
   }
 
   /** Returns whether the last decision completed the roll. */
@@ -74,141 +94,264 @@ final class SimRoller {
     return droppedDecisions;
   }
 
-  /** Starts a new roll with an empty history and disables roller crashes. */
+  /** Kills the roller, and starts one that selects all nodes and no longer crashes. */
   void startFinalRoll() {
-    crashesEnabled = false;
+    boolean resumes = !done && policy.skippedNodes().isEmpty() && random.oneIn(2);
     finalRoll = true;
-    cluster.configs.ifPresent(model -> policy = model.finalRequest(policy));
-    history = RollHistory.EMPTY.withManagedConfigs(journal.managedConfigs());
-    journal = history;
     done = false;
-    checker.reset();
-    int newEpoch = ++epoch;
-    time.schedule(Duration.ofSeconds(1), () -> observe(newEpoch));
+    epoch++;
+    policy = policy.withSkippedNodes(Set.of());
+    cluster.configs.ifPresent(model -> policy = model.finalRequest(policy));
+    if (!resumes) {
+      newRequest(cluster.faults.restartRequests() && random.oneIn(2));
+    }
+    schedule(1_000, 1_000, this::startRun);
   }
 
-  private void observe(int expectedEpoch) {
-    if (expectedEpoch != epoch || maybeCrash()) {
-      return;
-    }
-    SimObserver observer = SimObserver.start(cluster);
-    time.schedule(random.durationMs(50, 2_000), () -> decide(expectedEpoch, observer));
-  }
-
-  private void decide(int expectedEpoch, SimObserver observer) {
-    if (expectedEpoch != epoch || maybeCrash()) {
-      return;
-    }
-    RollDecision decision = planner.decide(observer.complete(history, policy), history, policy);
-    checker.afterDecision(decision);
-    if (cluster.faults.recheckEnabled() && decision instanceof RollDecision.Execute action) {
-      time.schedule(random.durationMs(20, 1_500), () -> recheck(expectedEpoch, action));
-    } else {
-      applyDecision(expectedEpoch, decision);
+  /** Moves leadership back to the restarted brokers that wait for it. */
+  static void electPreferredLeaders(SimKafkaCluster cluster, RollDecision decision) {
+    for (NodeAssessment node : decision.nodes()) {
+      if (decision instanceof RollDecision.Wait
+          && node.state() instanceof NodeState.CatchingUp(var phase, _, _)
+          && phase == NodeState.CatchingUp.Phase.LEADERSHIP) {
+        cluster.electPreferredLeader(cluster.nodes.get(node.nodeId()));
+      }
     }
   }
 
-  /** Drops the decision without recording it if a new observation blocks it. */
-  private void recheck(int expectedEpoch, RollDecision.Execute action) {
-    if (expectedEpoch != epoch || maybeCrash()) {
-      return;
+  private void newRequest(boolean withReason) {
+    if (!finalRoll) {
+      policy =
+          policy.withSkippedNodes(
+              random.oneIn(4) ? Set.of(random.oneOf(cluster.nodes).id) : Set.of());
+      cluster.configs.ifPresent(model -> policy = model.randomApprovals(policy));
     }
-    if (Planner.recheck(
-            action, SimObserver.start(cluster).complete(history, policy), history, policy)
-        .isEmpty()) {
-      applyDecision(expectedEpoch, action);
-    } else {
-      cluster.trace.append(time.now() + " dropped: " + action.message());
-      droppedDecisions++;
-      time.schedule(random.durationMs(1_500, 9_000), () -> observe(expectedEpoch));
+    requests =
+        withReason
+            ? List.of(new RestartRequest(RestartTrigger.ROLL, "OS patch", time.now()))
+            : List.of();
+    cluster.trace.append(time.now() + " new request, skipping " + policy.skippedNodes());
+    journal = replayJournal().forNextRoll();
+    checker.resetAttempts();
+    outcomeChecker.onRequest(withReason);
+  }
+
+  private void startRun() {
+    if (finalRoll) {
+      restartForeignDefects();
+    }
+    outcomeChecker.onRunStarted();
+    new Run().poll();
+  }
+
+  /** A roll repairs only the nodes that it has yet to verify. The operator restarts the others. */
+  private void restartForeignDefects() {
+    for (SimNode node : cluster.nodes) {
+      if (node.defect != SimNode.Defect.NONE
+          && journal.forNode(node.id).pendingRestart().isEmpty()) {
+        cluster.restartByHand(node);
+      }
     }
   }
 
-  private void applyDecision(int expectedEpoch, RollDecision decision) {
-    history = history.after(decision);
-    if (decision instanceof RollDecision.Execute || decision instanceof RollDecision.Halt) {
-      journal = journal.after(decision);
-    }
-    journal = journal.withManagedConfigs(history.managedConfigs());
-    onDecision.accept(decision);
-    trace(decision);
-    done = decision instanceof RollDecision.Done;
-    if (maybeCrash()) {
-      return;
-    }
-    switch (decision) {
-      case RollDecision.Execute action ->
-          time.schedule(random.durationMs(20, 1_000), () -> execute(expectedEpoch, action));
-      case RollDecision.Wait _ ->
-          time.schedule(random.durationMs(1_500, 9_000), () -> observe(expectedEpoch));
-      case RollDecision.Done _ ->
-          time.schedule(random.durationMs(5_000, 30_000), () -> observe(expectedEpoch));
-      case RollDecision.Halt halt ->
-          time.schedule(
-              random.durationMs(30_000, 200_000),
-              () -> resumeAfterHalt(expectedEpoch, halt.reason()));
-    }
+  /** Returns what {@code JournalEntry.Checkpoint} stores and {@code JournalReplay} restores. */
+  private RollHistory replayJournal() {
+    Map<Integer, NodeHistory> nodes = new HashMap<>(journal.nodes());
+    nodes.replaceAll((_, node) -> node.withoutProgress());
+    return RollHistory.EMPTY
+        .withManagedConfigs(journal.managedConfigs())
+        .withNodes(nodes, journal.lastActionAt())
+        .withHealth(
+            new HealthHistory(
+                journal.health().baseline().filter(_ -> journal.lastActionAt().isPresent()),
+                Optional.empty(),
+                journal.health().incidents()));
   }
 
-  private void execute(int expectedEpoch, RollDecision.Execute action) {
-    if (expectedEpoch != epoch) {
-      return;
+  /** Schedules a step that is skipped if the roller has been killed by then. */
+  private void schedule(int minDelayMs, int maxDelayMs, Runnable step) {
+    int expectedEpoch = epoch;
+    time.schedule(
+        random.durationMs(minDelayMs, maxDelayMs),
+        () -> {
+          if (epoch == expectedEpoch) {
+            step.run();
+          }
+        });
+  }
+
+  private boolean maybeCrash() {
+    if (finalRoll || !cluster.faults.rollerCrashes() || !random.oneIn(40)) {
+      return false;
     }
-    checker.beforeAction(action, policy.forbidOutages());
-    cluster.configs.ifPresent(model -> model.onAction(action, policy));
-    action
-        .targets()
-        .forEach((id, requiredAction) -> executeOnNode(cluster.nodes.get(id), requiredAction));
-    if (!maybeCrash()) {
-      time.schedule(random.durationMs(500, 3_000), () -> observe(expectedEpoch));
+    cluster.trace.append(time.now() + " roller crashed");
+    schedule(2_000, 40_000, this::startRun);
+    return true;
+  }
+
+  /** One roller process. */
+  private final class Run {
+    private final SimObserver observer = new SimObserver(cluster, requests);
+    private final Map<Integer, Instant> startTimes = new HashMap<>();
+    private Instant externalRestartAt = Instant.MIN;
+    private RollHistory history = replayJournal();
+
+    void poll() {
+      observe(2_000, this::decide);
+    }
+
+    private void observe(int maxDurationMs, Consumer<Input> next) {
+      if (maybeCrash()) {
+        return;
+      }
+      boolean heldLock = cluster.isLockAvailable();
+      SimObserver.Observation observation = observer.start(history, policy);
+      schedule(
+          50,
+          maxDurationMs,
+          () -> {
+            ClusterSnapshot snapshot = observation.complete();
+            Obstacles obstacles =
+                snapshot.obstacles().withConcurrentRoll(detectExternalRestart(snapshot));
+            if (!heldLock || !cluster.isLockAvailable()) {
+              obstacles = obstacles.withLockFailure("the lock is unavailable");
+            }
+            snapshot = snapshot.withObstacles(obstacles);
+            outcomeChecker.afterObservation(observation, policy);
+            history = planner.track(new Input(snapshot, history, policy));
+            next.accept(new Input(snapshot, history, policy));
+          });
+    }
+
+    private Optional<String> detectExternalRestart(ClusterSnapshot snapshot) {
+      for (NodeStatus node : snapshot.nodes().values()) {
+        if (node.platform().toOptional().orElse(null) instanceof PlatformStatus process
+            && process.isRunning()
+            && startTimes.put(node.id(), process.since()) instanceof Instant previous
+            && !previous.equals(process.since())
+            && history.forNode(node.id()).pendingRestart().isEmpty()) {
+          externalRestartAt = snapshot.now();
+        }
+      }
+      return externalRestartAt.plus(policy.timeouts().idleReadyTime()).isAfter(snapshot.now())
+          ? Optional.of("a node was restarted outside this roll")
+          : Optional.empty();
+    }
+
+    private void decide(Input input) {
+      RollDecision decision = planner.decide(input);
+      checker.afterDecision(decision);
+      outcomeChecker.afterDecision(decision, policy);
+      electPreferredLeaders(cluster, decision);
+      if (decision instanceof RollDecision.Execute batch) {
+        observe(1_000, fresh -> recheck(batch, fresh));
+      } else {
+        apply(decision);
+      }
+    }
+
+    /** Drops the decision without recording it if the new observation blocks it. */
+    private void recheck(RollDecision.Execute batch, Input fresh) {
+      if (fresh.snapshot().obstacles().concurrentRoll().isEmpty()
+          && planner.recheck(batch, fresh)) {
+        apply(batch);
+      } else {
+        cluster.trace.append(time.now() + " dropped: " + batch.message());
+        droppedDecisions++;
+        schedule(1_500, 9_000, this::poll);
+      }
+    }
+
+    private void apply(RollDecision decision) {
+      history = history.after(decision);
+      journal = history;
+      onDecision.accept(decision);
+      trace(decision);
+      outcomeChecker.afterJournaled(decision, policy);
+      if (decision instanceof RollDecision.Halt) {
+        checker.afterHalt();
+      }
+      done = decision instanceof RollDecision.Done;
+      if (maybeCrash()) {
+        return;
+      }
+      switch (decision) {
+        case RollDecision.Execute batch -> schedule(20, 1_000, () -> execute(batch));
+        case RollDecision.Wait _ -> schedule(1_500, 9_000, this::poll);
+        case RollDecision.Done _ -> schedule(5_000, 30_000, SimRoller.this::startNextRoll);
+        case RollDecision.Halt halt -> {
+          journal = journal.afterHalt();
+          outcomeChecker.onHaltReported();
+          schedule(5_000, 120_000, () -> continueAfterHalt(halt.reason()));
+        }
+      }
+    }
+
+    private void execute(RollDecision.Execute batch) {
+      checker.beforeAction(batch, policy.forbidOutages());
+      cluster.configs.ifPresent(model -> model.onAction(batch, policy));
+      batch.targets().forEach((id, action) -> executeOnNode(cluster.nodes.get(id), action));
+      schedule(500, 3_000, this::poll);
     }
   }
 
   private void executeOnNode(SimNode node, RequiredAction requiredAction) {
+    node.pendingConfigUpdate &= node.rejectsConfigUpdates;
     switch (requiredAction) {
-      case RequiredAction.Restart _ -> {
-        node.pendingConfigUpdate &= node.rejectsConfigUpdates;
-        cluster.restart(node);
-      }
-      case RequiredAction.Reconfigure _ -> node.pendingConfigUpdate &= node.rejectsConfigUpdates;
+      case RequiredAction.Restart _ -> cluster.restart(node);
+      case RequiredAction.Reconfigure _ -> {}
       case RequiredAction.None _, RequiredAction.Undetermined _ ->
           throw new IllegalStateException("Action is not executable: " + requiredAction);
     }
   }
 
+  private void startNextRoll() {
+    newRequest(!finalRoll && cluster.faults.restartRequests() && random.oneIn(2));
+    startRun();
+  }
+
   /**
-   * Simulates an operator who starts a new roll. The operator exempts unhealthy nodes that are
-   * blocked as eligible leaders or because no broker is serving, accepts forbidden outages, removes
-   * an unmanaged node and corrects rejected credentials.
+   * Simulates an operator who runs the same command again, or another one. The operator accepts
+   * forbidden outages, removes an unmanaged node and corrects rejected credentials. Only a node
+   * that does not run gets another exemption, so the repair of a running one must need none.
    */
-  private void resumeAfterHalt(int expectedEpoch, HaltReason reason) {
-    if (expectedEpoch != epoch) {
-      return;
-    }
+  private void continueAfterHalt(HaltReason reason) {
+    Set<Exemption> exemptions = new HashSet<>(policy.exemptions());
     if (reason instanceof HaltReason.BlockedTimeout(_, List<BlockedNode> blocked)) {
-      Set<Exemption> exemptions = new HashSet<>(policy.exemptions());
       blocked.stream()
-          .filter(blockedNode -> requiresExemption(blockedNode.reason()))
-          .filter(blockedNode -> cluster.nodes.get(blockedNode.nodeId()).state != SimNode.State.UP)
-          .forEach(
-              blockedNode ->
-                  exemptions.add(new Exemption(blockedNode.nodeId(), blockedNode.reason().rule())));
-      policy = withExemptions(policy, exemptions);
+          .filter(node -> requiresExemption(node.reason()))
+          .forEach(node -> exemptions.add(new Exemption(node.nodeId(), node.reason().rule())));
+      resolveLogDirDeadlock();
     }
     if (reason instanceof HaltReason.OutageForbidden(List<BlockedNode> blocked)) {
-      Set<Exemption> exemptions = new HashSet<>(policy.exemptions());
       blocked.forEach(node -> exemptions.add(new Exemption(node.nodeId(), SafetyRule.OUTAGE)));
-      policy = withExemptions(policy, exemptions);
     }
+    exemptions.removeIf(
+        exemption ->
+            exemption.rule() != SafetyRule.OUTAGE
+                && cluster.nodes.get(exemption.nodeId()).state == SimNode.State.UP);
+    policy = withRules(policy, policy.forbidOutages(), exemptions);
     cluster.hasUnmanagedNode &= !(reason instanceof HaltReason.UnmanagedNodes);
     cluster.rejectsCredentials &= !(reason instanceof HaltReason.PermanentErrors);
-    if (!finalRoll) {
-      cluster.configs.ifPresent(model -> policy = model.randomRequest(policy));
+    if (random.oneIn(3) || (!finalRoll && reason instanceof HaltReason.ConfigRejected)) {
+      startNextRoll();
+    } else {
+      startRun();
     }
-    history = RollHistory.EMPTY.withManagedConfigs(journal.managedConfigs());
-    journal = history;
-    checker.reset();
-    observe(expectedEpoch);
+  }
+
+  /**
+   * Two brokers with a failed disk can each be needed for min ISR where the other is missing. No
+   * restart is safe then, so the operator has to accept the outage.
+   */
+  private void resolveLogDirDeadlock() {
+    List<SimNode> damaged =
+        cluster.nodes.stream()
+            .filter(node -> node.defect == SimNode.Defect.OFFLINE_LOG_DIR)
+            .toList();
+    if (damaged.size() > 1) {
+      cluster.restartByHand(damaged.getFirst());
+    }
   }
 
   private boolean requiresExemption(BlockReason reason) {
@@ -216,21 +359,6 @@ final class SimRoller {
         || (cluster.servingMask() == 0
             && (reason instanceof BlockReason.PartitionsUnknown
                 || reason instanceof BlockReason.ReassignmentInProgress));
-  }
-
-  private boolean maybeCrash() {
-    if (!crashesEnabled || !random.oneIn(40)) {
-      return false;
-    }
-    cluster.trace.append(time.now() + " roller crashed");
-    int newEpoch = ++epoch;
-    time.schedule(
-        random.durationMs(2_000, 40_000),
-        () -> {
-          history = journal;
-          observe(newEpoch);
-        });
-    return true;
   }
 
   private void trace(RollDecision decision) {
@@ -244,19 +372,17 @@ final class SimRoller {
     }
   }
 
-  private static RollPolicy withExemptions(RollPolicy policy, Set<Exemption> exemptions) {
+  static RollPolicy withRules(RollPolicy policy, boolean forbidOutages, Set<Exemption> exemptions) {
     return new RollPolicy(
         policy.timeouts(),
         policy.maxParallel(),
         policy.minIsrMargin(),
-        policy.maxRestarts(),
-        policy.maxReconfigurations(),
         policy.continueWithNodesDown(),
-        policy.forbidOutages(),
+        forbidOutages,
         policy.skippedNodes(),
         exemptions,
         policy.maintenanceWindows(),
-        policy.estimates(),
-        policy.configApprovals());
+        policy.configApprovals(),
+        policy.expectedVersion());
   }
 }

@@ -1,0 +1,307 @@
+package dev.sluice.simulation.roll;
+
+import static dev.sluice.simulation.roll.RollInvariant.RESTARTED_NODES_ARE_VERIFIED;
+import static dev.sluice.simulation.roll.RollInvariantChecker.RACE_WINDOW;
+
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.NodeAssessment.RestartStatus;
+import dev.sluice.planner.model.RequiredAction;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.SafetyRule;
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.simulation.roll.SimNode.Defect;
+import dev.sluice.simulation.roll.SimNode.State;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Checks the roller's claims that a node or a roll is done against the actual cluster state.
+ *
+ * <p>A polling roller cannot know what happens between its observations, so the cluster is examined
+ * at the moments at which the roller reads Kafka. Of an observation, the checks use only its time
+ * and which of its requests failed, never its contents. The remaining limits are:
+ *
+ * <ul>
+ *   <li>"Before" is the last moment ahead of the first action at which the partitions were
+ *       readable.
+ *   <li>An outage counts if it began after the first action, and between two observations of one
+ *       run. One that a run finds when it starts counts only if it lasts to the end. A lost quorum
+ *       counts while the run is restarting a node that served.
+ *   <li>Out-of-sync replicas are compared by their number on each node.
+ *   <li>If the roller crashes between journaling a restart and executing it, and something else
+ *       restarts the node just then, that passes for the roll's restart.
+ *   <li>An unreachable leader must be noticed only if it has a partition that nothing else
+ *       disturbs.
+ * </ul>
+ */
+final class RollOutcomeChecker {
+
+  /** A journaled restart whose result the roller has not accepted yet. */
+  private static final class Restart {
+    final Instant decidedAt;
+    final boolean wasServing;
+    final boolean repair;
+
+    /** The replicated partitions that prefer the node and were fully in sync. */
+    final List<SimPartition> preferred;
+
+    boolean forThisRequest = true;
+    boolean halted;
+
+    Restart(Instant decidedAt, boolean wasServing, boolean repair, List<SimPartition> preferred) {
+      this.decidedAt = decidedAt;
+      this.wasServing = wasServing;
+      this.repair = repair;
+      this.preferred = preferred;
+    }
+  }
+
+  /** What the roller could see, and must report instead of continuing. */
+  private record Harm(Optional<String> outage, Optional<String> uncontrolledShutdown) {
+    static final Harm NONE = new Harm(Optional.empty(), Optional.empty());
+  }
+
+  private final SimKafkaCluster cluster;
+  private final Map<Integer, Restart> unverified = new TreeMap<>();
+  private final Set<Integer> restartedForRequest = new TreeSet<>();
+  private boolean restartsRequested;
+  private boolean acted;
+  private SimHealth before = SimHealth.UNKNOWN;
+  private Optional<SimHealth> previous = Optional.empty();
+  private Harm harm = Harm.NONE;
+  private Harm journaledHarm = Harm.NONE;
+  private int servingAtDecision;
+
+  RollOutcomeChecker(SimKafkaCluster cluster) {
+    this.cluster = cluster;
+  }
+
+  void onRequest(boolean requestsRestarts) {
+    restartsRequested = requestsRestarts;
+    restartedForRequest.clear();
+    unverified.values().forEach(restart -> restart.forThisRequest = false);
+    acted = false;
+    journaledHarm = Harm.NONE;
+  }
+
+  void onRunStarted() {
+    before = acted ? before : SimHealth.UNKNOWN;
+    previous = Optional.empty();
+    harm = journaledHarm;
+  }
+
+  /** Returns whether the request still asks for a restart of the node. */
+  boolean awaitsRequestedRestart(int nodeId) {
+    return restartsRequested && !restartedForRequest.contains(nodeId);
+  }
+
+  /** Returns whether the node's latest restart follows one that was unverified at a halt. */
+  boolean isUnderRepair(int nodeId) {
+    return unverified.get(nodeId) instanceof Restart restart && restart.repair;
+  }
+
+  void afterObservation(SimObserver.Observation observation, RollPolicy policy) {
+    if (harm.uncontrolledShutdown().isEmpty()) {
+      harm = new Harm(harm.outage(), findUncontrolledShutdown(observation));
+    }
+    if (acted && previous.isPresent() && harm.outage().isEmpty()) {
+      harm = new Harm(findOutage(observation, previous.get(), policy), harm.uncontrolledShutdown());
+    }
+    if (observation.readsPartitions()) {
+      previous = Optional.of(SimHealth.of(cluster));
+      before = acted ? before : previous.get();
+    }
+  }
+
+  /** Call this at the moment of the observation on which the decision is based. */
+  void afterDecision(RollDecision decision, RollPolicy policy) {
+    servingAtDecision = 0;
+    cluster.nodes.forEach(node -> servingAtDecision |= node.isServing() ? node.bit() : 0);
+    for (NodeAssessment node : decision.nodes()) {
+      if (node.restartStatus() == RestartStatus.COMPLETED
+          && unverified.get(node.nodeId()) instanceof Restart restart) {
+        checkVerified(cluster.nodes.get(node.nodeId()), restart, policy);
+      }
+    }
+    if (decision instanceof RollDecision.Done || decision instanceof RollDecision.Execute) {
+      RollInvariant.UNCONTROLLED_SHUTDOWN_HALTS.require(
+          harm.uncontrolledShutdown().isEmpty(), harm.uncontrolledShutdown()::orElseThrow);
+    }
+  }
+
+  void afterJournaled(RollDecision decision, RollPolicy policy) {
+    journaledHarm = harm;
+    for (NodeAssessment node : decision.nodes()) {
+      if (node.restartStatus() == RestartStatus.NOT_STARTED) {
+        unverified.remove(node.nodeId());
+      } else if (node.restartStatus() == RestartStatus.COMPLETED
+          && unverified.remove(node.nodeId()) instanceof Restart restart
+          && restart.forThisRequest
+          && cluster.nodes.get(node.nodeId()).processStartedAt.isAfter(restart.decidedAt)) {
+        restartedForRequest.add(node.nodeId());
+      }
+    }
+    switch (decision) {
+      case RollDecision.Execute batch -> onBatch(batch);
+      case RollDecision.Halt _ -> unverified.values().forEach(restart -> restart.halted = true);
+      case RollDecision.Done _ -> checkSuccess(policy);
+      case RollDecision.Wait _ -> {}
+    }
+  }
+
+  void onHaltReported() {
+    journaledHarm = Harm.NONE;
+  }
+
+  /** Checks that a healthy node stops only after all earlier restarts have been accepted. */
+  void beforeStop(SimNode node, Set<Integer> batch) {
+    RESTARTED_NODES_ARE_VERIFIED.require(
+        !node.isServing() || isUnderRepair(node.id) || batch.containsAll(unverified.keySet()),
+        () -> "stopped %s before verifying %s".formatted(node, unverified.keySet()));
+  }
+
+  private void onBatch(RollDecision.Execute batch) {
+    acted = true;
+    batch
+        .targets()
+        .forEach(
+            (id, action) -> {
+              if (action instanceof RequiredAction.Restart) {
+                unverified.put(
+                    id,
+                    new Restart(
+                        batch.time(),
+                        (servingAtDecision & (1 << id)) != 0,
+                        unverified.get(id) instanceof Restart earlier
+                            && (earlier.halted || earlier.repair),
+                        cluster.partitions.stream()
+                            .filter(partition -> partition.preferredLeader == id)
+                            .filter(partition -> partition.replicaCount() > 1)
+                            .filter(partition -> partition.isr == partition.replicas)
+                            .toList()));
+              }
+            });
+  }
+
+  private void checkSuccess(RollPolicy policy) {
+    RESTARTED_NODES_ARE_VERIFIED.require(
+        unverified.isEmpty(), () -> "done before verifying " + unverified.keySet());
+    for (SimNode node : cluster.nodes) {
+      RollInvariant.SUCCESS_MEANS_RESTARTED.require(
+          policy.skippedNodes().contains(node.id) || !awaitsRequestedRestart(node.id),
+          () -> "the roll did not restart " + node);
+    }
+    Optional<String> regression = acted ? before.findRegression(cluster) : Optional.empty();
+    RollInvariant.SUCCESS_MEANS_HEALTHY.require(regression.isEmpty(), regression::orElseThrow);
+    RollInvariant.SUCCESS_MEANS_NO_OUTAGE.require(
+        harm.outage().isEmpty(), harm.outage()::orElseThrow);
+  }
+
+  private void checkVerified(SimNode node, Restart restart, RollPolicy policy) {
+    Instant now = cluster.time.now();
+    if (!node.lastFaultAt.plus(RACE_WINDOW).isBefore(now)) {
+      return; // The platform was read before the fault.
+    }
+    RESTARTED_NODES_ARE_VERIFIED.require(
+        node.isServing()
+            && node.processStartedAt.isAfter(restart.decidedAt)
+            && (node.defect == Defect.NONE || node.defect == Defect.UNREACHABLE)
+            && !(node.controller && restart.wasServing && !cluster.isCaughtUp(node)),
+        () -> "accepted " + node);
+    for (SimPartition partition : restart.preferred) {
+      RESTARTED_NODES_ARE_VERIFIED.require(
+          !isUndisturbed(partition, restart)
+              || (node.defect == Defect.NONE
+                  && partition.leader == node.id
+                  && !partition.leaderSince.plus(policy.timeouts().minReadyTime()).isAfter(now)),
+          () -> "accepted %s with %s".formatted(node, partition));
+    }
+  }
+
+  /** Returns whether only the restart of its preferred leader can have affected the partition. */
+  private boolean isUndisturbed(SimPartition partition, Restart restart) {
+    Instant cutoff = restart.decidedAt.minus(SimKafkaCluster.SESSION_TIMEOUT);
+    return cluster.partitions.contains(partition)
+        && partition.changedAt.isBefore(restart.decidedAt)
+        && !partition.isHidden(restart.decidedAt)
+        && cluster.nodes.stream()
+            .filter(node -> partition.hasReplica(node.id))
+            .allMatch(
+                node ->
+                    node.lastFaultAt.isBefore(cutoff)
+                        && before.outOfSyncCount(node.id) == 0
+                        && (node.id == partition.preferredLeader
+                            || (node.isServing()
+                                && node.defect == Defect.NONE
+                                && !unverified.containsKey(node.id)
+                                && !cluster.isReassigning(node))));
+  }
+
+  private Optional<String> findOutage(
+      SimObserver.Observation observation, SimHealth earlier, RollPolicy policy) {
+    Instant now = cluster.time.now();
+    if (observation.readsQuorum()
+        && cluster.leader < 0
+        && cluster.voterCount() > 2
+        && unverified.values().stream()
+            .anyMatch(restart -> restart.wasServing && !restart.halted)) {
+      return Optional.of("the quorum had no leader at " + now);
+    }
+    int servingMask = cluster.servingMask();
+    for (SimPartition partition : cluster.partitions) {
+      if (observation.readsPartitions()
+          && !partition.isHidden(now)
+          && earlier.hasFailedSince(partition, servingMask)
+          && !isExpectedToFail(partition, policy)) {
+        return Optional.of(partition + " was unavailable at " + now);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** {@link RollInvariant#OUTAGES_ARE_ANNOUNCED} checks that the roller names these partitions. */
+  private boolean isExpectedToFail(SimPartition partition, RollPolicy policy) {
+    boolean unavoidable =
+        !partition.hasSpareReplica(SimKafkaCluster.ALL_NODES)
+            && (!partition.isOffline() || partition.replicaCount() == 1);
+    return unverified.entrySet().stream()
+        .filter(entry -> partition.hasReplica(entry.getKey()))
+        .anyMatch(
+            entry ->
+                (unavoidable && entry.getValue().wasServing)
+                    || (entry.getValue().repair
+                        && partition.isOffline()
+                        && partition.isInSync(entry.getKey()))
+                    || policy.isExempt(entry.getKey(), SafetyRule.MIN_ISR));
+  }
+
+  /** A killed broker shows only while it still leads partitions, or recovers its logs. */
+  private Optional<String> findUncontrolledShutdown(SimObserver.Observation observation) {
+    Instant start = observation.startedAt();
+    for (var entry : unverified.entrySet()) {
+      SimNode node = cluster.nodes.get(entry.getKey());
+      if (!node.killed
+          || !entry.getValue().wasServing
+          || entry.getValue().halted
+          || !node.stateChangedAt.isBefore(start)
+          || node.isPlatformDown(start)) {
+        continue;
+      }
+      boolean leads =
+          observation.readsPartitions()
+              && cluster.partitions.stream()
+                  .filter(partition -> !partition.isHidden(cluster.time.now()))
+                  .anyMatch(
+                      partition -> partition.leader == node.id && partition.isr != node.bit());
+      if (leads || (node.state == State.RECOVERING && !node.isAgentDown(start))) {
+        return Optional.of("node " + node + " had visibly been killed at " + start);
+      }
+    }
+    return Optional.empty();
+  }
+}

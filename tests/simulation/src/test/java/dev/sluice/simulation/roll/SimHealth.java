@@ -1,0 +1,98 @@
+package dev.sluice.simulation.roll;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The actual health of the cluster at one moment, to compare a later moment with.
+ *
+ * @param servingNodes the bit mask of the nodes that have served for long enough to be observed
+ * @param caughtUpVoters a bit mask
+ * @param outOfSyncCounts the number of replicas outside the ISR, indexed by node ID
+ * @param underMinIsr the partitions that some broker, as their leader, would refuse writes to
+ */
+record SimHealth(
+    int servingNodes,
+    int caughtUpVoters,
+    List<Integer> outOfSyncCounts,
+    List<SimPartition> offline,
+    List<SimPartition> underMinIsr) {
+
+  /** Stands in for a cluster that could never be observed. Excuses no unavailable partition. */
+  static final SimHealth UNKNOWN = new SimHealth(0, 0, List.of(), List.of(), List.of());
+
+  static SimHealth of(SimKafkaCluster cluster) {
+    Instant cutoff = cluster.time.now().minus(RollInvariantChecker.RACE_WINDOW);
+    int servingNodes = 0;
+    int caughtUpVoters = 0;
+    List<Integer> outOfSyncCounts = new ArrayList<>();
+    for (SimNode node : cluster.nodes) {
+      servingNodes |= node.isServing() && node.stateChangedAt.isBefore(cutoff) ? node.bit() : 0;
+      caughtUpVoters |= cluster.isCaughtUp(node) ? node.bit() : 0;
+      int count = 0;
+      for (SimPartition partition : cluster.partitions) {
+        count += (partition.replicas & ~partition.isr & node.bit()) == 0 ? 0 : 1;
+      }
+      outOfSyncCounts.add(count);
+    }
+    List<SimPartition> offline = new ArrayList<>();
+    List<SimPartition> underMinIsr = new ArrayList<>();
+    for (SimPartition partition : cluster.partitions) {
+      if (partition.isOffline()) {
+        offline.add(partition);
+      }
+      if (partition.isUnderMinIsr(SimKafkaCluster.ALL_NODES)) {
+        underMinIsr.add(partition);
+      }
+    }
+    return new SimHealth(servingNodes, caughtUpVoters, outOfSyncCounts, offline, underMinIsr);
+  }
+
+  int outOfSyncCount(int nodeId) {
+    return outOfSyncCounts.isEmpty() ? 0 : outOfSyncCounts.get(nodeId);
+  }
+
+  /** Returns whether the partition has since lost its leader, or begun to refuse writes. */
+  boolean hasFailedSince(SimPartition partition, int servingMask) {
+    return partition.isOffline()
+        ? !offline.contains(partition)
+        : partition.isUnderMinIsr(servingMask & (1 << partition.leader))
+            && !underMinIsr.contains(partition);
+  }
+
+  /** Describes a way in which the cluster is now less healthy. */
+  Optional<String> findRegression(SimKafkaCluster cluster) {
+    int servingMask = cluster.servingMask();
+    // No request reveals a topic that is denied, or one whose brokers are all down.
+    List<SimPartition> partitions =
+        cluster.partitions.stream()
+            .filter(
+                partition ->
+                    !partition.isHidden(cluster.time.now())
+                        || (!partition.denied && (partition.replicas & servingMask) != 0))
+            .toList();
+    for (SimNode node : cluster.nodes) {
+      boolean served = (servingNodes & node.bit()) != 0;
+      long outOfSync =
+          partitions.stream()
+              .filter(partition -> !partition.isOffline())
+              .filter(partition -> partition.hasReplica(node.id) && !partition.isInSync(node.id))
+              .count();
+      if (served && !node.isServing()) {
+        return Optional.of("node " + node + " no longer serves");
+      }
+      if (served && outOfSync > outOfSyncCount(node.id) && !cluster.isReassigning(node)) {
+        return Optional.of("node " + node + " is in fewer ISRs: " + partitions);
+      }
+      if ((caughtUpVoters & node.bit()) != 0 && !cluster.isCaughtUp(node)) {
+        return Optional.of("voter " + node + " is no longer caught up");
+      }
+    }
+    return partitions.stream()
+        .filter(partition -> hasFailedSince(partition, servingMask))
+        .findFirst()
+        .map(partition -> partition + " has become unavailable");
+  }
+}
