@@ -3,7 +3,7 @@ package dev.sluice.app.demo;
 import dev.sluice.app.cli.roller.RollProgressPrinter;
 import dev.sluice.app.cli.roller.RollTable;
 import dev.sluice.app.config.ConfigSchema;
-import dev.sluice.app.roller.RollSession;
+import dev.sluice.app.roller.ConfiguredRollEnvironment;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.app.roller.config.RollConfigLoader;
 import dev.sluice.app.roller.config.RollConfigLoader.Result.Accepted;
@@ -37,7 +37,7 @@ final class DemoRoll {
   static DemoStep.Result run(DemoEnvironment env) throws InterruptedException {
     var file = PlaygroundRollConfigWriter.write(env.kafka());
     env.printDetail("$ sluice roll run -c " + file + " --reason '" + REASON + "'");
-    try (var session = RollSession.open(loadConfig(file))) {
+    try (var session = ConfiguredRollEnvironment.openSession(loadConfig(file))) {
       var runner = session.runner();
       var tracker = new RollStatusTracker();
       var order = new RestartOrderRecorder();

@@ -6,6 +6,7 @@ import dev.sluice.kubernetes.EvictionReviewer;
 import dev.sluice.kubernetes.EvictionReviewer.Decision;
 import dev.sluice.kubernetes.KubernetesRollContext;
 import dev.sluice.kubernetes.RollControllerHealth;
+import dev.sluice.roller.session.RollSession;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.Executors;
@@ -55,7 +56,7 @@ public final class EvictionWebhook implements AutoCloseable {
       Consumer<Decision> onDecision)
       throws IOException {
     RetryingClusterConnector.requireKubernetes(config);
-    var kubernetes = RollSession.maybeOpenKubernetes(config).orElseThrow();
+    var kubernetes = new ConfiguredRollEnvironment(config).openKubernetes().orElseThrow();
     var reviewer = kubernetes.newEvictionReviewer();
     EvictionWebhookServer server;
     try {

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
 import dev.sluice.kubernetes.RollControllerHealth;
+import dev.sluice.roller.session.RollSession;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.function.Consumer;
@@ -47,7 +48,7 @@ public final class RetryingClusterConnector {
     health.reportFailure("waiting for the cluster: fetching the cluster ID");
     while (true) {
       try {
-        return RollSession.open(config);
+        return ConfiguredRollEnvironment.openSession(config);
       } catch (IOException e) {
         reportWaiting(requireNonNull(String.valueOf(e.getMessage())));
       }

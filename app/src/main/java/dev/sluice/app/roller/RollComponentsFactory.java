@@ -26,6 +26,9 @@ import dev.sluice.roller.platform.ExecPlatform;
 import dev.sluice.roller.platform.ReadOnlyPlatform;
 import dev.sluice.roller.recovery.HttpAgentProbe;
 import dev.sluice.roller.recovery.JmxProbe;
+import dev.sluice.roller.session.FileDesiredConfigSource;
+import dev.sluice.roller.session.RollEnvironment;
+import dev.sluice.roller.session.RollNodeResolver;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -42,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * Creates the store, platform, recovery probe and desired config source that a roll configuration
  * selects.
  */
-final class RollComponentsFactory {
+final class RollComponentsFactory implements RollEnvironment.Components {
 
   private final RollConfig config;
   private final String clusterId;
@@ -54,17 +57,21 @@ final class RollComponentsFactory {
       RollConfig config, String clusterId, Optional<KubernetesRollContext> kubernetes) {
     this.config = config;
     this.clusterId = clusterId;
-    this.nodeResolver = new RollNodeResolver(config, clusterId);
+    this.nodeResolver =
+        new RollNodeResolver(new ConfiguredRollEnvironment(config).config(), clusterId);
     this.kubernetes = kubernetes;
   }
 
-  RollStore createStore() {
+  @Override
+  public RollStore createStore() {
     return kubernetes
         .<RollStore>map(cluster -> new KubernetesRollStore(cluster, clusterId))
         .orElseGet(() -> new FileRollStore(config.stateDir(), clusterId));
   }
 
-  RollRunner createRunner(AdminClients adminClients) throws IOException, InterruptedException {
+  @Override
+  public RollRunner createRunner(AdminClients adminClients)
+      throws IOException, InterruptedException {
     var platformListeners = kubernetes.map(KubernetesRollContext::eventPublisher).stream().toList();
     return new RollRunner(
         () -> createContext(adminClients),
@@ -74,8 +81,8 @@ final class RollComponentsFactory {
         RollLoopConfig.DEFAULT);
   }
 
-  /** Determines the nodes to start without contacting Kafka. */
-  ColdStart planColdStart(IntPredicate selected) throws IOException, InterruptedException {
+  @Override
+  public ColdStart planColdStart(IntPredicate selected) throws IOException, InterruptedException {
     var timeout = config.observationTimeout();
     return switch (config.platform()) {
       case PlatformConfig.LocalProcess(var dir, var shutdownTimeout) -> {

@@ -15,6 +15,7 @@ import dev.sluice.roller.FileRollStore;
 import dev.sluice.roller.JournalEntry;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.cluster.NodeInventory;
+import dev.sluice.roller.session.ClusterStarter;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -141,7 +142,7 @@ class ClusterStarterTest {
   private ClusterStarter starter(Optional<String> reason) {
     var result = new RollConfigLoader(ConfigSchema.loadRoll(), _ -> Optional.empty()).load(file);
     return new ClusterStarter(
-        ((RollConfigLoader.Result.Accepted) result).config(),
+        new ConfiguredRollEnvironment(((RollConfigLoader.Result.Accepted) result).config()),
         RollOptions.of(reason, Set.of()),
         _ -> {},
         _ -> {});

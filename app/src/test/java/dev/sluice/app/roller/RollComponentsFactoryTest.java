@@ -8,6 +8,7 @@ import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.app.roller.config.RollConfigLoader;
 import dev.sluice.roller.LogRecoveryProbe;
 import dev.sluice.roller.RollNode;
+import dev.sluice.roller.session.RollNodeResolver;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -38,7 +39,7 @@ class RollComponentsFactoryTest {
   void shouldNotRequireVariablesOfSkippedNodeOrUnknownHost() throws Exception {
     var config = load("log: [echo, '{host}', '{unit}']", "");
 
-    assertThat(new RollNodeResolver(config, "c").offline())
+    assertThat(new RollNodeResolver(new ConfiguredRollEnvironment(config).config(), "c").offline())
         .extracting(RollNode::id)
         .containsExactly(1);
   }

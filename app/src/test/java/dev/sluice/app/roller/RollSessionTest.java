@@ -33,7 +33,8 @@ class RollSessionTest {
 
     Thread.currentThread().interrupt();
     try {
-      assertThatThrownBy(() -> RollSession.open(config)).isInstanceOf(InterruptedException.class);
+      assertThatThrownBy(() -> ConfiguredRollEnvironment.openSession(config))
+          .isInstanceOf(InterruptedException.class);
     } finally {
       var _ = Thread.interrupted();
     }
@@ -63,7 +64,8 @@ class RollSessionTest {
     System.setProperty(
         "kubeconfig", Files.writeString(dir.resolve("config"), "clusters: [").toString());
     try {
-      assertThatThrownBy(() -> RollSession.open(config)).isInstanceOf(RuntimeException.class);
+      assertThatThrownBy(() -> ConfiguredRollEnvironment.openSession(config))
+          .isInstanceOf(RuntimeException.class);
     } finally {
       System.clearProperty("kubeconfig");
     }

@@ -45,7 +45,7 @@ class PackageStructureTest {
 
           planner: . > safety history > policy > model > batching snapshot > config
 
-          roller: cluster platform recovery > .
+          roller: session > cluster platform recovery > .
 
           kubernetes: . > restart > observe coordination > client > model
 

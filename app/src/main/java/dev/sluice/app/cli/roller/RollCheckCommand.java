@@ -6,7 +6,7 @@ import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
-import dev.sluice.app.roller.RollSession;
+import dev.sluice.app.roller.ConfiguredRollEnvironment;
 import dev.sluice.app.roller.api.StopCheckJson;
 import dev.sluice.planner.model.StopCheckResult;
 import java.io.IOException;
@@ -68,7 +68,8 @@ public final class RollCheckCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     try (var session =
-        RollSession.open(forbidOutages.applyTo(clusterOptions.loadConfig(terminal)))) {
+        ConfiguredRollEnvironment.openSession(
+            forbidOutages.applyTo(clusterOptions.loadConfig(terminal)))) {
       var result = session.runner().checkStop(nodeIds, maxWait, this::printWaiting);
       if (output.format() == OutputOption.Format.table) {
         RollTable.format(result).forEach(terminal.out()::println);

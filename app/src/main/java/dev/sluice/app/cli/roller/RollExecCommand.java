@@ -4,7 +4,7 @@ import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.DurationConverter;
 import dev.sluice.app.console.Signals;
 import dev.sluice.app.console.Terminal;
-import dev.sluice.app.roller.RollSession;
+import dev.sluice.app.roller.ConfiguredRollEnvironment;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.roller.CompositeRollListener;
 import dev.sluice.roller.LockHeldException;
@@ -102,7 +102,7 @@ public final class RollExecCommand implements Callable<Integer> {
         execution.toOptions(
             Optional.of(reason), Set.of(nodeId), Optional.empty(), Optional.empty());
     try (var session =
-        RollSession.open(
+        ConfiguredRollEnvironment.openSession(
             config.withRestartCommand(new StepCommand(new CommandTemplate(command), timeout)))) {
       return runWhenLocked(
           session.runner(),

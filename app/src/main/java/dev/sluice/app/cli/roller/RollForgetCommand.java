@@ -3,7 +3,8 @@ package dev.sluice.app.cli.roller;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
-import dev.sluice.app.roller.RollSession;
+import dev.sluice.app.roller.ConfiguredRollEnvironment;
+import dev.sluice.roller.session.RollSession;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -40,7 +41,9 @@ public final class RollForgetCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     try {
-      RollSession.forgetNodes(clusterOptions.loadConfig(terminal), new TreeSet<>(nodeIds));
+      RollSession.forgetNodes(
+          new ConfiguredRollEnvironment(clusterOptions.loadConfig(terminal)),
+          new TreeSet<>(nodeIds));
     } catch (IOException e) {
       throw new CommandFailedException(String.valueOf(e.getMessage()), e);
     }

@@ -5,13 +5,14 @@ import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
-import dev.sluice.app.roller.ClusterStarter;
+import dev.sluice.app.roller.ConfiguredRollEnvironment;
 import dev.sluice.app.roller.api.RollPlanJson;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.roller.RollJournal;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.cluster.RollRunner;
+import dev.sluice.roller.session.ClusterStarter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
@@ -67,7 +68,10 @@ public final class RollPlanCommand implements Callable<Integer> {
       throws InterruptedException {
     var starter =
         new ClusterStarter(
-            config, options, _ -> {}, batches -> printColdStart(batches, output, terminal));
+            new ConfiguredRollEnvironment(config),
+            options,
+            _ -> {},
+            batches -> printColdStart(batches, output, terminal));
     try (var session = starter.openReadOnly().orElse(null)) {
       return session == null
           ? ExitStatus.HALTED_FOR_SAFETY

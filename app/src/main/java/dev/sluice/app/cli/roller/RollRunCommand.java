@@ -6,7 +6,7 @@ import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Signals;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.console.TokenFileOption;
-import dev.sluice.app.roller.ClusterStarter;
+import dev.sluice.app.roller.ConfiguredRollEnvironment;
 import dev.sluice.app.roller.api.MetricsFileWriter;
 import dev.sluice.app.roller.api.RollMetrics;
 import dev.sluice.app.roller.api.RollStatusServer;
@@ -19,6 +19,7 @@ import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollStatusTracker;
 import dev.sluice.roller.cluster.RollRunner;
+import dev.sluice.roller.session.ClusterStarter;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
@@ -119,7 +120,12 @@ public final class RollRunCommand implements Callable<Integer> {
     if (dryRun) {
       return RollPlanCommand.plan(config, options, execution.output(), terminal);
     }
-    var starter = new ClusterStarter(config, options, terminal.err()::println, this::confirmStart);
+    var starter =
+        new ClusterStarter(
+            new ConfiguredRollEnvironment(config),
+            options,
+            terminal.err()::println,
+            this::confirmStart);
     try (var session = starter.open()) {
       return run(session.runner(), starter);
     } catch (IOException | UncheckedIOException e) {

@@ -5,6 +5,7 @@ import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Signals;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.console.TokenFileOption;
+import dev.sluice.app.roller.ConfiguredRollEnvironment;
 import dev.sluice.app.roller.EvictionWebhook;
 import dev.sluice.app.roller.RetryingClusterConnector;
 import dev.sluice.app.roller.api.EvictionWebhookServer;
@@ -207,7 +208,11 @@ public final class RollServeCommand implements Callable<Integer> {
       var pollInterval = Duration.ofSeconds(Math.max(1, pollIntervalSeconds));
       var controller =
           new RollController(
-              runner, session.kubernetes().orElseThrow(), listener, health, pollInterval);
+              runner,
+              ConfiguredRollEnvironment.kubernetesOf(session).orElseThrow(),
+              listener,
+              health,
+              pollInterval);
       Signals.onTermination(name -> controller.stop("received " + name));
       controller.run();
     }

@@ -13,13 +13,14 @@ import dev.sluice.app.console.Terminal;
 import dev.sluice.app.console.TerminalRenderer;
 import dev.sluice.app.console.TokenFileOption;
 import dev.sluice.app.http.Json;
-import dev.sluice.app.roller.RollSession;
+import dev.sluice.app.roller.ConfiguredRollEnvironment;
 import dev.sluice.app.roller.api.RollJson;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.FileRollStore;
 import dev.sluice.roller.JournalCodec;
 import dev.sluice.roller.JournalEntry;
+import dev.sluice.roller.session.RollSession;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -120,7 +121,7 @@ public final class RollStatusCommand implements Callable<Integer> {
         clusterId = discoverClusterId(config);
       }
       RollSession.readJournal(
-          config,
+          new ConfiguredRollEnvironment(config),
           clusterId,
           entry -> {
             if (entry instanceof JournalEntry.Request) {
@@ -140,7 +141,7 @@ public final class RollStatusCommand implements Callable<Integer> {
 
   /** Asks Kafka for the cluster ID, and falls back to the only local journal. */
   private String discoverClusterId(RollConfig config) throws IOException, InterruptedException {
-    try (var session = RollSession.open(config)) {
+    try (var session = ConfiguredRollEnvironment.openSession(config)) {
       return session.runner().clusterId();
     } catch (IOException e) {
       terminal.err().println(e.getMessage());

@@ -1,4 +1,4 @@
-package dev.sluice.app.roller;
+package dev.sluice.roller.session;
 
 import dev.sluice.planner.config.DesiredConfig;
 import dev.sluice.roller.RollNode;
@@ -24,12 +24,13 @@ import java.util.TreeMap;
  * @param loadedFile locates a copy of the file that the node started with, if the platform keeps
  *     one
  */
-record FileDesiredConfigSource(
+public record FileDesiredConfigSource(
     FileLocator desiredFile, Optional<FileLocator> loadedFile, Set<String> ignoredKeys)
     implements DesiredConfigSource {
 
+  /** Finds the file of a node. */
   @FunctionalInterface
-  interface FileLocator {
+  public interface FileLocator {
     Path locate(RollNode node) throws IOException;
   }
 

@@ -1,25 +1,19 @@
-package dev.sluice.app.roller;
+package dev.sluice.roller.session;
 
-import dev.sluice.app.roller.config.RollConfig;
-import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
-import dev.sluice.kubernetes.KubernetesRollContext;
-import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.roller.JournalEntry;
-import dev.sluice.roller.Placeholders;
 import dev.sluice.roller.cluster.AdminClients;
 import dev.sluice.roller.cluster.MetadataVersionProbe;
 import dev.sluice.roller.cluster.NodeInventory;
 import dev.sluice.roller.cluster.RollRunner;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
-/** Builds a {@link RollRunner} from a configuration and owns its Kafka and Kubernetes clients. */
+/** Builds a {@link RollRunner} and owns its clients of Kafka and of the platform. */
 public final class RollSession implements AutoCloseable {
 
   private static final Duration CLUSTER_ID_TIMEOUT = Duration.ofSeconds(15);
@@ -27,13 +21,13 @@ public final class RollSession implements AutoCloseable {
   private static final Pattern CLUSTER_ID = Pattern.compile("[A-Za-z0-9_-]{1,64}");
 
   private final AdminClients adminClients;
-  private final Optional<KubernetesRollContext> kubernetes;
+  private final RollEnvironment.PlatformConnection platform;
   private final RollRunner runner;
 
   private RollSession(
-      AdminClients adminClients, Optional<KubernetesRollContext> kubernetes, RollRunner runner) {
+      AdminClients adminClients, RollEnvironment.PlatformConnection platform, RollRunner runner) {
     this.adminClients = adminClients;
-    this.kubernetes = kubernetes;
+    this.platform = platform;
     this.runner = runner;
   }
 
@@ -42,24 +36,28 @@ public final class RollSession implements AutoCloseable {
    *
    * @throws IOException with a user-facing message if the cluster is unreachable
    */
-  public static RollSession open(RollConfig config) throws IOException, InterruptedException {
-    return open(config, Optional.empty());
+  public static RollSession open(RollEnvironment environment)
+      throws IOException, InterruptedException {
+    return open(environment, Optional.empty());
   }
 
   /** Opens a session that needs no response from Kafka if the cluster ID is known. */
-  static RollSession open(RollConfig config, Optional<String> knownClusterId)
+  static RollSession open(RollEnvironment environment, Optional<String> knownClusterId)
       throws IOException, InterruptedException {
-    var fallback = findFallback(config);
-    var adminConfig =
-        fallback
-            .map(inventory -> withSavedAddresses(config.kafka(), inventory))
-            .orElse(config.kafka());
-    var adminClients = openAdminClients(adminConfig, config);
-    Optional<KubernetesRollContext> kubernetes = Optional.empty();
+    var config = environment.config();
+    var fallback = findFallback(environment);
+    var servers =
+        config.bootstrapServers()
+            + fallback
+                .map(
+                    inventory ->
+                        "," + String.join(",", inventory.otherAddresses(config.bootstrapServers())))
+                .orElse("");
+    var adminClients = openAdminClients(environment, servers);
+    Optional<RollEnvironment.PlatformConnection> platform = Optional.empty();
     try {
-      kubernetes = maybeOpenKubernetes(config);
+      platform = Optional.of(environment.openPlatform());
       adminClients.checkSecurityProtocols();
-
       var clusterId =
           knownClusterId.isPresent()
               ? knownClusterId.get()
@@ -69,20 +67,21 @@ public final class RollSession implements AutoCloseable {
         throw new IOException(
             "%s did not respond, and the addresses in %s now lead to another cluster, %s. Specify other bootstrap servers, or delete that file."
                 .formatted(
-                    config.kafka().bootstrapServers(),
+                    config.bootstrapServers(),
                     NodeInventory.file(config.stateDir(), fallback.get().clusterId()),
                     clusterId));
       }
       MetadataVersionProbe.checkCompatibility(adminClients);
-      var runner =
-          new RollComponentsFactory(config, clusterId, kubernetes).createRunner(adminClients);
-      return new RollSession(adminClients, kubernetes, runner);
+      return new RollSession(
+          adminClients,
+          platform.get(),
+          platform.get().forCluster(clusterId).createRunner(adminClients));
     } catch (ExecutionException e) {
       adminClients.close();
-      kubernetes.ifPresent(KubernetesRollContext::close);
+      platform.ifPresent(RollEnvironment.PlatformConnection::close);
       var message =
           "Cannot fetch the cluster ID from "
-              + adminConfig.bootstrapServers()
+              + servers
               + ": "
               + e.getMessage()
               + ". Check the address and the client settings (--command-config or kafka.properties).";
@@ -93,15 +92,16 @@ public final class RollSession implements AutoCloseable {
           : new IOException(message, e);
     } catch (IOException | InterruptedException | RuntimeException e) {
       adminClients.close();
-      kubernetes.ifPresent(KubernetesRollContext::close);
+      platform.ifPresent(RollEnvironment.PlatformConnection::close);
       throw e;
     }
   }
 
   /** Returns the inventory if it has further addresses and no bootstrap server responds. */
-  private static Optional<NodeInventory> findFallback(RollConfig config)
+  private static Optional<NodeInventory> findFallback(RollEnvironment environment)
       throws IOException, InterruptedException {
-    var servers = config.kafka().bootstrapServers();
+    var config = environment.config();
+    var servers = config.bootstrapServers();
     Optional<NodeInventory> inventory;
     try {
       inventory =
@@ -114,32 +114,20 @@ public final class RollSession implements AutoCloseable {
     if (inventory.isEmpty()) {
       return inventory;
     }
-    try (var clients = openAdminClients(config.kafka(), config)) {
+    try (var clients = openAdminClients(environment, servers)) {
       return clients.brokersRespond(FALLBACK_DELAY) ? Optional.empty() : inventory;
     } catch (ClusterUnreachableException _) {
       return inventory;
     }
   }
 
-  private static RollConfig.AdminConfig withSavedAddresses(
-      RollConfig.AdminConfig config, NodeInventory inventory) {
-    var servers = config.bootstrapServers();
-    return new RollConfig.AdminConfig(
-        servers + "," + String.join(",", inventory.otherAddresses(servers)),
-        config.bootstrapControllers(),
-        config.brokers(),
-        config.controllers());
-  }
-
   /** Passes a cluster's journal entries to the consumer without contacting Kafka. */
   public static void readJournal(
-      RollConfig config, String clusterId, Consumer<JournalEntry> consumer) throws IOException {
+      RollEnvironment environment, String clusterId, Consumer<JournalEntry> consumer)
+      throws IOException {
     checkClusterId(clusterId);
-    var kubernetes = maybeOpenKubernetes(config);
-    try {
-      new RollComponentsFactory(config, clusterId, kubernetes).createStore().readJournal(consumer);
-    } finally {
-      kubernetes.ifPresent(KubernetesRollContext::close);
+    try (var platform = environment.openPlatform()) {
+      platform.forCluster(clusterId).createStore().readJournal(consumer);
     }
   }
 
@@ -148,12 +136,13 @@ public final class RollSession implements AutoCloseable {
    *
    * @throws IOException if a node is not in the inventory or would be discovered again
    */
-  public static void forgetNodes(RollConfig config, Set<Integer> nodeIds)
+  public static void forgetNodes(RollEnvironment environment, Set<Integer> nodeIds)
       throws IOException, InterruptedException {
-    try (var adminClients = openAdminClients(config.kafka(), config)) {
+    try (var adminClients =
+        openAdminClients(environment, environment.config().bootstrapServers())) {
       var clusterId = adminClients.fetchClusterId(CLUSTER_ID_TIMEOUT);
       checkClusterId(clusterId);
-      new RollNodeResolver(config, clusterId).forget(nodeIds, adminClients);
+      new RollNodeResolver(environment.config(), clusterId).forget(nodeIds, adminClients);
     } catch (ExecutionException e) {
       throw new IOException(
           "Cannot verify that the nodes have left the cluster: " + e.getMessage(), e);
@@ -168,16 +157,10 @@ public final class RollSession implements AutoCloseable {
     }
   }
 
-  private static AdminClients openAdminClients(
-      RollConfig.AdminConfig adminConfig, RollConfig config)
+  private static AdminClients openAdminClients(RollEnvironment environment, String servers)
       throws IOException, InterruptedException {
-    var controllers = bootstrapControllers(config);
     try {
-      return AdminClients.open(
-          adminConfig.bootstrapServers(),
-          controllers,
-          new ClientSettingsLoader(adminConfig.brokers()),
-          new ClientSettingsLoader(adminConfig.controllers()));
+      return environment.openAdminClients(servers);
     } catch (IOException e) {
       // A headless Kubernetes service does not resolve while none of its pods is ready.
       var message = String.valueOf(e.getMessage());
@@ -187,41 +170,8 @@ public final class RollSession implements AutoCloseable {
     }
   }
 
-  /**
-   * Repeats an address with {@code {pod}} for each controller pod. Strimzi has no Service that
-   * selects only the controllers.
-   */
-  private static Optional<String> bootstrapControllers(RollConfig config)
-      throws IOException, InterruptedException {
-    var template = config.kafka().bootstrapControllers();
-    if (template.filter(address -> Placeholders.names(address).anyMatch("pod"::equals)).isEmpty()
-        || !(config.platform() instanceof PlatformConfig.Kubernetes(var settings))) {
-      return template;
-    }
-    var addresses = new ArrayList<String>();
-    try (var kubernetes = KubernetesRollContext.open(settings)) {
-      for (var node : kubernetes.listNodes()) {
-        if (node.roles().contains(NodeRole.CONTROLLER)) {
-          addresses.add(
-              Placeholders.expand(template.get(), node.id(), kubernetes.templateVariables(node)));
-        }
-      }
-    }
-    if (addresses.isEmpty()) {
-      throw new IOException(
-          "kafka.bootstrapControllers contains {pod}, but no selected pod is a controller.");
-    }
-    return Optional.of(String.join(",", addresses));
-  }
-
-  static Optional<KubernetesRollContext> maybeOpenKubernetes(RollConfig config) {
-    return config.platform() instanceof PlatformConfig.Kubernetes(var settings)
-        ? Optional.of(KubernetesRollContext.open(settings))
-        : Optional.empty();
-  }
-
   /** Fails if only the controllers respond. */
-  void checkBrokersRespond() throws ClusterUnreachableException, InterruptedException {
+  public void checkBrokersRespond() throws IOException, InterruptedException {
     if (!adminClients.brokersRespond(CLUSTER_ID_TIMEOUT)) {
       throw new ClusterUnreachableException("No broker responds.");
     }
@@ -231,14 +181,13 @@ public final class RollSession implements AutoCloseable {
     return runner;
   }
 
-  /** Returns the Kubernetes cluster, or empty on other platforms. */
-  public Optional<KubernetesRollContext> kubernetes() {
-    return kubernetes;
+  public RollEnvironment.PlatformConnection platform() {
+    return platform;
   }
 
   @Override
   public void close() {
     adminClients.close();
-    kubernetes.ifPresent(KubernetesRollContext::close);
+    platform.close();
   }
 }

@@ -1,8 +1,5 @@
-package dev.sluice.app.roller;
+package dev.sluice.roller.session;
 
-import dev.sluice.app.roller.config.RollConfig;
-import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
-import dev.sluice.kubernetes.KubernetesRollContext;
 import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.model.NodeAssessment;
@@ -33,7 +30,8 @@ import java.util.function.Consumer;
  * Opens the session for one command, and plans or runs a {@link ColdStart} if no broker responds.
  */
 public final class ClusterStarter {
-  private final RollConfig config;
+  private final RollEnvironment environment;
+  private final SessionConfig config;
   private final Consumer<String> progress;
   private final Consumer<List<List<Integer>>> confirmation;
   private final Instant requestedAt = Instant.now();
@@ -52,11 +50,12 @@ public final class ClusterStarter {
    * @param confirmation receives the batches to start, and throws to cancel
    */
   public ClusterStarter(
-      RollConfig config,
+      RollEnvironment environment,
       RollOptions options,
       Consumer<String> progress,
       Consumer<List<List<Integer>>> confirmation) {
-    this.config = config;
+    this.environment = environment;
+    this.config = environment.config();
     this.options = options;
     this.progress = progress;
     this.confirmation = confirmation;
@@ -67,11 +66,8 @@ public final class ClusterStarter {
     try {
       return connect();
     } catch (ClusterUnreachableException e) {
-      var kubernetes = RollSession.maybeOpenKubernetes(config);
-      try {
-        return startAndConnect(kubernetes, e);
-      } finally {
-        kubernetes.ifPresent(KubernetesRollContext::close);
+      try (var platform = environment.openPlatform()) {
+        return startAndConnect(platform, e);
       }
     }
   }
@@ -82,27 +78,24 @@ public final class ClusterStarter {
    * @return empty if a cold start is needed, after passing its batches to the confirmation
    */
   public Optional<RollSession> openReadOnly() throws IOException, InterruptedException {
-    if (config.platform() instanceof PlatformConfig.None) {
-      return Optional.of(RollSession.open(config));
+    if (!config.hasPlatform()) {
+      return Optional.of(RollSession.open(environment));
     }
     try {
       return Optional.of(connect());
     } catch (ClusterUnreachableException outage) {
       boolean controllersRespond = clusterId.isPresent();
-      var kubernetes = RollSession.maybeOpenKubernetes(config);
-      try {
-        var batches = plan(createFactory(kubernetes), outage).batches();
+      try (var platform = environment.openPlatform()) {
+        var batches = plan(createFactory(platform), outage).batches();
         if (!batches.isEmpty()) {
           confirmation.accept(batches);
           return Optional.empty();
         }
-      } finally {
-        kubernetes.ifPresent(KubernetesRollContext::close);
       }
       if (unfinishedMaintenance.isEmpty() && !controllersRespond) {
         throw outage;
       }
-      return Optional.of(RollSession.open(config, clusterId));
+      return Optional.of(RollSession.open(environment, clusterId));
     }
   }
 
@@ -133,12 +126,11 @@ public final class ClusterStarter {
   }
 
   private boolean hasHooks() {
-    return config.platform() instanceof PlatformConfig.Command(var commands)
-        && !commands.hooks().isEmpty();
+    return config.commands().filter(commands -> !commands.hooks().isEmpty()).isPresent();
   }
 
   private RollSession connect() throws IOException, InterruptedException {
-    var session = RollSession.open(config);
+    var session = RollSession.open(environment);
     try {
       clusterId = Optional.of(session.runner().clusterId());
       session.checkBrokersRespond();
@@ -150,24 +142,24 @@ public final class ClusterStarter {
   }
 
   private RollSession startAndConnect(
-      Optional<KubernetesRollContext> kubernetes, ClusterUnreachableException outage)
+      RollEnvironment.PlatformConnection platform, ClusterUnreachableException outage)
       throws IOException, InterruptedException {
     boolean controllersRespond = clusterId.isPresent();
-    var factory = createFactory(kubernetes);
+    var factory = createFactory(platform);
     var coldStart = plan(factory, outage);
     if (!coldStart.batches().isEmpty()) {
       coldStart = start(factory, outage);
     }
     if (!unfinishedMaintenance.isEmpty() || (started.isEmpty() && controllersRespond)) {
       // Only the roll can finish a node's maintenance, and the cluster may need that node.
-      return RollSession.open(config, clusterId);
+      return RollSession.open(environment, clusterId);
     }
     if (started.isEmpty()) {
       throw outage;
     }
     var session = awaitConnection(coldStart);
     try {
-      var store = createFactory(session.kubernetes()).createStore();
+      var store = createFactory(session.platform()).createStore();
       try (var _ = store.lock(_ -> {});
           var journal = store.openJournal()) {
         recordRequest(journal);
@@ -180,29 +172,26 @@ public final class ClusterStarter {
     }
   }
 
-  private RollComponentsFactory createFactory(Optional<KubernetesRollContext> kubernetes)
+  private RollEnvironment.Components createFactory(RollEnvironment.PlatformConnection platform)
       throws IOException {
-    if (clusterId.isEmpty() && config.platform() instanceof PlatformConfig.Command) {
+    if (clusterId.isEmpty() && config.commands().isPresent()) {
       clusterId =
-          NodeInventory.find(config.stateDir(), config.kafka().bootstrapServers())
+          NodeInventory.find(config.stateDir(), config.bootstrapServers())
               .map(NodeInventory::clusterId);
     }
     // Without a cluster ID, the lock is named after the bootstrap servers.
-    return new RollComponentsFactory(
-        config,
-        clusterId.orElse(
-            "unknown-" + Integer.toHexString(config.kafka().bootstrapServers().hashCode())),
-        kubernetes);
+    return platform.forCluster(
+        clusterId.orElse("unknown-" + Integer.toHexString(config.bootstrapServers().hashCode())));
   }
 
-  private ColdStart plan(RollComponentsFactory factory, ClusterUnreachableException outage)
+  private ColdStart plan(RollEnvironment.Components factory, ClusterUnreachableException outage)
       throws IOException, InterruptedException {
     try {
       if (clusterId.isPresent()) {
         unfinishedMaintenance = readUnfinishedMaintenance(factory.createStore());
       }
       var coldStart = factory.planColdStart(this::mayStart);
-      if (clusterId.isEmpty() && config.platform() instanceof PlatformConfig.Command) {
+      if (clusterId.isEmpty() && config.commands().isPresent()) {
         checkAllJournals(coldStart);
       }
       return coldStart;
@@ -266,7 +255,7 @@ public final class ClusterStarter {
   }
 
   /** Plans again under the lock, because another roll may have stopped a node meanwhile. */
-  private ColdStart start(RollComponentsFactory factory, ClusterUnreachableException outage)
+  private ColdStart start(RollEnvironment.Components factory, ClusterUnreachableException outage)
       throws IOException, InterruptedException {
     var store = factory.createStore();
     try (var _ = store.lock(_ -> {})) {

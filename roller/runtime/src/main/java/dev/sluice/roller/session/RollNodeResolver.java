@@ -1,7 +1,5 @@
-package dev.sluice.app.roller;
+package dev.sluice.roller.session;
 
-import dev.sluice.app.roller.config.RollConfig;
-import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.AdminClients;
 import dev.sluice.roller.cluster.DiscoveredNodes;
@@ -21,20 +19,20 @@ import org.slf4j.LoggerFactory;
  * Determines the nodes of a roll from the configuration, the platform, Kafka and the inventory. Not
  * thread-safe.
  */
-final class RollNodeResolver {
+public final class RollNodeResolver {
   private static final Logger LOG = LoggerFactory.getLogger(RollNodeResolver.class);
 
-  private final RollConfig config;
+  private final SessionConfig config;
   private final String clusterId;
   private boolean comparedWithKafka;
 
-  RollNodeResolver(RollConfig config, String clusterId) {
+  public RollNodeResolver(SessionConfig config, String clusterId) {
     this.config = config;
     this.clusterId = clusterId;
   }
 
   /** Returns the nodes of a platform that lists them, and reports the others as unmanaged. */
-  DiscoveredNodes compare(List<RollNode> listed, AdminClients adminClients)
+  public DiscoveredNodes compare(List<RollNode> listed, AdminClients adminClients)
       throws IOException, InterruptedException {
     Map<Integer, String> unmanaged = new TreeMap<>();
     // Discovery may read all partitions, which is too expensive for each poll of 'roll serve'.
@@ -51,7 +49,8 @@ final class RollNodeResolver {
   }
 
   /** Discovers the nodes for a platform that cannot list them, and updates the inventory. */
-  DiscoveredNodes discover(AdminClients adminClients) throws IOException, InterruptedException {
+  public DiscoveredNodes discover(AdminClients adminClients)
+      throws IOException, InterruptedException {
     var discovered =
         NodeDiscovery.discover(
             adminClients, clusterId, config.observationTimeout(), config.nodes(), savedNodes());
@@ -66,7 +65,7 @@ final class RollNodeResolver {
   }
 
   /** Returns the manageable nodes that are known without asking Kafka. */
-  List<RollNode> offline() throws IOException {
+  public List<RollNode> offline() throws IOException {
     var nodes = applyConfig(DiscoveredNodes.offline(config.nodes(), savedNodes())).nodes();
     if (nodes.isEmpty()) {
       throw new IOException(
@@ -101,7 +100,7 @@ final class RollNodeResolver {
   }
 
   private void save(List<RollNode> nodes) throws IOException {
-    var inventory = NodeInventory.of(clusterId, config.kafka().bootstrapServers(), nodes);
+    var inventory = NodeInventory.of(clusterId, config.bootstrapServers(), nodes);
     NodeInventory.read(config.stateDir(), clusterId)
         .map(inventory::withAddressesOf)
         .orElse(inventory)
@@ -124,12 +123,12 @@ final class RollNodeResolver {
                     id,
                     "Kafka does not report it; set its roles under 'nodes' or remove the entry"));
     var nodes = new DiscoveredNodes(discovered.nodes(), unmanaged);
-    if (config.platform() instanceof PlatformConfig.Command command) {
+    if (config.commands().isPresent()) {
+      var commands = config.commands().get();
       var undefined = new TreeMap<Integer, String>();
       for (var node : nodes.nodes()) {
         for (var name :
-            CommandPlatform.findUndefinedPlaceholders(
-                command.commands(), node, config.variables())) {
+            CommandPlatform.findUndefinedPlaceholders(commands, node, config.variables())) {
           // An unknown host is a state of the cluster. Any other name is a mistake in the commands.
           if (!name.equals("host") && !config.policy().skippedNodes().contains(node.id())) {
             throw new IOException(
@@ -140,8 +139,7 @@ final class RollNodeResolver {
         }
       }
       nodes = nodes.markUnmanaged(node -> Optional.ofNullable(undefined.get(node.id())));
-      var shared =
-          CommandPlatform.findSharedCommand(command.commands(), nodes.nodes(), config.variables());
+      var shared = CommandPlatform.findSharedCommand(commands, nodes.nodes(), config.variables());
       if (shared.isPresent()) {
         throw new IOException(
             "Commands must differ for each node, but "

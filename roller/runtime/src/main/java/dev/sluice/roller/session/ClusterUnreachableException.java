@@ -1,4 +1,4 @@
-package dev.sluice.app.roller;
+package dev.sluice.roller.session;
 
 import java.io.IOException;
 
