@@ -69,8 +69,23 @@ final class HealthTracker {
     }
     return new HealthHistory(
         partitions.map(this::baseline).or(before::baseline),
-        partitions.map(table -> health(table, _ -> true)).or(before::latest),
+        partitions.map(this::latest).or(before::latest),
         incidents);
+  }
+
+  /** Keeps the last known state of a quorum that cannot be described, which precedes every loss. */
+  private ClusterHealth latest(PartitionTable table) {
+    ClusterHealth now = health(table, _ -> true);
+    Set<Integer> laggingVoters =
+        snapshot.quorum() instanceof Known<QuorumStatus>
+            ? now.laggingVoters()
+            : history
+                .health()
+                .latest()
+                .map(ClusterHealth::laggingVoters)
+                .orElseGet(() -> snapshot.nodes().keySet());
+    return new ClusterHealth(
+        now.activeNodes(), laggingVoters, now.outOfSyncCounts(), now.offline(), now.underMinIsr());
   }
 
   private ClusterHealth baseline(PartitionTable table) {
@@ -162,7 +177,7 @@ final class HealthTracker {
                 ? ""
                 : " during the restart of node "
                     + restarting.stream().map(String::valueOf).collect(Collectors.joining(", ")));
-    if (hasLostQuorum()) {
+    if (hasLostQuorum(latest)) {
       incidents.add(
           new Incident(
               Incident.Type.QUORUM_LOST, restarting, "the metadata quorum had no leader" + when));
@@ -194,19 +209,16 @@ final class HealthTracker {
   }
 
   /** A quorum of one or two voters is known to be lost during the restart of a voter. */
-  private boolean hasLostQuorum() {
+  private boolean hasLostQuorum(ClusterHealth latest) {
     return snapshot.quorum() instanceof Known<QuorumStatus>(QuorumStatus quorum, _)
         && quorum.leader().isEmpty()
         && quorum.voters().size() > 2
+        && quorum.voters().stream().anyMatch(voter -> !latest.laggingVoters().contains(voter.id()))
         && history.nodes().entrySet().stream()
-            .anyMatch(
+            .noneMatch(
                 node ->
-                    node.getValue()
-                            .pendingRestart()
-                            .filter(NodeHistory.Restart::wasActive)
-                            .isPresent()
-                        && !node.getValue().hasFailed()
-                        && !policy.isExempt(node.getKey(), SafetyRule.QUORUM));
+                    node.getValue().pendingRestart().isPresent()
+                        && policy.isExempt(node.getKey(), SafetyRule.QUORUM));
   }
 
   /** Returns whether a restart in progress was known to take the partition below min ISR. */

@@ -226,7 +226,8 @@ final class RestartVerifier {
 
     /** A follower that is restarting or receiving new replicas lags for reasons of its own. */
     private boolean shouldFollow(int nodeId) {
-      return snapshot.nodes().get(nodeId) instanceof NodeStatus follower
+      NodeStatus follower = snapshot.nodes().get(nodeId);
+      return follower != null
           && follower.servesRequests()
           && history.forNode(nodeId).pendingRestart().isEmpty()
           && !HealthTracker.isReassigning(snapshot, nodeId);

@@ -11,6 +11,7 @@ import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.planner.policy.RollPolicy;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -89,6 +90,20 @@ class HealthTrackerTest {
   @Test
   void shouldHaltAfterQuorumWasLost() {
     assertIncident(restartNode1(RollPolicy.DEFAULT, cluster::noLeader), Incident.Type.QUORUM_LOST);
+  }
+
+  @Test
+  void shouldRecordQuorumLossBetweenBatches() {
+    var roll = RollTestDriver.begin(cluster.outdated(7, 8), RollPolicy.DEFAULT);
+    roll.step();
+    roll.step();
+    var betweenBatches = roll.history.withoutNodes(Set.of(7));
+
+    var tracked = Planner.track(cluster.noLeader().snapshot(), betweenBatches, RollPolicy.DEFAULT);
+
+    assertThat(tracked.health().incidents())
+        .extracting(Incident::type)
+        .containsExactly(Incident.Type.QUORUM_LOST);
   }
 
   @Test

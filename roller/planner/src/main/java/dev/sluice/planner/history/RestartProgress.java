@@ -40,6 +40,7 @@ public record RestartProgress(int stage, long remaining, Instant reachedAt) {
     return stage >= CATCHING_UP_STAGE;
   }
 
+  @SuppressWarnings("EnumOrdinal") // The phases are declared in the order of progress.
   private static int stage(NodeState state) {
     return switch (state) {
       case NodeState.Unknown _,

@@ -295,8 +295,7 @@ public final class PartitionSafety {
   private boolean awaitsRepair(PartitionCursor partition) {
     return !partition.isOffline()
         && repairing[partition.nodeIndex(partition.leaderPosition())]
-        && partition.hasIsolatedLeader(
-            id -> nodes.get(id) instanceof NodeAssessment node && node.isActive());
+        && partition.hasIsolatedLeader(id -> nodes.containsKey(id) && nodes.get(id).isActive());
   }
 
   private boolean isInSync(PartitionCursor partition, int position) {

@@ -31,7 +31,7 @@ import java.util.TreeSet;
  *       readable.
  *   <li>An outage counts if it began after the first action, and between two observations of one
  *       run. One that a run finds when it starts counts only if it lasts to the end. A lost quorum
- *       counts while the run is restarting a node that served.
+ *       counts if the run had seen its leader together with the partitions.
  *   <li>Out-of-sync replicas are compared by their number on each node.
  *   <li>If the roller crashes between journaling a restart and executing it, and something else
  *       restarts the node just then, that passes for the roll's restart.
@@ -71,6 +71,7 @@ final class RollOutcomeChecker {
   private final Set<Integer> restartedForRequest = new TreeSet<>();
   private boolean restartsRequested;
   private boolean acted;
+  private boolean sawLeader;
   private SimHealth before = SimHealth.UNKNOWN;
   private Optional<SimHealth> previous = Optional.empty();
   private Harm harm = Harm.NONE;
@@ -91,6 +92,7 @@ final class RollOutcomeChecker {
 
   void onRunStarted() {
     before = acted ? before : SimHealth.UNKNOWN;
+    sawLeader = false;
     previous = Optional.empty();
     harm = journaledHarm;
   }
@@ -102,7 +104,8 @@ final class RollOutcomeChecker {
 
   /** Returns whether the node's latest restart follows one that was unverified at a halt. */
   boolean isUnderRepair(int nodeId) {
-    return unverified.get(nodeId) instanceof Restart restart && restart.repair;
+    Restart restart = unverified.get(nodeId);
+    return restart != null && restart.repair;
   }
 
   void afterObservation(SimObserver.Observation observation, RollPolicy policy) {
@@ -113,6 +116,7 @@ final class RollOutcomeChecker {
       harm = new Harm(findOutage(observation, previous.get(), policy), harm.uncontrolledShutdown());
     }
     if (observation.readsPartitions()) {
+      sawLeader = observation.readsQuorum() ? cluster.leader >= 0 : sawLeader;
       previous = Optional.of(SimHealth.of(cluster));
       before = acted ? before : previous.get();
     }
@@ -123,8 +127,8 @@ final class RollOutcomeChecker {
     servingAtDecision = 0;
     cluster.nodes.forEach(node -> servingAtDecision |= node.isServing() ? node.bit() : 0);
     for (NodeAssessment node : decision.nodes()) {
-      if (node.restartStatus() == RestartStatus.COMPLETED
-          && unverified.get(node.nodeId()) instanceof Restart restart) {
+      Restart restart = unverified.get(node.nodeId());
+      if (node.restartStatus() == RestartStatus.COMPLETED && restart != null) {
         checkVerified(cluster.nodes.get(node.nodeId()), restart, policy);
       }
     }
@@ -139,11 +143,13 @@ final class RollOutcomeChecker {
     for (NodeAssessment node : decision.nodes()) {
       if (node.restartStatus() == RestartStatus.NOT_STARTED) {
         unverified.remove(node.nodeId());
-      } else if (node.restartStatus() == RestartStatus.COMPLETED
-          && unverified.remove(node.nodeId()) instanceof Restart restart
-          && restart.forThisRequest
-          && cluster.nodes.get(node.nodeId()).processStartedAt.isAfter(restart.decidedAt)) {
-        restartedForRequest.add(node.nodeId());
+      } else if (node.restartStatus() == RestartStatus.COMPLETED) {
+        Restart restart = unverified.remove(node.nodeId());
+        if (restart != null
+            && restart.forThisRequest
+            && cluster.nodes.get(node.nodeId()).processStartedAt.isAfter(restart.decidedAt)) {
+          restartedForRequest.add(node.nodeId());
+        }
       }
     }
     switch (decision) {
@@ -172,13 +178,13 @@ final class RollOutcomeChecker {
         .forEach(
             (id, action) -> {
               if (action instanceof RequiredAction.Restart) {
+                Restart earlier = unverified.get(id);
                 unverified.put(
                     id,
                     new Restart(
                         batch.time(),
                         (servingAtDecision & (1 << id)) != 0,
-                        unverified.get(id) instanceof Restart earlier
-                            && (earlier.halted || earlier.repair),
+                        earlier != null && (earlier.halted || earlier.repair),
                         cluster.partitions.stream()
                             .filter(partition -> partition.preferredLeader == id)
                             .filter(partition -> partition.replicaCount() > 1)
@@ -245,11 +251,7 @@ final class RollOutcomeChecker {
   private Optional<String> findOutage(
       SimObserver.Observation observation, SimHealth earlier, RollPolicy policy) {
     Instant now = cluster.time.now();
-    if (observation.readsQuorum()
-        && cluster.leader < 0
-        && cluster.voterCount() > 2
-        && unverified.values().stream()
-            .anyMatch(restart -> restart.wasServing && !restart.halted)) {
+    if (observation.readsQuorum() && cluster.leader < 0 && cluster.voterCount() > 2 && sawLeader) {
       return Optional.of("the quorum had no leader at " + now);
     }
     int servingMask = cluster.servingMask();

@@ -268,8 +268,8 @@ final class SimObserver {
             .toList();
     boolean advanced = false;
     boolean stalled = false;
-    if (replicationSamples.get(node.id) instanceof ReplicationSample previous
-        && previous.processStartedAt().equals(node.processStartedAt)) {
+    ReplicationSample previous = replicationSamples.get(node.id);
+    if (previous != null && previous.processStartedAt().equals(node.processStartedAt)) {
       boolean written = sampled.stream().anyMatch(previous.partitions()::contains);
       stalled = written && node.defect == Defect.UNREACHABLE;
       advanced = previous.advanced() || (written && !stalled);

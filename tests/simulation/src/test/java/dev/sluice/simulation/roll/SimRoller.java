@@ -225,9 +225,13 @@ final class SimRoller {
 
     private Optional<String> detectExternalRestart(ClusterSnapshot snapshot) {
       for (NodeStatus node : snapshot.nodes().values()) {
-        if (node.platform().toOptional().orElse(null) instanceof PlatformStatus process
-            && process.isRunning()
-            && startTimes.put(node.id(), process.since()) instanceof Instant previous
+        PlatformStatus process =
+            node.platform().toOptional().filter(PlatformStatus::isRunning).orElse(null);
+        if (process == null) {
+          continue;
+        }
+        Instant previous = startTimes.put(node.id(), process.since());
+        if (previous != null
             && !previous.equals(process.since())
             && history.forNode(node.id()).pendingRestart().isEmpty()) {
           externalRestartAt = snapshot.now();
