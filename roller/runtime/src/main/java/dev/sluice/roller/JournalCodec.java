@@ -3,7 +3,6 @@ package dev.sluice.roller;
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
-import com.fasterxml.jackson.annotation.JsonSubTypes.Type;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.PropertyAccessor;
 import com.fasterxml.jackson.core.JsonParser;
@@ -83,12 +82,16 @@ public final class JournalCodec {
   /** Keeps Jackson out of the planner. */
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
   @JsonSubTypes({
-    @Type(value = RestartReason.RevisionChanged.class, name = "revision_changed"),
-    @Type(value = RestartReason.StaticConfigChanged.class, name = "static_config_changed"),
-    @Type(value = RestartReason.ReconfigurationFailed.class, name = "reconfiguration_failed"),
-    @Type(value = RestartReason.Requested.class, name = "requested"),
-    @Type(value = RestartReason.NotServing.class, name = "not_serving"),
-    @Type(value = RestartReason.Repair.class, name = "repair")
+    @JsonSubTypes.Type(value = RestartReason.RevisionChanged.class, name = "revision_changed"),
+    @JsonSubTypes.Type(
+        value = RestartReason.StaticConfigChanged.class,
+        name = "static_config_changed"),
+    @JsonSubTypes.Type(
+        value = RestartReason.ReconfigurationFailed.class,
+        name = "reconfiguration_failed"),
+    @JsonSubTypes.Type(value = RestartReason.Requested.class, name = "requested"),
+    @JsonSubTypes.Type(value = RestartReason.NotServing.class, name = "not_serving"),
+    @JsonSubTypes.Type(value = RestartReason.Repair.class, name = "repair")
   })
   private interface RestartReasonTypes {}
 

@@ -1,7 +1,6 @@
 package dev.sluice.roller;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
-import com.fasterxml.jackson.annotation.JsonSubTypes.Type;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import dev.sluice.planner.history.ClusterHealth;
 import dev.sluice.planner.history.HaltSnapshot;
@@ -23,13 +22,13 @@ import java.util.stream.Stream;
 /** One line of a roll's journal. {@link JournalCodec} stores the components under their names. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
 @JsonSubTypes({
-  @Type(value = JournalEntry.Request.class, name = "request"),
-  @Type(value = JournalEntry.Batch.class, name = "batch"),
-  @Type(value = JournalEntry.Step.class, name = "step"),
-  @Type(value = JournalEntry.Failure.class, name = "failure"),
-  @Type(value = JournalEntry.Outcome.class, name = "outcome"),
-  @Type(value = JournalEntry.Checkpoint.class, name = "checkpoint"),
-  @Type(value = JournalEntry.Halt.class, name = "halt")
+  @JsonSubTypes.Type(value = JournalEntry.Request.class, name = "request"),
+  @JsonSubTypes.Type(value = JournalEntry.Batch.class, name = "batch"),
+  @JsonSubTypes.Type(value = JournalEntry.Step.class, name = "step"),
+  @JsonSubTypes.Type(value = JournalEntry.Failure.class, name = "failure"),
+  @JsonSubTypes.Type(value = JournalEntry.Outcome.class, name = "outcome"),
+  @JsonSubTypes.Type(value = JournalEntry.Checkpoint.class, name = "checkpoint"),
+  @JsonSubTypes.Type(value = JournalEntry.Halt.class, name = "halt")
 })
 public sealed interface JournalEntry {
   Instant time();

@@ -8,6 +8,7 @@ import dev.sluice.app.roller.ConfiguredRollEnvironment;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.roller.CompositeRollListener;
 import dev.sluice.roller.LockHeldException;
+import dev.sluice.roller.RollJournal;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollStatusTracker;
 import dev.sluice.roller.cluster.RollRunner;
@@ -96,29 +97,51 @@ public final class RollExecCommand implements Callable<Integer> {
       throw new CommandFailedException(
           "'roll exec' does not support Kubernetes. Use 'roll run', or the eviction webhook.");
     }
-    // Only the same command resumes a roll. The arguments are left out because they may be secret.
-    var reason = "exec %s #%06x".formatted(command.getFirst(), command.hashCode() & 0xffffff);
-    var options =
-        execution.toOptions(
-            Optional.of(reason), Set.of(nodeId), Optional.empty(), Optional.empty());
+    var options = toOptions(Optional.empty());
     try (var session =
         ConfiguredRollEnvironment.openSession(
             config.withRestartCommand(new StepCommand(new CommandTemplate(command), timeout)))) {
+      session.runner().verifyPlatform(options);
       return runWhenLocked(
-          session.runner(),
-          options,
-          Instant.now().plus(config.policy().timeouts().blockedTimeout()));
+          session.runner(), Instant.now().plus(config.policy().timeouts().blockedTimeout()));
     } catch (IOException | UncheckedIOException e) {
       throw new CommandFailedException(String.valueOf(e.getMessage()), e);
     }
   }
 
-  private int runWhenLocked(RollRunner runner, RollOptions options, Instant deadline)
+  /**
+   * Resumes only the same command, and only if its roller was interrupted. After a halt, the
+   * command must run again, or a script that failed after the restart would pass.
+   */
+  private RollOptions toOptions(Optional<RollJournal.UnfinishedRoll> unfinished) {
+    // The arguments are left out because they may be secret.
+    var name = "exec %s #%06x".formatted(command.getFirst(), command.hashCode() & 0xffffff);
+    var reason =
+        unfinished
+            .filter(this::wasInterrupted)
+            .flatMap(roll -> roll.request().reason())
+            .filter(earlier -> earlier.startsWith(name))
+            .orElseGet(() -> name + " at " + Instant.now());
+    return execution.toOptions(
+        Optional.of(reason), Set.of(nodeId), Optional.empty(), Optional.empty());
+  }
+
+  private boolean wasInterrupted(RollJournal.UnfinishedRoll roll) {
+    return !roll.history().forNode(nodeId).hasFailed()
+        && roll.history()
+            .maintenance()
+            .forNode(nodeId)
+            .filter(step -> !step.isComplete() && !step.isFailed())
+            .isPresent();
+  }
+
+  private int runWhenLocked(RollRunner runner, Instant deadline)
       throws IOException, InterruptedException {
-    runner.verifyPlatform(options);
     for (boolean first = true; ; first = false) {
       try {
-        var resumed = runner.unfinishedRoll().filter(roll -> options.resumes(roll.request()));
+        var unfinished = runner.unfinishedRoll();
+        var options = toOptions(unfinished);
+        var resumed = unfinished.filter(roll -> options.resumes(roll.request()));
         var tracker = new RollStatusTracker();
         var outcome =
             runner.run(

@@ -87,7 +87,8 @@ public final class RollProgressPrinter implements RollListener {
           && !restarts.containsKey(node.nodeId())) {
         begin(node, decision.time());
       }
-      if (restarts.get(node.nodeId()) instanceof Restart restart) {
+      var restart = restarts.get(node.nodeId());
+      if (restart != null) {
         update(node, restart, decision.time());
       }
     }

@@ -64,6 +64,7 @@ final class KafkaRollLock implements AutoCloseable {
   private volatile IOException lastFailure = new IOException("it has not been renewed in time");
   private Optional<Thread> renewer = Optional.empty();
   private volatile boolean written;
+  private boolean kept;
 
   KafkaRollLock(Entries entries, String owner, LongSupplier nanoTime, Sleeper sleeper) {
     this.entries = entries;
@@ -191,6 +192,11 @@ final class KafkaRollLock implements AutoCloseable {
     throw new IOException("the brokers do not report the entry that was written");
   }
 
+  /** Makes {@link #close} leave the entry to expire, because a command outlives this roller. */
+  void keepUntilExpiry() {
+    kept = true;
+  }
+
   /** Releases the lock. If that fails, it expires. */
   @Override
   public void close() {
@@ -200,7 +206,7 @@ final class KafkaRollLock implements AutoCloseable {
         renewer.get().join();
       }
       renewedAtNanos = OptionalLong.empty();
-      if (written) {
+      if (written && !kept) {
         entries.write(owner, OptionalLong.empty());
       }
     } catch (IOException _) {

@@ -220,7 +220,15 @@ public final class RollRunner {
               System::nanoTime,
               Thread::sleep)) {
         lock.start(cancellation::cancel);
-        return runLocked(options, listener, startCallback, journal, cancellation, lock::failure);
+        try {
+          return runLocked(options, listener, startCallback, journal, cancellation, lock::failure);
+        } finally {
+          if (journal.unfinishedRoll().stream()
+              .flatMap(roll -> roll.history().maintenance().unfinished().stream())
+              .anyMatch(NodeMaintenance::isRunning)) {
+            lock.keepUntilExpiry();
+          }
+        }
       }
     }
   }

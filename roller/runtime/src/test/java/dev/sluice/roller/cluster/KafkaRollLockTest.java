@@ -38,6 +38,16 @@ class KafkaRollLockTest {
   }
 
   @Test
+  void shouldLeaveLockToExpireWhileCommandOutlivesRoller() throws Exception {
+    var first = acquire("alice");
+
+    first.keepUntilExpiry();
+    first.close();
+
+    assertThatThrownBy(() -> acquire("bob")).isInstanceOf(LockHeldException.class);
+  }
+
+  @Test
   void shouldExpireOneLeaseAfterLastRenewal() throws Exception {
     var first = acquire("alice");
     cluster.advance(LEASE.dividedBy(2));

@@ -178,6 +178,24 @@ class RollGuaranteesIT {
   }
 
   @Test
+  void shouldRunExecCommandAgainIfItFailedAfterRestart() throws Exception {
+    var roller =
+        cluster
+            .roller(dir)
+            .withoutPlatform()
+            .withRestartScript("node restart; test -e ran || { touch ran; exit 7; }");
+
+    try (var exec = roller.startExec(1)) {
+      cluster.assertExit(exec, 3, 1);
+    }
+    try (var exec = roller.startExec(1)) {
+      cluster.assertExit(exec, 0, 1);
+    }
+
+    assertThat(cluster.starts()).isEqualTo(Map.of(1, 2));
+  }
+
+  @Test
   void shouldHaltWhenExecCommandRestartsNothing() throws Exception {
     var roller =
         cluster
