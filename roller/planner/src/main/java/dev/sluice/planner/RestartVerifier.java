@@ -133,7 +133,8 @@ final class RestartVerifier {
                 partition ->
                     partition.isOffline()
                         && partition.hasReplica(replica -> replica == id)
-                        && !partition.hasReplica(replica -> !activeIds.contains(replica)))
+                        && !partition.hasReplica(
+                            replica -> replica != id && mayWithholdLog(replica)))
             .minus(tolerated.offline());
     if (!offline.isEmpty()) {
       return new CatchingUp(Phase.OFFLINE_PARTITIONS, offline.count());
@@ -154,6 +155,12 @@ final class RestartVerifier {
                   : policy.timeouts().minReadyTime());
       case ADVANCING -> awaitReadyTime(node, policy.timeouts().minReadyTime());
     };
+  }
+
+  /** An offline partition is not the restarted node's fault if its last leader may be this one. */
+  private boolean mayWithholdLog(int nodeId) {
+    return !activeIds.contains(nodeId)
+        || !snapshot.node(nodeId).server().knownOfflineLogDirs().isEmpty();
   }
 
   /** The process that replaces an isolated leader starts without followers, which need time. */

@@ -28,7 +28,8 @@ import java.util.TreeSet;
  *
  * <ul>
  *   <li>"Before" is the last moment ahead of the first action at which the partitions were
- *       readable.
+ *       readable. If there was none, only the partitions that were really unavailable at the first
+ *       action are excused.
  *   <li>An outage counts if it began after the first action, and between two observations of one
  *       run. One that a run finds when it starts counts only if it lasts to the end. A lost quorum
  *       counts if the run had seen its leader together with the partitions.
@@ -172,6 +173,9 @@ final class RollOutcomeChecker {
   }
 
   private void onBatch(RollDecision.Execute batch) {
+    if (!acted && before.equals(SimHealth.UNKNOWN)) {
+      before = SimHealth.of(cluster).unavailablePartitionsOnly();
+    }
     acted = true;
     batch
         .targets()

@@ -50,6 +50,11 @@ record SimHealth(
     return new SimHealth(servingNodes, caughtUpVoters, outOfSyncCounts, offline, underMinIsr);
   }
 
+  /** Returns a health that excuses the same unavailable partitions, and claims nothing else. */
+  SimHealth unavailablePartitionsOnly() {
+    return new SimHealth(0, 0, List.of(), offline, underMinIsr);
+  }
+
   int outOfSyncCount(int nodeId) {
     return outOfSyncCounts.isEmpty() ? 0 : outOfSyncCounts.get(nodeId);
   }

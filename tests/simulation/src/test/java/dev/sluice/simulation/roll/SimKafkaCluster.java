@@ -287,8 +287,10 @@ final class SimKafkaCluster {
   /** Restarts a node without the roller's knowledge. */
   void restartByHand(SimNode node) {
     trace.append(time.now() + " restarted by hand: " + node);
+    boolean killedByRoll = node.killed;
     node.lastFaultAt = time.now();
     restart(node);
+    node.killed &= killedByRoll;
   }
 
   /** Stops the node if it is running, then starts it. */
