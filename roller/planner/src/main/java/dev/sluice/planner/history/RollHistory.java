@@ -183,6 +183,12 @@ public record RollHistory(
     boolean blocked =
         decision instanceof RollDecision.Wait wait && wait.reason().isBlocked() && !progressed;
     boolean halted = decision instanceof RollDecision.Halt;
+    // A baseline that is first observed after a serving node was changed could include the damage.
+    boolean changesBlindly =
+        health.baseline().isEmpty()
+            && decision instanceof RollDecision.Execute batch
+            && batch.nodes().stream()
+                .anyMatch(node -> node.isActive() && batch.targets().containsKey(node.nodeId()));
     return new RollHistory(
         next,
         newLastActionAt,
@@ -190,7 +196,10 @@ public record RollHistory(
         managedConfigs.after(decision),
         maintenance,
         failures,
-        health);
+        changesBlindly
+            ? new HealthHistory(
+                Optional.of(ClusterHealth.PERFECT), health.latest(), health.incidents())
+            : health);
   }
 
   /** A node that was merely catching up when something else failed needs no repair. */

@@ -2,6 +2,7 @@ package dev.sluice.simulation.roll;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.planner.config.DesiredConfig;
 import dev.sluice.planner.model.AvailabilityWarning;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
@@ -114,6 +115,10 @@ class RollSimulationTest {
       }
       case RollDecision.Halt halt -> {
         covered.add(halt.reason().getClass().getSimpleName());
+        if (halt.message().contains(DesiredConfig.VOTERS_KEY)) {
+          // The planner halts for this reason instead of reporting the node as blocked.
+          covered.add(BlockReason.UnsafeVoterChange.class.getSimpleName());
+        }
         if (halt.reason() instanceof HaltReason.Incidents(List<Incident> incidents)) {
           incidents.forEach(incident -> covered.add("incident " + incident.type()));
         }
