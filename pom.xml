@@ -47,6 +47,7 @@
     <javalin.version>7.2.3</javalin.version>
     <json-schema-validator.version>2.0.8</json-schema-validator.version>
     <jetty.version>12.1.12</jetty.version>
+    <jose4j.version>0.9.6</jose4j.version>
     <jspecify.version>1.0.1</jspecify.version>
     <kafka.version>4.4.0</kafka.version>
     <logback.version>1.5.38</logback.version>
@@ -167,6 +168,11 @@
         <groupId>com.google.re2j</groupId>
         <artifactId>re2j</artifactId>
         <version>${re2j.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bitbucket.b_c</groupId>
+        <artifactId>jose4j</artifactId>
+        <version>${jose4j.version}</version>
       </dependency>
       <dependency>
         <groupId>io.javalin</groupId>

@@ -2,6 +2,7 @@ package dev.sluice.app.roller;
 
 import dev.sluice.app.roller.config.KafkaClientConfig;
 import dev.sluice.proxy.tls.TlsMaterialException;
+import dev.sluice.proxy.upstream.OAuthAllowLists;
 import dev.sluice.roller.cluster.ClientSettings;
 import java.io.IOException;
 import java.util.Locale;
@@ -36,6 +37,7 @@ final class ClientSettingsLoader implements ClientSettings.Source {
       boolean tls = config.tls().isPresent() || protocol.contains("SSL");
       properties.put(SECURITY_PROTOCOL, (sasl ? "SASL_" : "") + (tls ? "SSL" : "PLAINTEXT"));
     }
+    OAuthAllowLists.allow(properties);
     return new ClientSettings(properties, loadSslContext());
   }
 

@@ -205,6 +205,7 @@ public final class DiscoveryCredentials {
 
   /** Logs in, which blocks if it involves a Kerberos KDC or an OAuth token endpoint. */
   ChannelBuilder newChannelBuilder() {
+    OAuthAllowLists.allow(properties);
     var config = kafkaConfig();
     return ChannelBuilders.clientChannelBuilder(
         protocol,
