@@ -158,8 +158,12 @@ final class ClientAuthentication {
     if (body instanceof SaslHandshakeResponseData response
         && response.errorCode() == Errors.NONE.code()) {
       exchange = new SaslExchange(requestedMechanism);
+    } else if (body instanceof SaslHandshakeResponseData response
+        && response.errorCode() == Errors.UNSUPPORTED_SASL_MECHANISM.code()) {
+      state.setLoginError(Errors.UNSUPPORTED_SASL_MECHANISM);
     } else if (body instanceof SaslAuthenticateResponseData response && current != null) {
       if (response.errorCode() != Errors.NONE.code()) {
+        state.setLoginError(Errors.forCode(response.errorCode()));
         onFailed();
       } else if (current.isCompletedBy(response.authBytes(), response.sessionLifetimeMs())) {
         onLogin(current.login());

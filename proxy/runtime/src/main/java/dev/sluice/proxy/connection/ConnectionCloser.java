@@ -238,7 +238,14 @@ final class ConnectionCloser {
     }
     state.markClosing();
     try {
-      if (reason != null) {
+      var loginError = state.loginError();
+      if (loginError != null) {
+        maybeLogClose(
+            DisconnectCause.AUTHENTICATION_FAILED,
+            "the broker rejected the login with %s. Check the client's SASL mechanism and credentials."
+                .formatted(loginError.name()),
+            failure);
+      } else if (reason != null) {
         maybeLogClose(cause, reason, failure);
       }
     } finally {
@@ -319,8 +326,9 @@ final class ConnectionCloser {
     if (first != null) {
       return first;
     }
-    firstCause = cause;
-    return cause;
+    // After a rejected login, it does not matter which side closes first.
+    firstCause = state.loginError() == null ? cause : DisconnectCause.AUTHENTICATION_FAILED;
+    return firstCause;
   }
 
   /** Propagates the client's EOF, or closes the connection if nothing is in flight. */

@@ -9,6 +9,8 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.socket.SocketChannel;
 import java.net.InetSocketAddress;
 import java.util.OptionalInt;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The values that all layers of a client connection read. Contains no logic.
@@ -27,6 +29,7 @@ final class ConnectionState {
   private volatile boolean served;
   private volatile boolean authenticated;
   private volatile boolean clientInputClosed;
+  private @Nullable Errors loginError;
   private boolean closing;
   private boolean deregistered;
   private long requestBytes;
@@ -69,6 +72,15 @@ final class ConnectionState {
 
   SharedConnectionContext context() {
     return context;
+  }
+
+  /** Returns the error with which the broker rejected a login, after which it disconnects. */
+  @Nullable Errors loginError() {
+    return loginError;
+  }
+
+  void setLoginError(Errors error) {
+    loginError = error;
   }
 
   VirtualClusterMetrics metrics() {

@@ -20,6 +20,8 @@ public enum DisconnectCause {
   TLS_FAILED,
   /** The client did not authenticate in time, or sent another request first. */
   UNAUTHENTICATED,
+  /** The broker rejected the client's SASL mechanism or credentials. */
+  AUTHENTICATION_FAILED,
   /** The current configuration does not trust the client, its load balancer or its broker. */
   UNTRUSTED,
   /** A filter failed or closed the connection. */

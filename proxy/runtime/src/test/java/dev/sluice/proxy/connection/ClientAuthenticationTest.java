@@ -47,6 +47,7 @@ import org.apache.kafka.common.requests.RequestHeader;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what the proxy learns from SASL, and what a client can do before it has authenticated. */
@@ -110,6 +111,38 @@ class ClientAuthenticationTest {
         var client = proxy.connect()) {
       readFrames(client.write(KafkaFrames.concat(handshake, token, HEARTBEAT)), 3);
       assertThat(proxy.onlyConnection().identity().principal()).contains("alice");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "PLAIN, SASL_AUTHENTICATION_FAILED, true",
+    "PLAIN, SASL_AUTHENTICATION_FAILED, false",
+    "UNSUPPORTED, UNSUPPORTED_SASL_MECHANISM, true"
+  })
+  void shouldReportRejectedLoginWhicheverSideCloses(
+      String mechanism, String error, boolean brokerCloses) throws Exception {
+    try (var proxy = ProxyFixture.serving(broker)) {
+      try (var client = proxy.connect()) {
+        client.write(handshake(mechanism)).readFrame();
+        if (mechanism.equals("PLAIN")) {
+          client.write(token("\0alice\0wrong")).readFrame();
+        }
+        if (brokerCloses) {
+          broker.close();
+          client.readToEnd();
+        }
+      }
+      await().until(() -> proxy.disconnects() > 0);
+      assertThat(proxy.registry().get("sluice.disconnects").counters())
+          .filteredOn(counter -> counter.count() > 0)
+          .map(counter -> counter.getId().getTag("cause"))
+          .containsExactly("authentication_failed");
+      assertThat(proxy.log().connectionWarnings())
+          .singleElement()
+          .asString()
+          .contains(error)
+          .doesNotContain("alice", "wrong");
     }
   }
 
@@ -409,7 +442,11 @@ class ClientAuthenticationTest {
         case API_VERSIONS -> respond(client, header, new ApiVersionsResponseData());
         case SASL_HANDSHAKE -> {
           started = true;
-          if (!new SaslHandshakeRequestData(in, header.apiVersion()).mechanism().equals("SILENT")) {
+          var mechanism = new SaslHandshakeRequestData(in, header.apiVersion()).mechanism();
+          if (mechanism.equals("UNSUPPORTED")) {
+            short error = Errors.UNSUPPORTED_SASL_MECHANISM.code();
+            respond(client, header, new SaslHandshakeResponseData().setErrorCode(error));
+          } else if (!mechanism.equals("SILENT")) {
             respond(client, header, new SaslHandshakeResponseData());
           }
         }
