@@ -138,7 +138,9 @@ final class ConfigAndAclRequestRewriter {
   }
 
   private @Nullable String toBrokerValue(byte type, String key, @Nullable String value) {
-    return isDeadLetterTopic(type, key, value) ? prefix.prependOrNull(value) : value;
+    return value != null && isDeadLetterTopic(type, key, value)
+        ? prefix.prependToNewTopic(value)
+        : value;
   }
 
   /**

@@ -61,11 +61,11 @@ final class ConfigAndAclResponseRewriter {
 
   private void rename(byte type, DescribeConfigsResourceResult config) {
     if (ConfigAndAclRequestRewriter.isDeadLetterTopic(type, config.name(), config.value())) {
-      config.setValue(prefix.strip(config.value()));
+      config.setValue(prefix.stripFromNewTopic(config.value()));
     }
     for (var synonym : config.synonyms()) {
       if (ConfigAndAclRequestRewriter.isDeadLetterTopic(type, synonym.name(), synonym.value())) {
-        synonym.setValue(prefix.strip(synonym.value()));
+        synonym.setValue(prefix.stripFromNewTopic(synonym.value()));
       }
     }
   }

@@ -7,10 +7,8 @@ import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.FilterKafkaClient;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
@@ -39,8 +37,7 @@ import org.slf4j.LoggerFactory;
  * transaction cannot end. Other requests with a producer ID go to the tenant's own partitions, or
  * to the transaction coordinator, which compares it with the transactional ID.
  *
- * <p>Kafka never gives a producer ID to a second transactional ID, so a positive result stays
- * valid.
+ * <p>Kafka never gives a producer ID to a second transactional ID, so a positive result is cached.
  */
 final class ProducerIdGuard {
 
@@ -54,14 +51,13 @@ final class ProducerIdGuard {
   private static final short GENERATION_VERSION = 3;
 
   private static final short FIND_COORDINATOR_VERSION = 3;
-  private static final int MAX_CACHED_IDS = 100_000;
   private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final Logger LOG = LoggerFactory.getLogger(ProducerIdGuard.class);
 
   private record ClaimedId(long producerId) {}
 
   private final TenantPrefix prefix;
-  private final Set<Long> owned = ConcurrentHashMap.newKeySet();
+  private final OwnedIdCache<Long> owned = new OwnedIdCache<>(System::nanoTime);
   private final AtomicLong lastLogNanos = new AtomicLong(System.nanoTime() - LOG_INTERVAL_NANOS);
 
   ProducerIdGuard(TenantPrefix prefix) {
@@ -80,7 +76,7 @@ final class ProducerIdGuard {
     if (claimed != null
         && response instanceof AddOffsetsToTxnResponseData addOffsets
         && addOffsets.errorCode() == Errors.NONE.code()) {
-      remember(claimed.producerId());
+      owned.add(claimed.producerId());
     }
   }
 
@@ -150,7 +146,7 @@ final class ProducerIdGuard {
   private Errors compare(TransactionState transaction, TxnOffsetCommitRequestData request) {
     var error = Errors.forCode(transaction.errorCode());
     if (error == Errors.NONE && transaction.producerId() == request.producerId()) {
-      remember(request.producerId());
+      owned.add(request.producerId());
       return Errors.NONE;
     }
     return switch (error) {
@@ -168,13 +164,6 @@ final class ProducerIdGuard {
 
   private static TransactionState transaction(ApiMessage response) {
     return ((DescribeTransactionsResponseData) response).transactionStates().getFirst();
-  }
-
-  private void remember(long producerId) {
-    if (owned.size() >= MAX_CACHED_IDS) {
-      owned.clear();
-    }
-    owned.add(producerId);
   }
 
   private void logFailure(Throwable failure) {

@@ -67,10 +67,10 @@ final class StreamsRequestRewriter {
         .setRepartitionSinkTopics(prefix.prepend(subtopology.repartitionSinkTopics()));
     subtopology
         .stateChangelogTopics()
-        .forEach(topic -> topic.setName(prefix.prepend(topic.name())));
+        .forEach(topic -> topic.setName(prefix.prependToNewTopic(topic.name())));
     subtopology
         .repartitionSourceTopics()
-        .forEach(topic -> topic.setName(prefix.prepend(topic.name())));
+        .forEach(topic -> topic.setName(prefix.prependToNewTopic(topic.name())));
     var patterns = new ArrayList<String>();
     for (var pattern : subtopology.sourceTopicRegex()) {
       patterns.add(RegexPrefixer.toBroker(prefix, pattern));

@@ -61,10 +61,12 @@ final class StreamsResponseRewriter {
     subtopology
         .setSourceTopics(prefix.strip(subtopology.sourceTopics()))
         .setRepartitionSinkTopics(prefix.strip(subtopology.repartitionSinkTopics()));
-    subtopology.stateChangelogTopics().forEach(topic -> topic.setName(prefix.strip(topic.name())));
+    subtopology
+        .stateChangelogTopics()
+        .forEach(topic -> topic.setName(prefix.stripFromNewTopic(topic.name())));
     subtopology
         .repartitionSourceTopics()
-        .forEach(topic -> topic.setName(prefix.strip(topic.name())));
+        .forEach(topic -> topic.setName(prefix.stripFromNewTopic(topic.name())));
   }
 
   private void rename(@Nullable TopologyDescription description) {

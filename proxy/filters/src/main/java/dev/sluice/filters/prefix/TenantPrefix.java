@@ -3,6 +3,7 @@ package dev.sluice.filters.prefix;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -15,6 +16,12 @@ import org.jspecify.annotations.Nullable;
  */
 record TenantPrefix(String value) {
 
+  /** The topic names that Kafka rejects, but would accept after a prefix. */
+  private static final Set<String> RESERVED_TOPICS = Set.of("", ".", "..", "__cluster_metadata");
+
+  /** Illegal in a topic name, and an explanation in the broker's error message. */
+  private static final String RESERVED_SUFFIX = " (reserved name)";
+
   String prepend(String name) {
     return value + name;
   }
@@ -26,6 +33,25 @@ record TenantPrefix(String value) {
   /** Leaves a null or empty name unchanged, because such a topic is identified by its ID. */
   @Nullable String prependToTopic(@Nullable String name) {
     return name == null || name.isEmpty() ? name : value + name;
+  }
+
+  /**
+   * Prefixes a name for which the broker may create a topic. A name that Kafka rejects stays
+   * invalid, so the broker responds with its usual error.
+   */
+  String prependToNewTopic(String name) {
+    // Kafka trims a name in a config. A name that already has the suffix must survive stripping.
+    return RESERVED_TOPICS.contains(name.trim()) || name.endsWith(RESERVED_SUFFIX)
+        ? value + name + RESERVED_SUFFIX
+        : value + name;
+  }
+
+  /** Reverses {@link #prependToNewTopic}. */
+  String stripFromNewTopic(String name) {
+    var stripped = strip(name);
+    return stripped.endsWith(RESERVED_SUFFIX)
+        ? stripped.substring(0, stripped.length() - RESERVED_SUFFIX.length())
+        : stripped;
   }
 
   List<String> prepend(List<String> names) {

@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
@@ -16,18 +15,17 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * Determines which topic IDs belong to a tenant. Thread-safe.
  *
- * <p>Kafka never renames a topic or reuses an ID, so a positive result stays valid. A negative
- * result is not cached, because the broker may not know a new topic yet.
+ * <p>Kafka never renames a topic or reuses an ID, so a positive result is cached. A negative result
+ * is not cached, because the broker may not know a new topic yet.
  */
 final class TopicIdOwnership {
-  private static final int MAX_CACHED_IDS = 100_000;
   private static final int MAX_IDS_PER_LOOKUP = 100;
 
   /** The first Metadata version in which brokers look topics up by ID. */
   private static final short METADATA_VERSION = 12;
 
   private final TenantPrefix prefix;
-  private final Set<Uuid> cache = ConcurrentHashMap.newKeySet();
+  private final OwnedIdCache<Uuid> cache = new OwnedIdCache<>(System::nanoTime);
 
   TopicIdOwnership(TenantPrefix prefix) {
     this.prefix = prefix;
@@ -74,9 +72,6 @@ final class TopicIdOwnership {
     for (var topic : metadata.topics()) {
       // An error response can echo a name and an ID that the client chose.
       if (topic.errorCode() == Errors.NONE.code() && prefix.owns(topic.name())) {
-        if (cache.size() >= MAX_CACHED_IDS) {
-          cache.clear();
-        }
         cache.add(topic.topicId());
         owned.add(topic.topicId());
       }

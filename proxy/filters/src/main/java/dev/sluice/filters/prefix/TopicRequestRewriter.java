@@ -95,7 +95,9 @@ final class TopicRequestRewriter {
       return;
     }
     for (var topic : body.topics()) {
-      topic.setName(prefix.prependToTopic(topic.name()));
+      if (topic.name() != null && !topic.name().isEmpty()) {
+        topic.setName(prefix.prependToNewTopic(topic.name()));
+      }
     }
   }
 
@@ -104,7 +106,8 @@ final class TopicRequestRewriter {
   }
 
   private void createTopics(CreateTopicsRequestData body, FilterContext context) {
-    TenantPrefix.rename(body.topics(), topic -> topic.setName(prefix.prependToTopic(topic.name())));
+    TenantPrefix.rename(
+        body.topics(), topic -> topic.setName(prefix.prependToNewTopic(topic.name())));
   }
 
   private void deleteTopics(DeleteTopicsRequestData body, FilterContext context) {

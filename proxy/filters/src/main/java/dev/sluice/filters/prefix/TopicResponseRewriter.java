@@ -87,7 +87,8 @@ final class TopicResponseRewriter {
     // A topic that was requested by an unknown ID has no name.
     TenantPrefix.rename(
         body.topics(),
-        topic -> topic.setName(topic.name() == null ? null : prefix.strip(topic.name())));
+        topic ->
+            topic.setName(topic.name() == null ? null : prefix.stripFromNewTopic(topic.name())));
   }
 
   private void deleteRecords(DeleteRecordsResponseData body, FilterContext context) {
@@ -95,7 +96,8 @@ final class TopicResponseRewriter {
   }
 
   private void createTopics(CreateTopicsResponseData body, FilterContext context) {
-    TenantPrefix.rename(body.topics(), topic -> topic.setName(prefix.strip(topic.name())));
+    TenantPrefix.rename(
+        body.topics(), topic -> topic.setName(prefix.stripFromNewTopic(topic.name())));
   }
 
   /** A topic that was requested by an unknown ID has no name. */

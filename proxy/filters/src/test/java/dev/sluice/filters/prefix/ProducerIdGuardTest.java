@@ -66,6 +66,18 @@ class ProducerIdGuardTest {
   }
 
   @Test
+  void shouldKeepRecentProducerIdsWhenCacheIsFull() {
+    for (long id = 1; id <= 100_001; id++) {
+      var context = newContext(ApiKeys.ADD_OFFSETS_TO_TXN, 3);
+      var _ = filter.onRequest(context, new AddOffsetsToTxnRequestData().setProducerId(id));
+      var _ = filter.onResponse(context, new AddOffsetsToTxnResponseData());
+    }
+    cluster.reachable = false;
+    assertThat(commit(100_000, 4)).isEqualTo(Errors.NONE);
+    assertThat(commit(1, 4)).isEqualTo(Errors.ILLEGAL_GENERATION);
+  }
+
+  @Test
   void shouldMakeClientAbortIfCoordinatorIsUnreachable() {
     cluster.reachable = false;
     assertThat(commit(OWN_ID, 3)).isEqualTo(Errors.ILLEGAL_GENERATION);
