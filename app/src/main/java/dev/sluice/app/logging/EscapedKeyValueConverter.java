@@ -19,8 +19,9 @@ public final class EscapedKeyValueConverter extends ClassicConverter {
     var text = new StringBuilder();
     for (var pair : pairs) {
       var value = JsonStringEncoder.getInstance().quoteAsString(String.valueOf(pair.value));
-      text.append(' ').append(pair.key).append("=\"").append(value).append('"');
+      text.append(' ').append(LogEscaper.escape(pair.key)).append("=\"");
+      text.append(LogEscaper.escapeField(new String(value))).append('"');
     }
-    return LogEscaper.escape(text.toString());
+    return text.toString();
   }
 }

@@ -8,6 +8,6 @@ public final class EscapedMessageConverter extends ClassicConverter {
 
   @Override
   public String convert(ILoggingEvent event) {
-    return LogEscaper.escape(String.valueOf(event.getFormattedMessage()));
+    return LogEscaper.escapeField(String.valueOf(event.getFormattedMessage()));
   }
 }

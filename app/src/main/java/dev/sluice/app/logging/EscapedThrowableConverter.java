@@ -19,7 +19,7 @@ public final class EscapedThrowableConverter extends ThrowableProxyConverter {
     @Override
     public @Nullable String getMessage() {
       var message = original.getMessage();
-      return message == null ? null : LogEscaper.escape(message);
+      return message == null ? null : LogEscaper.escapeField(message);
     }
 
     @Override

@@ -3,12 +3,16 @@ package dev.sluice.app.logging;
 import ch.qos.logback.classic.encoder.JsonEncoder;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import java.nio.charset.StandardCharsets;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Logback's JSON encoder with an ISO 8601 timestamp. It omits the raw arguments, the MDC and the
  * context properties, which the text format does not print and which could contain secrets.
  */
 final class JsonLogEncoder extends JsonEncoder {
+
+  private static final Pattern STRING = Pattern.compile("\"((?:[^\"\\\\]++|\\\\.)*+)\"");
 
   JsonLogEncoder() {
     setWithArguments(false);
@@ -25,7 +29,13 @@ final class JsonLogEncoder extends JsonEncoder {
   @Override
   public byte[] encode(ILoggingEvent event) {
     var json = new String(super.encode(event), StandardCharsets.UTF_8).stripTrailing();
-    return (LogEscaper.escape(json) + "\n").getBytes(StandardCharsets.UTF_8);
+    var line =
+        STRING
+            .matcher(LogEscaper.escape(json))
+            .replaceAll(
+                string ->
+                    Matcher.quoteReplacement('"' + LogEscaper.truncate(string.group(1)) + '"'));
+    return (line + "\n").getBytes(StandardCharsets.UTF_8);
   }
 
   @Override

@@ -8,7 +8,27 @@ import java.util.HexFormat;
  */
 public final class LogEscaper {
 
+  /** Larger than a part of an audit record, which must stay complete. */
+  private static final int MAX_FIELD_CHARS = 12 * 1024;
+
   private LogEscaper() {}
+
+  /** Escapes and truncates a message or value of a log event. */
+  static String escapeField(String text) {
+    return truncate(escape(text.substring(0, Math.min(text.length(), MAX_FIELD_CHARS + 1))));
+  }
+
+  /** Truncates escaped text, but never within an escape. */
+  static String truncate(String escaped) {
+    if (escaped.length() <= MAX_FIELD_CHARS) {
+      return escaped;
+    }
+    int end = 0;
+    while (end < MAX_FIELD_CHARS - "\\u0000".length()) {
+      end += escaped.startsWith("\\u", end) ? 6 : escaped.charAt(end) == '\\' ? 2 : 1;
+    }
+    return escaped.substring(0, end) + "...";
+  }
 
   public static String escape(String text) {
     if (text.codePoints().noneMatch(LogEscaper::isUnsafe)) {

@@ -1,6 +1,7 @@
 package dev.sluice.filters.audit;
 
 import dev.sluice.filter.ApiSelector;
+import dev.sluice.filter.CloseConnection;
 import dev.sluice.filter.Filter;
 import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.RequestFilterResult;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import org.apache.kafka.common.message.CreateAclsRequestData;
@@ -57,6 +59,12 @@ final class AuditLogFilter implements Filter {
     var resources = ResourceNameExtractor.extract(request);
     boolean validateOnly = ResourceNameExtractor.isValidateOnly(request);
     sink.accept(context, new AuditLogEntry.Request(resources, validateOnly));
+    if (AuditText.split(resources).size() > AuditText.MAX_PARTS) {
+      // Forwarding it would let a client hide a resource behind others.
+      return CompletableFuture.completedFuture(
+          new CloseConnection(
+              "the request names too many resources for the audit log; send smaller requests"));
+    }
     if (request instanceof CreateAclsRequestData || request instanceof DeleteAclsRequestData) {
       var acls =
           resources.stream()

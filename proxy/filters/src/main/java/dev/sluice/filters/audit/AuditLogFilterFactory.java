@@ -8,7 +8,6 @@ import dev.sluice.filter.FilterFactory;
 import dev.sluice.filter.FilterFactoryContext;
 import dev.sluice.filter.Setting;
 import dev.sluice.filter.Settings;
-import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
@@ -54,9 +53,6 @@ public final class AuditLogFilterFactory implements FilterFactory {
           ApiKeys.ALTER_SHARE_GROUP_OFFSETS,
           ApiKeys.DELETE_SHARE_GROUP_OFFSETS);
 
-  /** Log collectors split or drop long lines; journald's default limit is 48 KiB. */
-  private static final int MAX_ITEM_CHARS_PER_RECORD = 8 * 1024;
-
   /** The APIs to audit. */
   public static final Setting<List<String>> APIS =
       Setting.stringList("apis", "The names of the Kafka APIs to audit.")
@@ -96,12 +92,12 @@ public final class AuditLogFilterFactory implements FilterFactory {
 
   private static void log(String virtualCluster, FilterContext context, AuditLogEntry entry) {
     var parts =
-        split(
+        AuditText.split(
             switch (entry) {
               case AuditLogEntry.Request request -> request.resources();
               case AuditLogEntry.Response response -> response.results();
             });
-    for (int i = 0; i < parts.size(); i++) {
+    for (int i = 0; i < Math.min(parts.size(), AuditText.MAX_PARTS); i++) {
       var event = newEvent(virtualCluster, context);
       if (parts.size() > 1) {
         event = event.addKeyValue("part", (i + 1) + "/" + parts.size());
@@ -121,36 +117,20 @@ public final class AuditLogFilterFactory implements FilterFactory {
     }
   }
 
-  /** Returns at least one part. An item is never split. */
-  private static List<List<String>> split(List<String> items) {
-    var parts = new ArrayList<List<String>>();
-    int start = 0;
-    long chars = 0;
-    for (int i = 0; i < items.size(); i++) {
-      if (chars >= MAX_ITEM_CHARS_PER_RECORD) {
-        parts.add(items.subList(start, i));
-        start = i;
-        chars = 0;
-      }
-      chars += items.get(i).length() + ", ".length();
-    }
-    parts.add(items.subList(start, items.size()));
-    return parts;
-  }
-
   private static LoggingEventBuilder newEvent(String virtualCluster, FilterContext context) {
     var identity = context.clientIdentity();
     var header = context.header();
     var event =
         LOG.atInfo()
             .addKeyValue("virtualCluster", virtualCluster)
-            .addKeyValue("principal", principal(identity));
+            .addKeyValue("principal", AuditText.abbreviate(principal(identity)));
     event = addIfPresent(event, "mechanism", identity.sasl().map(SaslLogin::mechanism));
     event = addIfPresent(event, "tokenId", identity.sasl().flatMap(SaslLogin::delegationTokenId));
     event = addIfPresent(event, "certificate", identity.certificateSubject());
+    var clientId = header.clientId();
     return event
         .addKeyValue("client", context.clientAddress())
-        .addKeyValue("clientId", header.clientId())
+        .addKeyValue("clientId", clientId == null ? null : AuditText.abbreviate(clientId))
         .addKeyValue("correlationId", header.correlationId())
         .addKeyValue("api", ApiKeys.forId(header.apiKey()).name);
   }
@@ -165,6 +145,6 @@ public final class AuditLogFilterFactory implements FilterFactory {
 
   private static LoggingEventBuilder addIfPresent(
       LoggingEventBuilder event, String key, Optional<String> value) {
-    return value.isPresent() ? event.addKeyValue(key, value.get()) : event;
+    return value.isPresent() ? event.addKeyValue(key, AuditText.abbreviate(value.get())) : event;
   }
 }
