@@ -7,8 +7,14 @@ final class ConfigKeyPaths {
 
   private static final Pattern SIMPLE_KEY = Pattern.compile("[A-Za-z0-9_-]+");
 
-  /** Matches a password, even one mistakenly written in place of its enclosing mapping. */
-  private static final Pattern SECRET = Pattern.compile(".*[pP]assword(\\.password)?");
+  /**
+   * Matches the keys that hold or refer to a secret, and the mappings that enclose such keys,
+   * because a secret may mistakenly be written in their place.
+   */
+  private static final Pattern SECRET =
+      Pattern.compile(
+          "(?i).*(password|passphrase|secret|token|credential).*"
+              + "|.*(key|sasl|\\.url)|.*properties([.\\[].*)?");
 
   private static final Pattern TLS = Pattern.compile(".*\\.tls(\\..*)?");
 

@@ -134,6 +134,25 @@ public final class ConfigTreeNode {
     return convert(key, ConfigValueParser::parseEndpoint, "HOST:PORT with a port from 1 to 65535");
   }
 
+  /** Returns a list of bootstrap addresses. Like Kafka's clients, it ignores listener names. */
+  public List<Endpoint> getBootstrapServers(String key) {
+    var servers = new ArrayList<Endpoint>();
+    for (var part : getString(key).map(text -> text.split(",", -1)).orElse(new String[0])) {
+      var address = part.strip();
+      ConfigValueParser.parseEndpoint(address.replaceFirst("^[\\w.-]+://", ""))
+          .ifPresentOrElse(
+              servers::add,
+              () ->
+                  error(
+                      key,
+                      "invalid address "
+                          + document.displayValue(
+                              path(key), JsonNodeFactory.instance.textNode(address))
+                          + "; use a comma-separated list of HOST:PORT with ports from 1 to 65535"));
+    }
+    return servers;
+  }
+
   /** Returns the path under the key, resolved against the directory. */
   public Optional<Path> getPath(String key, Path directory) {
     // Later messages repeat the path, so a key that was pasted here must not become one.

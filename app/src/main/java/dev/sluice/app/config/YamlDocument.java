@@ -95,7 +95,8 @@ public final class YamlDocument {
 
   /** Formats a value for a message, hiding passwords and leaving placeholders unexpanded. */
   String displayValue(String path, JsonNode value) {
-    if (ConfigKeyPaths.isSecret(path)) {
+    // An @ may follow the credentials in an address.
+    if (ConfigKeyPaths.isSecret(path) || value.asText().contains("@")) {
       return "[hidden]";
     }
     return unexpandedText(path)

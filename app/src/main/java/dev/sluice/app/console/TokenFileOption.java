@@ -1,5 +1,6 @@
 package dev.sluice.app.console;
 
+import dev.sluice.proxy.tls.FileReference;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -62,8 +63,9 @@ public final class TokenFileOption {
               () ->
                   new CommandFailedException(
                       "The first line of token file " + file + " is empty."));
-    } catch (IOException | UncheckedIOException e) {
-      throw new CommandFailedException("Cannot read token file " + file + ".", e);
+    } catch (IOException | UncheckedIOException _) {
+      throw new CommandFailedException(
+          "Cannot read token file " + FileReference.describeSecretFile(file) + ".");
     }
   }
 }

@@ -83,6 +83,43 @@ class CommandLineFactoryTest {
         .doesNotContain("hunter2");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "SASL_PLAINTEXT://a:1, true",
+    "'my_listener://[::1]:2, b:3', true",
+    "SASL_SSL://a:1, false",
+    "PLAINTEXT://a, false"
+  })
+  void shouldAcceptSameBootstrapServersInFileAndOption(String servers, boolean valid)
+      throws IOException {
+    int option = run("proxy", "--print-config", "--bootstrap-server", servers);
+    int file = run("validate", "-c", writeConfig(VALID_CONFIG.replace("kafka-0:9092", servers)));
+    assertThat(List.of(option, file))
+        .as(err.toString())
+        .allMatch(status -> (status == ExitStatus.SUCCESS) == valid);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "management: { tokenFile: 20259911 }",
+        "proxy: { onVirtualClusterFailure: { escalate: { url: 'hooks.example/20259911' } } }",
+        "clusterDefinitions: [ { name: a, bootstrapServers: 'bob:20259911@a:1' } ]",
+        "clusterDefinitions: [ { name: a, bootstrapServers: 'a:1', tls: { key: '-----BEGIN 20259911' } } ]",
+        "clusterDefinitions: [ { name: a, bootstrapServers: 'a:1', tls: { trust: { storeFile: a, storePassword: { passwordFile: 20259911 } } } } ]"
+      })
+  void shouldNotRepeatInvalidValueThatMayBeSecret(String section) throws IOException {
+    assertThat(run("validate", "-c", writeConfig(VALID_CONFIG + section)))
+        .isNotEqualTo(ExitStatus.SUCCESS);
+    assertThat(out + " " + err).contains("[hidden]").doesNotContain("20259911");
+  }
+
+  @Test
+  void shouldNotRepeatTokenGivenInPlaceOfFile() {
+    assertThat(run("status", "--token-file", "s3cret")).isNotEqualTo(ExitStatus.SUCCESS);
+    assertThat(err.toString()).contains("token file").doesNotContain("s3cret");
+  }
+
   @Test
   void shouldShowJournalWithoutKafka() throws IOException {
     var file = writeRollConfig("invalid");
@@ -127,11 +164,11 @@ class CommandLineFactoryTest {
     "--print-config, --bootstrap-server or --config",
     "-c f --bootstrap-server k:1, --bootstrap-server cannot be combined with --config",
     "-c f --print-config, --print-config cannot be combined with --config",
-    "--bootstrap-server kafka, --bootstrap-server must be HOST:PORT",
+    "--bootstrap-server kafka, --bootstrap-server: invalid address",
     "--bootstrap-server k:1 --listen 0.0.0.0:9192, not a wildcard address",
     "--bootstrap-server k:1 --listen localhost:9190, --listen: port 9190 is used by both",
     "--bootstrap-server k:1 --listen localhost:65535, up to 64 ports from 65536 and need at least 3",
-    "--bootstrap-server SASL_SSL://k:1, Add --upstream-tls",
+    "--bootstrap-server SASL_SSL://k:1, use --upstream-tls",
     "--bootstrap-server k:1 --management-port 70000, --management-port: must be",
     "--bootstrap-server localhost:9192, --bootstrap-server: bootstrapServers points to this proxy",
     "--bootstrap-server k:1 --upstream-ca missing, Cannot read the --upstream-ca"
@@ -142,8 +179,11 @@ class CommandLineFactoryTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"PLAINTEXT://a:1, a:1", "SASL_SSL://[::1]:2 --upstream-tls, [::1]:2"})
-  void shouldIgnoreListenerNameOfBootstrapServer(String arguments, String expected) {
+  @CsvSource({
+    "PLAINTEXT://a:1, PLAINTEXT://a:1",
+    "SASL_SSL://[::1]:2 --upstream-tls, SASL_SSL://[::1]:2"
+  })
+  void shouldAcceptListenerNameOfBootstrapServer(String arguments, String expected) {
     assertThat(run(("proxy --print-config --bootstrap-server " + arguments).split(" ", -1)))
         .isEqualTo(ExitStatus.SUCCESS);
     assertThat(out.toString()).contains("bootstrapServers: \"" + expected + "\"");

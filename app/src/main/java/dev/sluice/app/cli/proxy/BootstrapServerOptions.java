@@ -9,7 +9,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
@@ -79,11 +78,8 @@ final class BootstrapServerOptions {
    * @throws ParameterException if an option has an invalid value
    */
   String toYaml(CommandLine command) {
-    var servers =
-        bootstrapServers.stream()
-            .map(server -> parseBootstrapServer(command, server).toString())
-            .collect(Collectors.joining(","));
-    var address = parseAddress(command, "--listen", listen);
+    var servers = String.join(",", bootstrapServers);
+    var address = parseListenAddress(command);
     if (ConfigValueParser.parseIpAddress(address.host())
         .filter(InetAddress::isAnyLocalAddress)
         .isPresent()) {
@@ -125,27 +121,14 @@ final class BootstrapServerOptions {
         .formatted(quote(upstreamCa.toAbsolutePath().toString()));
   }
 
-  /** Like Kafka's tools, accepts a listener name such as {@code PLAINTEXT://} and ignores it. */
-  private Endpoint parseBootstrapServer(CommandLine command, String text) {
-    var server = text.strip();
-    if (server.matches("(?i)(SASL_)?SSL://.*") && !upstreamTls && upstreamCa == null) {
-      throw new ParameterException(
-          command,
-          "--bootstrap-server "
-              + server
-              + " is a TLS listener. Add --upstream-tls or --upstream-ca.");
-    }
-    return parseAddress(command, "--bootstrap-server", server.replaceFirst("^[\\w.-]+://", ""));
-  }
-
-  private static Endpoint parseAddress(CommandLine command, String option, String text) {
-    return ConfigValueParser.parseEndpoint(text.strip())
+  private Endpoint parseListenAddress(CommandLine command) {
+    return ConfigValueParser.parseEndpoint(listen.strip())
         .orElseThrow(
             () ->
                 new ParameterException(
                     command,
-                    "%s must be HOST:PORT with a port from 1 to 65535, but is '%s'."
-                        .formatted(option, text)));
+                    "--listen must be HOST:PORT with a port from 1 to 65535, but is '%s'."
+                        .formatted(listen)));
   }
 
   /** A JSON string is also a YAML string. */

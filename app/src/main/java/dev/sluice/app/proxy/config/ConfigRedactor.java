@@ -49,9 +49,10 @@ final class ConfigRedactor {
   private static final Pattern PLAIN_TEXT =
       Pattern.compile("(?!.*://)[\\p{L}\\p{N}_ .,:/\\\\$%(){}\\[\\]-]*");
 
-  /** Matches a file name with an extension, or a path that ends with a variable. */
-  private static final Pattern FILE_NAME =
-      Pattern.compile(".*(\\.[a-z0-9]{2,10}\\}?|\\$\\{env:\\w+\\})");
+  /** Matches a file name with an extension, which a password could also have. */
+  private static final Pattern FILE_NAME = Pattern.compile(".*\\.[a-z0-9]{2,10}\\}?");
+
+  private static final Pattern ENDS_WITH_VARIABLE = Pattern.compile(".*\\$\\{env:\\w+\\}");
 
   private final ConfigTreeNode root;
   private final Path directory;
@@ -145,7 +146,10 @@ final class ConfigRedactor {
   /** Guards against a secret in the wrong place, such as a key instead of the path of its file. */
   private boolean isVisible(String key, String text) {
     return PLAIN_TEXT.matcher(text).matches()
-        && (!key.endsWith("File") || FILE_NAME.matcher(text).matches() || exists(text));
+        && (!key.endsWith("File")
+            || (!key.equals("passwordFile") && FILE_NAME.matcher(text).matches())
+            || ENDS_WITH_VARIABLE.matcher(text).matches()
+            || exists(text));
   }
 
   private boolean exists(String path) {

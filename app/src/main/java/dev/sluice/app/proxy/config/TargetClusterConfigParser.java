@@ -1,20 +1,21 @@
 package dev.sluice.app.proxy.config;
 
 import dev.sluice.app.config.ConfigTreeNode;
-import dev.sluice.app.config.ConfigValueParser;
 import dev.sluice.app.config.DuplicateNameDetector;
 import dev.sluice.app.config.SpellingSuggester;
 import dev.sluice.app.config.TlsConfigParser;
 import dev.sluice.protocol.Endpoint;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /** Parses target clusters, whether named in {@code clusterDefinitions} or given inline. */
 final class TargetClusterConfigParser {
+
+  private static final Pattern TLS_LISTENER = Pattern.compile("(?i)(^|,)\\s*(SASL_)?SSL://");
 
   private final Map<String, TargetClusterConfig> definitions = new LinkedHashMap<>();
   private final Map<String, ConfigTreeNode> definitionNodes = new LinkedHashMap<>();
@@ -90,25 +91,13 @@ final class TargetClusterConfigParser {
   }
 
   private static List<Endpoint> parseBootstrapServers(ConfigTreeNode section) {
-    var servers = new ArrayList<Endpoint>();
-    var text = section.getString("bootstrapServers");
-    if (text.isEmpty()) {
-      return servers;
-    }
-    for (var part : text.get().split(",", -1)) {
-      ConfigValueParser.parseEndpoint(part.strip())
-          .ifPresentOrElse(servers::add, () -> reportInvalidAddress(section, part.strip()));
+    var servers = section.getBootstrapServers("bootstrapServers");
+    if (!section.has("tls")
+        && section.getString("bootstrapServers").filter(TLS_LISTENER.asPredicate()).isPresent()) {
+      section.error(
+          "bootstrapServers",
+          "names a TLS listener; set tls, or use --upstream-tls on the command line");
     }
     return servers;
-  }
-
-  private static void reportInvalidAddress(ConfigTreeNode section, String part) {
-    var displayValue = section.displayValue("bootstrapServers");
-    var actual = displayValue.contains("${env:") ? displayValue : "'" + part + "'";
-    section.error(
-        "bootstrapServers",
-        "invalid address "
-            + actual
-            + "; use a comma-separated list of HOST:PORT with ports from 1 to 65535");
   }
 }

@@ -169,12 +169,14 @@ final class RollConfigParser {
         Keys.CONTROLLERS.anySetIn(kafka)
             ? KafkaClientConfig.parse(kafka, Keys.CONTROLLERS, directory)
             : brokers;
-    return kafka
-        .getString("bootstrapServers")
-        .map(
-            servers ->
-                new AdminConfig(
-                    servers, kafka.getString("bootstrapControllers"), brokers, controllers));
+    var bootstrapControllers = parseAddresses(kafka, "bootstrapControllers");
+    return parseAddresses(kafka, "bootstrapServers")
+        .map(servers -> new AdminConfig(servers, bootstrapControllers, brokers, controllers));
+  }
+
+  private static Optional<String> parseAddresses(ConfigTreeNode kafka, String key) {
+    var addresses = kafka.getBootstrapServers(key).stream().map(Object::toString).toList();
+    return addresses.isEmpty() ? Optional.empty() : Optional.of(String.join(",", addresses));
   }
 
   private List<RollNode> parseNodes(

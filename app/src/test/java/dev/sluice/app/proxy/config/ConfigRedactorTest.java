@@ -61,6 +61,7 @@ class ConfigRedactorTest {
                 .map(Map.Entry::getKey))
         .containsOnly(
             "password",
+            "passwordFile", // It does not exist, so its name may be the password.
             "futureKey",
             // Sluice ignores or rejects the following keys.
             "bootstrapServerSelection",

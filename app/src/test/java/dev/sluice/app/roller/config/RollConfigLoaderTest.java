@@ -15,6 +15,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RollConfigLoaderTest {
 
@@ -64,6 +66,30 @@ class RollConfigLoaderTest {
     assertThat(inherited.config().kafka().controllers().properties())
         .containsOnlyKeys("security.protocol");
     assertThat(separate.config().kafka().controllers().properties()).isEmpty();
+  }
+
+  @Test
+  void shouldParseBootstrapServersLikeProxy() {
+    var kafka =
+        loadValid(PROCESS_CONFIG.replace("localhost:9092", "SASL_SSL://a:1, [::1]:2")).kafka();
+    assertThat(kafka.bootstrapServers()).isEqualTo("a:1,[::1]:2");
+    assertThat(issues(PROCESS_CONFIG.replace("localhost:9092", "a")))
+        .singleElement()
+        .asString()
+        .contains("invalid address 'a'");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "kafka: { bootstrapServers: 'a:1' }\nrecovery: { agent: 'http://a:1', token: s3cret }",
+        "kafka: { bootstrapServers: 'a:1', properties: 'ssl.key.password=s3cret' }",
+        "kafka: { bootstrapServers: 'a:1', sasl: 'bob:s3cret' }"
+      })
+  void shouldNotRepeatInvalidValueThatMayBeSecret(String sections) {
+    assertThat(issues("platform: { process: { dir: kafka } }\n" + sections).toString())
+        .contains("[hidden]")
+        .doesNotContain("s3cret");
   }
 
   @Test
