@@ -15,6 +15,7 @@ public final class FilterContext {
   private final ClientIdentity clientIdentity;
   private final FilterKafkaClient upstream;
   private final FilterExecutor executor;
+  private final Runnable rejectionCounter;
 
   private @Nullable Object attachment;
 
@@ -45,6 +46,18 @@ public final class FilterContext {
       ClientIdentity clientIdentity,
       FilterKafkaClient upstream,
       FilterExecutor executor) {
+    this(header, clientAddress, clientIdentity, upstream, executor, () -> {});
+  }
+
+  /** Creates a context in which {@link #countRejection} runs the given action. */
+  public FilterContext(
+      RequestHeader header,
+      InetSocketAddress clientAddress,
+      ClientIdentity clientIdentity,
+      FilterKafkaClient upstream,
+      FilterExecutor executor,
+      Runnable rejectionCounter) {
+    this.rejectionCounter = rejectionCounter;
     this.clientIdentity = clientIdentity;
     this.executor = executor;
     this.upstream = upstream;
@@ -92,6 +105,14 @@ public final class FilterContext {
   /** Returns the executor for expensive work. Use it only until the filter's stage completes. */
   public FilterExecutor executor() {
     return executor;
+  }
+
+  /**
+   * Counts the request in {@code sluice_filter_rejected_requests_total}. Call it once if the filter
+   * rejects the request or a part of it, and never from an {@link InlineFilter}'s inline methods.
+   */
+  public void countRejection() {
+    rejectionCounter.run();
   }
 
   /** Attaches a value for use when the response arrives, replacing any previous attachment. */

@@ -33,7 +33,10 @@ final class ProduceValidationFilter implements InlineFilter {
 
   private final String virtualCluster;
   private final RecordRules rules;
-  private final AtomicLong lastLogNanos = new AtomicLong(System.nanoTime() - LOG_INTERVAL_NANOS);
+
+  // Separate, so that errors which producers see cannot hide the losses which they do not.
+  private final AtomicLong lastRejectNanos = new AtomicLong(System.nanoTime() - LOG_INTERVAL_NANOS);
+  private final AtomicLong lastDropNanos = new AtomicLong(System.nanoTime() - LOG_INTERVAL_NANOS);
 
   ProduceValidationFilter(String virtualCluster, RecordRules rules) {
     this.virtualCluster = virtualCluster;
@@ -103,9 +106,8 @@ final class ProduceValidationFilter implements InlineFilter {
     if (rejected.isEmpty()) {
       return RequestFilterResult.forward(body);
     }
-    if (body.acks() == 0) {
-      logDroppedRecords(context, rejected.getFirst());
-    }
+    context.countRejection();
+    maybeLog(context, rejected.getFirst(), body.acks() == 0);
     // Kafka's hashed collections take cubic time to shrink or grow if names collide, so this class
     // only fills new ones that have room to spare.
     var accepted = new ProduceRequestData.TopicProduceDataCollection(body.topicData().size() + 1);
@@ -120,8 +122,8 @@ final class ProduceValidationFilter implements InlineFilter {
     return RequestFilterResult.forward(body);
   }
 
-  /** An {@code acks=0} producer gets no response, so only the log can report the loss. */
-  private void logDroppedRecords(FilterContext context, TopicProduceResponse topic) {
+  private void maybeLog(FilterContext context, TopicProduceResponse topic, boolean acksZero) {
+    var lastLogNanos = acksZero ? lastDropNanos : lastRejectNanos;
     long last = lastLogNanos.get();
     long now = System.nanoTime();
     if (now - last < LOG_INTERVAL_NANOS || !lastLogNanos.compareAndSet(last, now)) {
@@ -137,7 +139,9 @@ final class ProduceValidationFilter implements InlineFilter {
         .addKeyValue("partition", partition.index())
         .addKeyValue("cause", partition.errorMessage())
         .log(
-            "ProduceValidation dropped a batch with an invalid record. The producer uses acks=0 and is not notified. This is logged at most once a minute.");
+            acksZero
+                ? "ProduceValidation dropped a batch with an invalid record. The producer uses acks=0 and is not notified. This is logged at most once a minute."
+                : "ProduceValidation rejected a batch with an invalid record. This is logged at most once a minute.");
   }
 
   /** Removes a topic's invalid partitions and returns their error responses. */

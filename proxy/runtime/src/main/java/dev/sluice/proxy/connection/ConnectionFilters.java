@@ -472,6 +472,11 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
   }
 
   @Override
+  public void countRejection() {
+    state.metrics().recordFilterRejection();
+  }
+
+  @Override
   public void fail(Throwable failure) {
     var cause = FilterException.unwrap(failure);
     runOnEventLoop(

@@ -67,6 +67,8 @@ public final class FilterChainInvocation {
     /** Reserves memory for a filter's task. The wait is canceled if the connection closes. */
     MemoryReservation reserveMemory(long bytes);
 
+    void countRejection();
+
     /** Closes the connection. */
     void fail(Throwable failure);
   }
@@ -106,7 +108,8 @@ public final class FilterChainInvocation {
               connection.clientAddress(),
               connection.clientIdentity(),
               new UpstreamClient(i),
-              executor));
+              executor,
+              connection::countRejection));
     }
   }
 

@@ -91,6 +91,12 @@ public final class ProxyMetricDefinitions {
           "Clients reconnect often. `upstream_…` indicates a broker problem, `filtered` a filter, and `bad_request` a non-Kafka client or an API version that a filter withholds.",
           CLUSTER_LABEL,
           CAUSE_LABEL);
+  static final MetricDefinition FILTER_REJECTIONS =
+      MetricDefinition.counter(
+          "sluice.filter.rejected.requests",
+          "Requests in which `ProduceValidation` rejected records, or that a custom filter reported as rejected.",
+          "Producers get INVALID_RECORD, or `acks=0` records are missing. The log names a client and the rule.",
+          CLUSTER_LABEL);
   static final MetricDefinition LIMIT =
       MetricDefinition.gauge(
           "sluice.limit",
@@ -261,6 +267,7 @@ public final class ProxyMetricDefinitions {
           MEMORY_USED,
           REQUESTS,
           REMOVED_API_REQUESTS,
+          FILTER_REJECTIONS,
           LATENCY,
           DRAIN_CONNECTIONS,
           DRAIN_LATE_CONNECTIONS,

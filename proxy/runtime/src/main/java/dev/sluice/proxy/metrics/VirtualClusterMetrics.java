@@ -47,6 +47,7 @@ public final class VirtualClusterMetrics {
   private final LongAdder requestsCompleted = new LongAdder();
   private final LongAdder requestBytes = new LongAdder();
   private final LongAdder responseBytes = new LongAdder();
+  private final Counter filterRejections;
   private final AtomicReferenceArray<ApiMetrics> byApi = new AtomicReferenceArray<>(MAX_API_KEYS);
   private final Map<DisconnectCause, Counter> disconnects = new EnumMap<>(DisconnectCause.class);
   private final Map<LimitType, Counter> limitsReached = new EnumMap<>(LimitType.class);
@@ -81,6 +82,9 @@ public final class VirtualClusterMetrics {
         ProxyMetricDefinitions.RESPONSE_BYTES
             .newCounter(responseBytes, LongAdder::sum, virtualCluster)
             .register(registry));
+    filterRejections =
+        track(
+            ProxyMetricDefinitions.FILTER_REJECTIONS.newCounter(virtualCluster).register(registry));
     registerLimitGauge(LimitType.MAX_FRAME_SIZE, limits, LimitsConfig::maxFrameSize);
     registerLimitGauge(LimitType.MAX_CONNECTIONS, limits, LimitsConfig::maxConnections);
     registerLimitGauge(LimitType.MAX_IN_FLIGHT_REQUESTS, limits, LimitsConfig::maxInFlightRequests);
@@ -161,6 +165,10 @@ public final class VirtualClusterMetrics {
   /** Records the time from reading a request to passing its response to the client channel. */
   public void recordLatency(short apiKey, long latencyNanos) {
     apiMetrics(apiKey).latency.record(latencyNanos, TimeUnit.NANOSECONDS);
+  }
+
+  public void recordFilterRejection() {
+    filterRejections.increment();
   }
 
   public void recordResponseBytes(int bytes) {

@@ -135,6 +135,31 @@ class BuiltInFiltersIT {
   }
 
   @Test
+  void shouldCountEveryRejectionAndLogTheFirst(LocalCluster kafka) throws Exception {
+    var topic = createTopic();
+    var name = CLUSTER + "-counted";
+    var rules = filter("rules", new ProduceValidationFilterFactory(), Map.of("keyRequired", true));
+    var config = withFilters(EmbeddedProxy.virtualClusterConfig(name, kafka), List.of(rules));
+    var logger = (Logger) LoggerFactory.getLogger("dev.sluice.filters.produce");
+    var warnings = new RecordingAppender();
+    warnings.start();
+    logger.addAppender(warnings);
+    try (var counted = EmbeddedProxy.start(List.of(config), VirtualClusterFailurePolicy.DEFAULT)) {
+      counted.awaitServing();
+      try (var producer = new JavaClients(counted.bootstrapServers(name)).producer(Map.of())) {
+        assertThat(producer.send(record(topic, "k", "a"))).succeedsWithin(JavaClients.TIMEOUT);
+        assertThat(producer.send(record(topic, null, "b"))).failsWithin(JavaClients.TIMEOUT);
+        assertThat(producer.send(record(topic, null, "c"))).failsWithin(JavaClients.TIMEOUT);
+      }
+      assertThat(warnings.messagesContaining(name)).first().asString().contains("has no key");
+      assertThat(counted.registry().get("sluice.filter.rejected.requests").counter().count())
+          .isEqualTo(2);
+    } finally {
+      logger.detachAppender(warnings);
+    }
+  }
+
+  @Test
   void shouldWarnOnceAboutDroppedAcksZeroRecords() throws Exception {
     var topic = createTopic();
     var logger = (Logger) LoggerFactory.getLogger("dev.sluice.filters.produce");
@@ -145,7 +170,7 @@ class BuiltInFiltersIT {
         var acksZero = clients.producer(Map.of("acks", "0", "enable.idempotence", "false"));
         var consumer = clients.consumer(topic, Map.of())) {
       assertThat(acksAll.send(record(topic, null, "rejected"))).failsWithin(JavaClients.TIMEOUT);
-      assertThat(warnings.messages).isEmpty();
+      assertThat(warnings.messagesContaining("acks=0")).isEmpty();
 
       // Waiting for each record puts it in its own request.
       for (var record :
@@ -156,7 +181,7 @@ class BuiltInFiltersIT {
 
       consumer.subscribe(List.of(topic));
       assertThat(consume(consumer, 1)).containsExactly("valid");
-      assertThat(warnings.messages)
+      assertThat(warnings.messagesContaining("acks=0"))
           .singleElement()
           .asString()
           .contains("acks=0", "virtualCluster=" + CLUSTER, "partition=0", "Record has no key");
