@@ -1,8 +1,8 @@
 package dev.sluice.app.roller;
 
 import dev.sluice.app.roller.config.KafkaClientConfig;
+import dev.sluice.proxy.tls.OAuthAllowLists;
 import dev.sluice.proxy.tls.TlsMaterialException;
-import dev.sluice.proxy.upstream.OAuthAllowLists;
 import dev.sluice.roller.cluster.ClientSettings;
 import java.io.IOException;
 import java.util.Locale;

@@ -2,6 +2,7 @@ package dev.sluice.proxy.upstream;
 
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.tls.FileReference;
+import dev.sluice.proxy.tls.OAuthAllowLists;
 import dev.sluice.proxy.tls.PeerVerifier;
 import dev.sluice.proxy.tls.SslContextLoader;
 import io.netty.buffer.ByteBufAllocator;

@@ -1,4 +1,4 @@
-package dev.sluice.proxy.upstream;
+package dev.sluice.proxy.tls;
 
 import java.util.LinkedHashSet;
 import java.util.List;
