@@ -38,8 +38,17 @@ service:
   annotations: {}
   loadBalancerSourceRanges: []
 
-# A Secret whose key "token" is the bearer token for the management API. Without it, any pod can read the status and
-# the metrics, and only callers inside the pod can change anything.
+# Restricts who can connect to the pods, if the network plugin enforces policies. Both lists contain NetworkPolicy peers,
+# such as { namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: monitoring } } }.
+networkPolicy:
+  enabled: true
+  # Who can reach the gateways. If empty, anyone can.
+  clientsFrom: []
+  # Who can reach the management port. If empty, only the pod's own node can, which is enough for the probes.
+  managementFrom: []
+
+# A Secret whose key "token" is the bearer token for the management API. Without it, whoever can connect can read the
+# status and the metrics, and callers inside the pod, including a service mesh's sidecar, can change anything.
 tokenSecret: ""
 
 # Secrets to mount, as DIRECTORY: SECRET. Each key becomes the file /etc/sluice/secrets/DIRECTORY/KEY.
@@ -70,7 +79,7 @@ resources:
 
 # The heap gets 40% of the memory limit, and direct buffers can take as much again. In a container of this size, the JVM
 # would choose the serial collector, whose pauses are longer.
-javaOptions: -XX:MaxRAMPercentage=40 -XX:+ExitOnOutOfMemoryError -XX:+UseG1GC -XX:MaxGCPauseMillis=20
+javaOptions: -XX:MaxRAMPercentage=40 -XX:+UseG1GC -XX:MaxGCPauseMillis=20
 
 podDisruptionBudget:
   enabled: true

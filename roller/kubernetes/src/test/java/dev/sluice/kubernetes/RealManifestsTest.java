@@ -60,9 +60,11 @@ class RealManifestsTest {
             HelmChart.PROXY.render(
                 OPTIONAL_VALUES,
                 "--set=bootstrapServers=kafka:9092,service.type=LoadBalancer",
+                "--set=networkPolicy.managementFrom[0].podSelector.matchLabels.app=prometheus",
                 "--set=service.loadBalancerSourceRanges={10.0.0.0/8},service.annotations.a=b"));
 
-    assertThat(validate(manifests)).contains("deployment", "service/", "podmonitor");
+    assertThat(validate(manifests))
+        .contains("deployment", "service/", "podmonitor", "networkpolicy");
     assertThatThrownBy(() -> validate(manifests.replace("interval:", "every:")))
         .hasMessageContaining("unknown field \"spec.podMetricsEndpoints[0].every\"");
   }

@@ -117,11 +117,71 @@ class HelmChartsIT {
   }
 
   @Test
+  void shouldAdmitOnlyGatewayPortsByDefault() {
+    var resources =
+        PROXY.render(
+            """
+            config:
+              virtualClusters:
+                - name: orders
+                  gateways:
+                    - name: mapped
+                      portIdentifiesNode: { bootstrapAddress: "orders:9292", advertisedBootstrapAddress: "node:31000", nodePortCount: 1 }
+                    - name: sni
+                      sniHostIdentifiesNode: { bootstrapAddress: "orders:9443", advertisedBrokerAddressPattern: "o-$(nodeId):443" }
+            """);
+
+    var policy = find(resources, "NetworkPolicy").at("/spec");
+    assertThat(policy.at("/podSelector"))
+        .isEqualTo(find(resources, "Deployment").at("/spec/selector"));
+    assertThat(policy.at("/policyTypes")).hasToString("[\"Ingress\"]");
+    assertThat(ingressRules(resources)).containsExactly("[9292, 9293, 9443] from ");
+  }
+
+  @Test
+  void shouldAdmitEachKindOfPeerOnlyToItsPorts() {
+    var values =
+        """
+        bootstrapServers: kafka:9092
+        nodeIdRanges: [ { name: one, start: 0, end: 0 } ]
+        networkPolicy:
+          clientsFrom: [ { podSelector: { matchLabels: { app: shop } } } ]
+          managementFrom: [ { podSelector: { matchLabels: { app: prometheus } } } ]
+        """;
+
+    assertThat(ingressRules(PROXY.render(values)))
+        .containsExactly("[9192, 9193] from shop", "[9190] from prometheus");
+    assertThat(PROXY.render(values, "--set=networkPolicy.enabled=false"))
+        .noneMatch(resource -> resource.getKind().equals("NetworkPolicy"));
+  }
+
+  private static List<String> ingressRules(List<GenericKubernetesResource> resources) {
+    return find(resources, "NetworkPolicy")
+        .at("/spec/ingress")
+        .valueStream()
+        .map(
+            rule ->
+                rule.findValuesAsText("port")
+                    + " from "
+                    + String.join(",", rule.findValuesAsText("app")))
+        .toList();
+  }
+
+  /** One client that exhausts the heap must not end the connections of all the others. */
+  @Test
+  void shouldNotExitProxyOnOutOfMemoryError() {
+    assertThat(podTemplate(PROXY.render(BOOTSTRAP)).at("/spec/containers/0/env/0/value").asText())
+        .contains("MaxRAMPercentage")
+        .doesNotContain("OnOutOfMemoryError");
+  }
+
+  @Test
   void shouldProbeAndScrapeSecuredManagementApi() {
     var resources =
         PROXY.render(
             BOOTSTRAP,
             "--set=tokenSecret=api,podMonitor.enabled=true,config.management.port=8000",
+            "--set=networkPolicy.managementFrom[0].podSelector.matchLabels.app=prometheus",
             "--set=config.management.tls.key.storeFile=tls.p12");
 
     var container = podTemplate(resources).at("/spec/containers/0");
@@ -147,6 +207,7 @@ class HelmChartsIT {
           terminationGracePeriodSeconds=0              | must be at least 35
           config.shutdown.delay=10                     | config.shutdown.delay must be a duration
           config.management.bindAddress=127.0.0.1      | cannot probe a loopback address
+          podMonitor.enabled=true                      | networkPolicy.managementFrom
           config.management.port=0                     | fixed port
           config.management.port=9193                  | uses port 9193, which is the management port
           config.management.tls.trust.storeFile=ca.pem | probes have no client certificate
