@@ -17,6 +17,8 @@ import java.util.function.Supplier;
  */
 public final class EventBroadcaster implements AutoCloseable {
 
+  public static final String PATH = "/api/v1/events";
+
   /** Further clients are rejected with 503. */
   static final int MAX_CLIENTS = 100;
 

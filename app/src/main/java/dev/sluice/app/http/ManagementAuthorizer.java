@@ -53,6 +53,9 @@ public final class ManagementAuthorizer {
           "Unauthorized",
           "The bearer token is missing or invalid. Send the first line of the server's token file; on the command line, use --token-file.");
     }
+    if (tokenFile.isPresent()) {
+      LimitedConnector.exemptFromEviction(ctx);
+    }
     if (!readOnly) {
       LOG.atInfo()
           .addKeyValue("method", ctx.method().name())

@@ -1,5 +1,6 @@
 package dev.sluice.app.proxy.api;
 
+import dev.sluice.app.http.LimitedConnector;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.SelectionKey;
@@ -11,7 +12,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.eclipse.jetty.server.ConnectionFactory;
 import org.eclipse.jetty.server.Server;
-import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.util.IO;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Jetty's own connector puts the socket into blocking mode, which would affect both processes,
  * and cannot start without accepting. Thread-safe.
  */
-final class SharedSocketConnector extends ServerConnector {
+final class SharedSocketConnector extends LimitedConnector {
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
@@ -36,7 +36,7 @@ final class SharedSocketConnector extends ServerConnector {
   private boolean closed;
 
   SharedSocketConnector(Server server, ConnectionFactory... factories) {
-    super(server, 1, -1, factories);
+    super(server, factories);
     try {
       this.selector = Selector.open();
     } catch (IOException e) {

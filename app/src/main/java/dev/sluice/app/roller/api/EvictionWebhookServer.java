@@ -3,6 +3,7 @@ package dev.sluice.app.roller.api;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.app.http.HttpServerDefaults;
 import dev.sluice.app.http.Json;
+import dev.sluice.app.http.LimitedConnector;
 import dev.sluice.app.http.Probes;
 import dev.sluice.app.http.ProblemException;
 import dev.sluice.kubernetes.EvictionReviewer;
@@ -19,15 +20,17 @@ import dev.sluice.proxy.tls.TrustConfig;
 import io.javalin.Javalin;
 import io.javalin.http.Context;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.SecureRequestCustomizer;
-import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.server.SslConnectionFactory;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -48,6 +51,8 @@ public final class EvictionWebhookServer implements AutoCloseable {
   private static final String KIND = "AdmissionReview";
   private static final String JSON = "application/json";
   private static final int TOO_MANY_REQUESTS = 429;
+  private static final int MAX_BODY_BYTES = 64 * 1024;
+  private static final int MAX_CONCURRENT_REVIEWS = 64;
   private static final Duration STOP_TIMEOUT = EvictionReviewer.REVIEW_TIMEOUT.plusSeconds(2);
 
   private static final Logger LOG = LoggerFactory.getLogger(EvictionWebhookServer.class);
@@ -73,10 +78,16 @@ public final class EvictionWebhookServer implements AutoCloseable {
 
   record Status(int code, String reason, String message) {}
 
+  /** Does not keep the parsed body, which can be many times as large as its text. */
+  private record AdmissionRequest(String uid, Request eviction) {}
+
   private final Config config;
   private final Reviewer reviewer;
   private final SslContextFactory.Server sslContextFactory = new SslContextFactory.Server();
   private final Javalin javalin;
+
+  /** A review outlives its connection, so the connection limit does not bound the reviews. */
+  private final Semaphore reviewPermits = new Semaphore(MAX_CONCURRENT_REVIEWS);
 
   private PrivateKeyConfig currentKey;
 
@@ -95,9 +106,9 @@ public final class EvictionWebhookServer implements AutoCloseable {
                     var httpsConfig = new HttpConfiguration(httpConfig);
                     // Disable the SNI host check, because probes connect by IP address.
                     httpsConfig.addCustomizer(new SecureRequestCustomizer(false));
-                    var connector =
-                        new ServerConnector(
-                            jetty, sslContextFactory, new HttpConnectionFactory(httpsConfig));
+                    var http = new HttpConnectionFactory(httpsConfig);
+                    var tls = new SslConnectionFactory(sslContextFactory, http.getProtocol());
+                    var connector = new LimitedConnector(jetty, tls, http);
                     connector.setShutdownIdleTimeout(STOP_TIMEOUT.toMillis());
                     connector.setHost(config.bindAddress());
                     connector.setPort(config.port());
@@ -131,18 +142,10 @@ public final class EvictionWebhookServer implements AutoCloseable {
   private void respond(Context ctx) throws InterruptedException {
     // The API server would keep using an open connection after the Service has dropped this pod.
     ctx.header("Connection", "close");
-    JsonNode request = parseRequest(ctx.body());
-    String podName = request.path("name").asText();
-    var annotations = new HashMap<String, String>();
-    request
-        .at("/object/metadata/annotations")
-        .properties()
-        .forEach(entry -> annotations.put(entry.getKey(), entry.getValue().asText()));
-    String namespace = request.path("namespace").asText();
-    // kubectl drain --dry-run=server sets only the Eviction's delete options.
-    boolean dryRun =
-        request.path("dryRun").asBoolean() || !request.at("/object/deleteOptions/dryRun").isEmpty();
-    Decision decision = reviewer.review(new Request(namespace, podName, annotations, dryRun));
+    var request = toAdmissionRequest(parseRequest(readBody(ctx)));
+    LimitedConnector.exemptFromEviction(ctx);
+    String podName = request.eviction().podName();
+    Decision decision = review(request.eviction());
     var status =
         decision.allowed()
             ? null
@@ -154,10 +157,52 @@ public final class EvictionWebhookServer implements AutoCloseable {
                         podName,
                         decision.reason().replaceFirst("\\.$", ""),
                         podName,
-                        namespace,
+                        request.eviction().namespace(),
                         Annotations.ALLOW_EVICTION));
-    var response = new AdmissionResponse(request.path("uid").asText(), decision.allowed(), status);
+    var response = new AdmissionResponse(request.uid(), decision.allowed(), status);
     ctx.contentType(JSON).result(Json.serialize(new AdmissionReview(API_VERSION, KIND, response)));
+  }
+
+  private Decision review(Request request) throws InterruptedException {
+    if (!reviewPermits.tryAcquire()) {
+      return new Decision(false, "too many evictions are waiting for a decision");
+    }
+    try {
+      return reviewer.review(request);
+    } finally {
+      reviewPermits.release();
+    }
+  }
+
+  private static String readBody(Context ctx) {
+    try {
+      var body = ctx.bodyInputStream().readNBytes(MAX_BODY_BYTES + 1);
+      if (body.length > MAX_BODY_BYTES) {
+        throw new ProblemException(
+            413, "Content Too Large", "The request body exceeds " + MAX_BODY_BYTES + " bytes.");
+      }
+      return new String(body, StandardCharsets.UTF_8);
+    } catch (IOException _) {
+      throw new ProblemException(400, "Bad Request", "The request body is incomplete.");
+    }
+  }
+
+  private static AdmissionRequest toAdmissionRequest(JsonNode request) {
+    var annotations = new HashMap<String, String>();
+    request
+        .at("/object/metadata/annotations")
+        .properties()
+        .forEach(entry -> annotations.put(entry.getKey(), entry.getValue().asText()));
+    // kubectl drain --dry-run=server sets only the Eviction's delete options.
+    boolean dryRun =
+        request.path("dryRun").asBoolean() || !request.at("/object/deleteOptions/dryRun").isEmpty();
+    return new AdmissionRequest(
+        request.path("uid").asText(),
+        new Request(
+            request.path("namespace").asText(),
+            request.path("name").asText(),
+            annotations,
+            dryRun));
   }
 
   private static JsonNode parseRequest(String body) {

@@ -4,6 +4,7 @@ import dev.sluice.app.http.Dashboard;
 import dev.sluice.app.http.EventBroadcaster;
 import dev.sluice.app.http.HttpServerDefaults;
 import dev.sluice.app.http.Json;
+import dev.sluice.app.http.LimitedConnector;
 import dev.sluice.app.http.ManagementAuthorizer;
 import dev.sluice.app.http.Probes;
 import dev.sluice.app.http.ProblemException;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.eclipse.jetty.server.HttpConnectionFactory;
 
 /**
  * Read-only HTTP server for a roll's status, events, metrics and dashboard.
@@ -136,12 +138,20 @@ public final class RollStatusServer implements RollListener, AutoCloseable {
         Javalin.create(
             config -> {
               HttpServerDefaults.apply(config);
+              config.jetty.addConnector(
+                  (server, httpConfig) -> {
+                    var connector =
+                        new LimitedConnector(server, new HttpConnectionFactory(httpConfig));
+                    connector.setHost(bindAddress);
+                    connector.setPort(port);
+                    return connector;
+                  });
               config.routes.before(authorizer::authorize);
               Dashboard.register(config.routes);
               probeRoutes.accept(config.routes);
               config.routes.get("/api/v1/rolls/current", ctx -> respondWithStatus(ctx, tracker));
               config.routes.get(
-                  "/api/v1/events", ctx -> events.serve(ctx, RollStatusServer::initialEvent));
+                  EventBroadcaster.PATH, ctx -> events.serve(ctx, RollStatusServer::initialEvent));
               config.routes.get(
                   "/metrics", ctx -> ctx.contentType(PROMETHEUS_TEXT).result(scrape.get()));
             });

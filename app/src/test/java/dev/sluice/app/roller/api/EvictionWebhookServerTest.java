@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.sluice.app.HttpFlood;
+import dev.sluice.app.HttpFlood.Attack;
 import dev.sluice.app.http.Json;
 import dev.sluice.kubernetes.EvictionReviewer.Decision;
 import dev.sluice.kubernetes.EvictionReviewer.Request;
@@ -106,6 +108,69 @@ class EvictionWebhookServerTest {
   }
 
   @Test
+  void shouldReviewWhileUnfinishedHandshakesReconnect() throws Exception {
+    writeCertificate(authority);
+    try (var server = start();
+        var _ = HttpFlood.fromOtherAddress(server.port(), Attack.SLOW_TLS_HANDSHAKE)) {
+      var review = response(post(server, authority, REVIEW.formatted("kafka-0")));
+
+      assertThat(review.path("allowed").asBoolean()).isTrue();
+    }
+  }
+
+  @Test
+  void shouldKeepReviewInProgressDuringFloodFromSameAddress() throws Exception {
+    writeCertificate(authority);
+    try (var server = start()) {
+      var slow = new FutureTask<>(() -> post(server, authority, REVIEW.formatted("slow")));
+      Thread.startVirtualThread(slow);
+      await().atMost(TIMEOUT).until(() -> !requests.isEmpty());
+
+      try (var _ = HttpFlood.fromSameAddress(server.port(), Attack.SLOW_TLS_HANDSHAKE)) {
+        assertThat(post(server, authority, REVIEW.formatted("a")).statusCode()).isEqualTo(200);
+      } finally {
+        finishSlowReview.countDown();
+      }
+
+      assertThat(slow.get().statusCode()).isEqualTo(200);
+    }
+  }
+
+  @Test
+  void shouldDenyWithoutReviewWhileTooManyAreInProgress() throws Exception {
+    writeCertificate(authority);
+    try (var server = start();
+        var http = newClient(authority)) {
+      try {
+        for (int i = 0; i < 64; i++) {
+          var _ =
+              http.sendAsync(
+                  request(server, REVIEW.formatted("slow")),
+                  HttpResponse.BodyHandlers.discarding());
+        }
+        await().atMost(TIMEOUT).until(() -> requests.size() == 64);
+
+        var review = response(post(server, authority, REVIEW.formatted("kafka-0")));
+
+        assertThat(review.at("/status/code").asInt()).isEqualTo(429);
+        assertThat(requests).hasSize(64);
+      } finally {
+        finishSlowReview.countDown();
+      }
+    }
+  }
+
+  @Test
+  void shouldRejectOversizedReview() throws Exception {
+    writeCertificate(authority);
+    try (var server = start()) {
+      var padded = REVIEW.formatted("a") + " ".repeat(64 * 1024);
+
+      assertThat(post(server, authority, padded).statusCode()).isEqualTo(413);
+    }
+  }
+
+  @Test
   void shouldRejectOtherRequests() throws Exception {
     writeCertificate(authority);
     try (var server = start()) {
@@ -172,6 +237,17 @@ class EvictionWebhookServerTest {
   private HttpResponse<String> post(
       EvictionWebhookServer server, TestCertificateAuthority trusted, String body)
       throws Exception {
+    try (var http = newClient(trusted)) {
+      return http.send(request(server, body), HttpResponse.BodyHandlers.ofString());
+    }
+  }
+
+  private static HttpRequest request(EvictionWebhookServer server, String body) {
+    var uri = URI.create("https://127.0.0.1:" + server.port() + EvictionWebhookServer.PATH);
+    return HttpRequest.newBuilder(uri).POST(HttpRequest.BodyPublishers.ofString(body)).build();
+  }
+
+  private HttpClient newClient(TestCertificateAuthority trusted) throws Exception {
     var trustStore = KeyStore.getInstance("PKCS12");
     trustStore.load(null, null);
     try (var in =
@@ -183,11 +259,6 @@ class EvictionWebhookServerTest {
     trust.init(trustStore);
     var context = SSLContext.getInstance("TLS");
     context.init(null, trust.getTrustManagers(), null);
-    try (var http = HttpClient.newBuilder().sslContext(context).build()) {
-      var uri = URI.create("https://127.0.0.1:" + server.port() + EvictionWebhookServer.PATH);
-      return http.send(
-          HttpRequest.newBuilder(uri).POST(HttpRequest.BodyPublishers.ofString(body)).build(),
-          HttpResponse.BodyHandlers.ofString());
-    }
+    return HttpClient.newBuilder().sslContext(context).connectTimeout(HttpFlood.TIMEOUT).build();
   }
 }
