@@ -85,6 +85,13 @@ groups:
           summary: "The management API certificate of {{ $labels.instance }} expires within a week"
           runbook: docs/troubleshooting.md#a-certificate-is-about-to-expire
 
+      - alert: SluiceLogLinesDropped
+        expr: increase(sluice_log_dropped_lines_total[15m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} dropped log lines, which may include audit records"
+          runbook: docs/troubleshooting.md#log-lines-are-dropped
+
       - alert: SluiceReloadFailing
         expr: sum by (instance, outcome) (increase(sluice_reloads_total{outcome=~"partially_applied|failed|invalid|restart_required"}[15m])) > 0
         labels: { severity: warning }

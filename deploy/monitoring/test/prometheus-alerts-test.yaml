@@ -310,6 +310,22 @@ tests:
               summary: "The management API certificate of a:9190 expires within a week"
               runbook: docs/troubleshooting.md#a-certificate-is-about-to-expire
 
+  - name: log lines are dropped
+    interval: 1m
+    input_series:
+      - { series: 'sluice_log_dropped_lines_total{instance="a:9190"}', values: "0x4 7x30" }
+    alert_rule_test:
+      - alertname: SluiceLogLinesDropped
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: "a:9190" }
+            exp_annotations:
+              summary: "a:9190 dropped log lines, which may include audit records"
+              runbook: docs/troubleshooting.md#log-lines-are-dropped
+      - alertname: SluiceLogLinesDropped
+        eval_time: 30m
+        exp_alerts: []
+
   - name: the metrics file reports a halted roll
     interval: 1m
     input_series:

@@ -1,4 +1,4 @@
-/** Text and JSON log formats, implemented with Logback. */
+/** Text and JSON log formats, implemented with Logback, and the streams that carry them. */
 @NullMarked
 package dev.sluice.app.logging;
 

@@ -1,6 +1,7 @@
 package dev.sluice.app.proxy;
 
 import dev.sluice.app.console.Signals;
+import dev.sluice.app.logging.StandardStreams;
 import dev.sluice.app.proxy.api.FailureWebhook;
 import dev.sluice.app.proxy.api.LifecycleStateMetrics;
 import dev.sluice.app.proxy.api.ManagementConnector;
@@ -36,6 +37,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -65,7 +67,8 @@ public final class ProxyServer implements AutoCloseable {
           .withUnit("seconds");
 
   /** The metrics that this class registers. */
-  public static final List<MetricDefinition> METRICS = List.of(BUILD_INFO, CERTIFICATE_EXPIRATION);
+  public static final List<MetricDefinition> METRICS =
+      List.of(BUILD_INFO, CERTIFICATE_EXPIRATION, StandardStreams.Metrics.DROPPED_LINES);
 
   private final ProxyServerConfig config;
   private final Proxy proxy;
@@ -233,6 +236,7 @@ public final class ProxyServer implements AutoCloseable {
     new ProcessorMetrics().bindTo(registry);
     new UptimeMetrics().bindTo(registry);
     gcMetrics.bindTo(registry);
+    StandardStreams.Metrics.register(registry);
   }
 
   public Proxy proxy() {
@@ -249,18 +253,24 @@ public final class ProxyServer implements AutoCloseable {
    * configuration.
    */
   public void installSignalHandlers() {
-    Signals.onTermination(name -> proxy.stop("the process received " + name));
-    boolean installed =
-        Signals.onHangUp(
-            () -> {
-              var _ = started.thenRun(() -> reloader.reloadFile("SIGHUP"));
-            });
+    installSignalHandlers(CompletableFuture.completedFuture(this));
+  }
+
+  /** Installs the handlers before a server starts. They act as soon as it exists. */
+  public static void installSignalHandlers(CompletionStage<ProxyServer> server) {
+    Signals.onTermination(
+        name -> server.thenAccept(it -> it.proxy.stop("the process received " + name)));
+    boolean installed = Signals.onHangUp(() -> server.thenAccept(ProxyServer::reloadOnHangUp));
     if (!installed) {
       LOG.atWarn()
           .log(
               "SIGHUP is ignored in this process (for example, under nohup) and cannot reload"
                   + " the configuration. Use 'sluice reload' instead.");
     }
+  }
+
+  private void reloadOnHangUp() {
+    var _ = started.thenRun(() -> reloader.reloadFile("SIGHUP"));
   }
 
   /**

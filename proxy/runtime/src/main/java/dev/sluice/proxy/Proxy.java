@@ -21,6 +21,7 @@ import dev.sluice.proxy.memory.MemoryManager;
 import dev.sluice.proxy.metrics.ProxyMetrics;
 import dev.sluice.proxy.metrics.TrafficTotals;
 import dev.sluice.proxy.net.ControlExecutor;
+import dev.sluice.proxy.net.EventLoopWatchdog;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.Transport;
 import dev.sluice.proxy.reload.ReloadCoordinator;
@@ -30,8 +31,10 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.EventExecutor;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
@@ -59,13 +62,14 @@ public final class Proxy {
   private final ListenerRegistries listenerContext;
   private final EventLoopGroup workerGroup;
   private final ControlExecutor controlExecutor;
+  private final EventLoopWatchdog watchdog;
   private final VirtualClusterManager clusterManager;
   private final ReloadCoordinator reloadCoordinator;
   private final TakeOverControl takeOver;
   private final Duration shutdownDelay;
   private final CompletableFuture<ShutdownResult> terminationFuture = new CompletableFuture<>();
 
-  private boolean terminating;
+  private volatile boolean terminating;
 
   private Proxy(
       ProxyConfig config,
@@ -80,6 +84,9 @@ public final class Proxy {
             new DefaultThreadFactory("sluice-worker"),
             transport.ioHandlerFactory());
     this.controlExecutor = new ControlExecutor(new DefaultThreadFactory("sluice-control"));
+    var executors = new ArrayList<EventExecutor>(List.of(controlExecutor));
+    workerGroup.forEach(executors::add);
+    this.watchdog = new EventLoopWatchdog(executors);
     this.network =
         new ProxyContext(
             transport,
@@ -382,6 +389,11 @@ public final class Proxy {
   /** Returns whether a shutdown has been requested, even if its delay has not passed yet. */
   public boolean isStopping() {
     return clusterManager.shutdownResult().isPresent();
+  }
+
+  /** Names the event loops, and the control thread, that have made no progress for that long. */
+  public List<String> stuckThreads(Duration timeout) {
+    return terminating ? List.of() : watchdog.stuckThreads(timeout);
   }
 
   private void terminate() {

@@ -4,6 +4,7 @@ import dev.sluice.app.config.ConfigIssue;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
+import dev.sluice.app.logging.StandardStreams;
 import dev.sluice.app.proxy.PortInUseException;
 import dev.sluice.app.proxy.ProxyServer;
 import dev.sluice.app.proxy.api.ManagementTlsException;
@@ -16,6 +17,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -132,12 +134,20 @@ public final class ProxyCommand implements Callable<Integer> {
 
   private int run(ProxyServerConfig config, ReloadableConfigFile configFile)
       throws InterruptedException {
+    StandardStreams.stopBlocking();
+    var created = new CompletableFuture<ProxyServer>();
+    if (!takeOver) {
+      // The gateways accept clients before the server has finished starting.
+      ProxyServer.installSignalHandlers(created);
+    }
     try (var server =
         takeOver
             ? ProxyServer.beginTakeOver(config, configFile)
             : ProxyServer.start(config, configFile)) {
-      server.installSignalHandlers();
+      created.complete(server);
       if (takeOver) {
+        // Until now, it had no clients, and a signal had to end it before it could take over.
+        server.installSignalHandlers();
         server.completeTakeOver();
       }
       return awaitExitStatus(server);

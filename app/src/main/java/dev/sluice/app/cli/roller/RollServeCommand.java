@@ -5,6 +5,7 @@ import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Signals;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.console.TokenFileOption;
+import dev.sluice.app.logging.StandardStreams;
 import dev.sluice.app.roller.ConfiguredRollEnvironment;
 import dev.sluice.app.roller.EvictionWebhook;
 import dev.sluice.app.roller.RetryingClusterConnector;
@@ -124,6 +125,8 @@ public final class RollServeCommand implements Callable<Integer> {
     var tracker = new RollStatusTracker();
     var registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     var metrics = new RollMetrics(registry);
+    StandardStreams.stopBlocking();
+    StandardStreams.Metrics.register(registry);
     try (var server =
             RollStatusServer.start(
                 bindAddress, port, tokenFile.validatedFile(), tracker, registry::scrape, health);

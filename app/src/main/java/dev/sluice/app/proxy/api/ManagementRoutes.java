@@ -34,6 +34,9 @@ final class ManagementRoutes {
   /** Maximum number of bytes to read from a rejected body before responding. */
   private static final int MAX_DISCARDED_BYTES = 256 * 1024;
 
+  /** Far longer than an overloaded machine or a garbage collection delays a thread. */
+  private static final Duration STUCK_THREAD_TIMEOUT = Duration.ofSeconds(20);
+
   private static final int MAX_BODY_BYTES = 16 * 1024;
   private static final String JSON = "application/json";
   private static final String PROMETHEUS_TEXT = "text/plain; version=0.0.4; charset=utf-8";
@@ -71,7 +74,7 @@ final class ManagementRoutes {
   void register(RoutesConfig routes) {
     routes.before(authorizer::authorize);
     routes.before(ManagementRoutes::checkBody);
-    Probes.register(routes, Probes.LIVENESS, ctx -> respond(ctx, Map.of("alive", true)));
+    Probes.register(routes, Probes.LIVENESS, this::respondToLivenessProbe);
     Probes.register(routes, Probes.READINESS, ctx -> respondToProbe(ctx, readiness()));
     Probes.register(
         routes,
@@ -103,7 +106,7 @@ final class ManagementRoutes {
     new ConnectionRoutes(proxy, clusterRoutes, clock).register(routes, CLUSTER_PATH);
     routes.post("/api/v1/stop", this::stop);
     new ReloadRoutes(reloader, authorizer).register(routes);
-    routes.get("/api/v1/events", ctx -> events.serve(ctx, this::snapshot));
+    routes.get(EventBroadcaster.PATH, ctx -> events.serve(ctx, this::snapshot));
     routes.get("/openapi.json", ctx -> ctx.contentType(JSON).result(openApi()));
   }
 
@@ -146,10 +149,15 @@ final class ManagementRoutes {
    */
   private static void discardBody(Context ctx) {
     try {
-      var _ = ctx.bodyInputStream().readNBytes(MAX_DISCARDED_BYTES);
+      ctx.bodyInputStream().skipNBytes(MAX_DISCARDED_BYTES);
     } catch (IOException | RuntimeException _) {
       // The body ended early, so nothing is left to discard.
     }
+  }
+
+  private void respondToLivenessProbe(Context ctx) {
+    boolean alive = proxy.stuckThreads(STUCK_THREAD_TIMEOUT).isEmpty();
+    respond(ctx.status(alive ? 200 : 503), Map.of("alive", alive));
   }
 
   private void respondToProbe(Context ctx, Readiness readiness) {
@@ -167,12 +175,13 @@ final class ManagementRoutes {
     var problems = new HashMap<String, String>();
     clusters.forEach(status -> problems.putAll(upstreamProblem(status, !status.startedLater())));
     var lifecycles = clusters.stream().map(VirtualClusterStatus::lifecycle).toList();
-    return unlessStopping(Readiness.of(readinessPolicy, lifecycles, problems, clock.instant()));
+    return unlessStoppingOrStuck(
+        Readiness.of(readinessPolicy, lifecycles, problems, clock.instant()));
   }
 
   /** An unknown name is merely not ready, so that anonymous callers cannot tell the difference. */
   Readiness readiness(String name) {
-    return unlessStopping(
+    return unlessStoppingOrStuck(
         proxy
             .virtualCluster(name)
             .map(
@@ -182,13 +191,17 @@ final class ManagementRoutes {
             .orElseGet(() -> new Readiness(false, List.of("No virtual cluster has this name."))));
   }
 
-  private Readiness unlessStopping(Readiness readiness) {
-    if (!proxy.isStopping()) {
-      return readiness;
+  private Readiness unlessStoppingOrStuck(Readiness readiness) {
+    var reasons = new ArrayList<String>();
+    if (proxy.isStopping()) {
+      reasons.add("The proxy is shutting down.");
     }
-    var reasons = new ArrayList<>(readiness.reasons());
-    reasons.addFirst("The proxy is shutting down.");
-    return new Readiness(false, reasons);
+    for (var thread : proxy.stuckThreads(STUCK_THREAD_TIMEOUT)) {
+      reasons.add("Thread " + thread + " is stuck.");
+    }
+    boolean ready = readiness.ready() && reasons.isEmpty();
+    reasons.addAll(readiness.reasons());
+    return new Readiness(ready, reasons);
   }
 
   private Map<String, String> upstreamProblem(

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.app.HttpFlood;
 import dev.sluice.app.LoopbackPorts;
 import dev.sluice.app.TestReloaders;
 import dev.sluice.app.proxy.config.ManagementConfig;
@@ -53,12 +54,16 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests the management API with one serving virtual cluster and one whose port is in use. */
 class ManagementServerTest {
@@ -437,6 +442,33 @@ class ManagementServerTest {
     assertThat(json(response).at("/detail").asText())
         .contains("100000 bytes exceeds the limit of 16384 bytes");
     assertThat(proxy.isStopping()).isFalse();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"BLANK_LINES", "SLOW_BODY", "KEEP_ALIVE"})
+  void shouldAnswerProbesWhileFloodReconnects(HttpFlood.Attack attack) throws Exception {
+    try (var _ = HttpFlood.fromOtherAddress(server.port(), attack)) {
+      for (var probe : List.of("/livez", "/readyz/orders")) {
+        var request = HttpRequest.newBuilder(uri(probe)).timeout(HttpFlood.TIMEOUT).build();
+        assertThat(http.send(request, BodyHandlers.ofString()).statusCode()).isEqualTo(200);
+      }
+    }
+  }
+
+  @Test
+  @Tag("acceptance")
+  void shouldFailProbesWhileControlThreadIsStuck() throws Exception {
+    var unblock = new Semaphore(0);
+    try (var _ = proxy.addListener((_, _, _) -> unblock.acquireUninterruptibly())) {
+      var _ = proxy.retry("payments");
+
+      await().atMost(TIMEOUT).until(() -> get("/livez").statusCode() == 503);
+
+      assertThat(get("/readyz/orders").body()).contains("\"ready\":false", "sluice-control");
+    } finally {
+      unblock.release(1000);
+    }
+    await().atMost(TIMEOUT).until(() -> get("/livez").statusCode() == 200);
   }
 
   @Test

@@ -13,12 +13,15 @@ import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -56,6 +59,59 @@ class ProxyProcessIT {
       proxy.signal("TERM");
 
       assertThat(proxy.awaitExit()).as(proxy.output()).isZero();
+    }
+  }
+
+  @Test
+  void shouldShutDownGracefullyOnSigtermAsSoonAsGatewayListens() throws Exception {
+    try (var proxy = SluiceProcess.start("proxy", "-c", writeConfig())) {
+      await("the gateway listens")
+          .atMost(TIMEOUT)
+          .pollInterval(Duration.ofMillis(5))
+          .until(() -> !isConnectionRefused());
+
+      ProcessHandle.of(proxy.pid()).orElseThrow().destroy();
+
+      assertThat(proxy.awaitExit()).as(proxy.output()).isZero();
+      assertThat(proxy.output()).contains("the process received SIGTERM", "Proxy stopped");
+    }
+  }
+
+  @Test
+  void shouldServeCountDroppedLinesAndExitWhileStandardErrorIsFull() throws Exception {
+    var launcher = SluiceProcess.home().resolve("bin").resolve("sluice").toString();
+    var builder = new ProcessBuilder(launcher, "proxy", "-c", writeConfig());
+    builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+    var proxy = builder.start(); // Nothing reads its pipes.
+    try {
+      await("the proxy is ready")
+          .atMost(TIMEOUT)
+          .until(() -> get("/readyz").contains("\"ready\":true"));
+
+      try (var http = HttpClient.newHttpClient()) {
+        // The path of every change is logged, even if it does not exist.
+        var uri = URI.create("http://127.0.0.1:" + (port + 2) + "/" + "x".repeat(7000));
+        var change = HttpRequest.newBuilder(uri).POST(BodyPublishers.noBody()).timeout(TIMEOUT);
+        for (int i = 0; i < 700; i++) {
+          http.send(change.build(), BodyHandlers.discarding());
+        }
+      }
+
+      // An event loop logs each of these before it closes the connection.
+      for (var garbage : List.of(new byte[] {-1, -1, -1, -1}, new byte[] {127, 0, 0, 0})) {
+        try (var client = new Socket(InetAddress.getLoopbackAddress(), port)) {
+          client.setSoTimeout((int) TIMEOUT.toMillis());
+          client.getOutputStream().write(Arrays.copyOf(garbage, 16));
+          assertThat(client.getInputStream().read()).isEqualTo(-1);
+        }
+      }
+
+      assertThat(get("/metrics")).containsPattern("sluice_log_dropped_lines_total [1-9]");
+      proxy.toHandle().destroy(); // Process.destroy would close the pipe.
+      assertThat(proxy.waitFor(TIMEOUT)).as("the proxy has exited").isTrue();
+      assertThat(proxy.exitValue()).isZero();
+    } finally {
+      proxy.destroyForcibly().waitFor();
     }
   }
 
