@@ -139,6 +139,13 @@ groups:
           summary: "Clients of {{ $labels.virtual_cluster }} are being disconnected because the proxy cannot reach the brokers"
           runbook: docs/troubleshooting.md#clients-are-disconnected
 
+      - alert: SluiceWrongKafkaCluster
+        expr: sum by (instance, virtual_cluster) (increase(sluice_disconnects_total{cause="wrong_cluster"}[10m])) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "The proxy has kept clients of {{ $labels.virtual_cluster }} away from a Kafka cluster that they must not use"
+          runbook: docs/troubleshooting.md#a-broker-belongs-to-another-cluster
+
       - alert: SluiceTooManyConnections
         expr: sum by (instance, virtual_cluster) (rate(sluice_disconnects_total{cause="too_many_connections"}[5m])) > 0
         for: 5m

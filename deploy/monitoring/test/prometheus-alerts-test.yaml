@@ -230,7 +230,16 @@ tests:
       - { series: 'sluice_disconnects_total{instance="a:9190",virtual_cluster="orders",cause="upstream_unreachable"}', values: "0+3x20" }
       - { series: 'sluice_disconnects_total{instance="a:9190",virtual_cluster="payments",cause="too_many_connections"}', values: "0+3x20" }
       - { series: 'sluice_disconnects_total{instance="a:9190",virtual_cluster="orders",cause="client_closed"}', values: "0+3x20" }
+      - { series: 'sluice_disconnects_total{instance="a:9190",virtual_cluster="orders",cause="wrong_cluster"}', values: "0x4 1x15" }
     alert_rule_test:
+      - { alertname: SluiceWrongKafkaCluster, eval_time: 4m, exp_alerts: [] }
+      - alertname: SluiceWrongKafkaCluster
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: "a:9190", virtual_cluster: orders }
+            exp_annotations:
+              summary: "The proxy has kept clients of orders away from a Kafka cluster that they must not use"
+              runbook: docs/troubleshooting.md#a-broker-belongs-to-another-cluster
       - { alertname: SluiceKafkaUnreachable, eval_time: 4m, exp_alerts: [] }
       - alertname: SluiceKafkaUnreachable
         eval_time: 10m

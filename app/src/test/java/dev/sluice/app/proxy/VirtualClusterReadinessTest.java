@@ -167,7 +167,7 @@ class VirtualClusterReadinessTest {
     awaitBody("/readyz", "\"ready\":true");
     long initial = configHash();
 
-    var changed = yaml("bootstrapServers: '127.0.0.1:2'");
+    var changed = yaml(UNREACHABLE + ", clusterId: pinned");
     var broken = yaml(UNREACHABLE + ", tls: { trust: { storeFile: missing.pem } }");
     assertThat(post("/api/v1/reload", broken).statusCode()).isEqualTo(409);
     assertThat(configHash()).isEqualTo(initial).isPositive();

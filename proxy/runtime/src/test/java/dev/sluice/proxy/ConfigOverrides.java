@@ -65,6 +65,20 @@ public final class ConfigOverrides {
         upstreamTls);
   }
 
+  public static VirtualClusterConfig withClusterId(VirtualClusterConfig config, String clusterId) {
+    return new VirtualClusterConfig(
+        config.name(),
+        config.drain(),
+        config.bootstrapServers(),
+        config.gateways(),
+        config.limits(),
+        config.filters(),
+        config.upstreamTls(),
+        config.discoveryProperties(),
+        Optional.of(clusterId),
+        config.source());
+  }
+
   public static DrainConfig withStrategy(DrainConfig config, DrainStrategy strategy) {
     return new DrainConfig(
         config.timeout(), config.throttleTime(), config.reconnectWait(), strategy);

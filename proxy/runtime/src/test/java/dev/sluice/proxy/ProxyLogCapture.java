@@ -72,8 +72,25 @@ public final class ProxyLogCapture extends AppenderBase<ILoggingEvent> implement
         .toList();
   }
 
+  /**
+   * Returns the warnings that brokers report no cluster ID, as a {@link StubBroker} usually does.
+   */
+  public List<String> missingClusterIdWarnings() {
+    return events.stream()
+        .filter(ProxyLogCapture::isMissingClusterId)
+        .map(ProxyLogCapture::format)
+        .toList();
+  }
+
+  private static boolean isMissingClusterId(ILoggingEvent event) {
+    return event.getLevel().equals(Level.WARN)
+        && event.getFormattedMessage().startsWith("The brokers report no cluster ID");
+  }
+
+  /** Omits the {@link #missingClusterIdWarnings}. */
   public List<String> atLeast(Level level) {
     return events.stream()
+        .filter(event -> !isMissingClusterId(event))
         .filter(event -> event.getLevel().isGreaterOrEqual(level))
         .map(ProxyLogCapture::format)
         .toList();

@@ -11,6 +11,7 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.util.Arrays;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -96,6 +97,29 @@ public final class StubBroker implements AutoCloseable {
   /** Returns a broker that responds to each request with its correlation ID and its bytes. */
   public static StubBroker echo() {
     return new StubBroker(StubBroker::echo);
+  }
+
+  /** Like {@link #echo()}, for a broker that reports a cluster ID on every connection. */
+  public static StubBroker echo(String clusterId) {
+    var lookup = bytesOf(MetadataProbeCodec::metadataRequest);
+    var metadata =
+        KafkaFrames.response(
+            ApiKeys.METADATA,
+            MetadataProbeCodec.VERSION,
+            0,
+            new MetadataResponseData().setClusterId(clusterId));
+    Script script =
+        client -> {
+          for (var frame = client.tryReadFrame();
+              frame.isPresent();
+              frame = client.tryReadFrame()) {
+            client.write(
+                Arrays.equals(frame.get(), lookup)
+                    ? metadata
+                    : KafkaFrames.echoResponse(frame.get()));
+          }
+        };
+    return new StubBroker(script, client -> script.serve(client.write(metadata)));
   }
 
   public static void echo(TestSocket client) throws IOException {

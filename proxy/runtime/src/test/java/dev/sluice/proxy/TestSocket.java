@@ -1,5 +1,7 @@
 package dev.sluice.proxy;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import dev.sluice.protocol.Endpoint;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
@@ -7,6 +9,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Optional;
@@ -82,6 +85,10 @@ public final class TestSocket implements AutoCloseable {
     var out = new ByteArrayOutputStream();
     in.transferTo(out);
     return out.toByteArray();
+  }
+
+  public void assertReset() {
+    assertThatThrownBy(in::read).isInstanceOf(SocketException.class);
   }
 
   /** Blocks until data or EOF arrives and returns whether there is data, without consuming it. */

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
@@ -75,9 +76,10 @@ final class BootstrapServerOptions {
   /**
    * Returns the equivalent configuration file.
    *
+   * @param clusterId the ID of the cluster, if it is known
    * @throws ParameterException if an option has an invalid value
    */
-  String toYaml(CommandLine command) {
+  String toYaml(CommandLine command, Optional<String> clusterId) {
     var servers = String.join(",", bootstrapServers);
     var address = parseListenAddress(command);
     if (ConfigValueParser.parseIpAddress(address.host())
@@ -93,7 +95,7 @@ final class BootstrapServerOptions {
         virtualClusters:
           - name: kafka
             targetCluster:
-              bootstrapServers: %s%s
+              bootstrapServers: %s%s%s
             gateways:
               - name: local
                 portIdentifiesNode:
@@ -103,6 +105,7 @@ final class BootstrapServerOptions {
         .formatted(
             managementPort,
             quote(servers),
+            clusterId.map(id -> "\n      clusterId: " + quote(id)).orElse(""),
             tlsYaml(command),
             quote(address.toString()),
             quote(address.host().equals("localhost") ? "127.0.0.1" : address.host()));

@@ -13,9 +13,11 @@ import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.reload.FileWatcher;
 import dev.sluice.app.proxy.reload.ReloadableConfigFile;
 import dev.sluice.app.proxy.takeover.TakeOverException;
+import dev.sluice.proxy.cluster.ClusterIdLookup;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -83,7 +85,9 @@ public final class ProxyCommand implements Callable<Integer> {
           : new CommandFailedException("Cannot load the configuration from " + file + ".");
     }
     if (options.printConfig()) {
-      terminal.out().print(source.generatedText());
+      var proxy = config.proxy();
+      var clusterId = ClusterIdLookup.find(proxy.virtualClusters().getFirst(), proxy.network());
+      terminal.out().print(options.toYaml(commandLine(), clusterId));
       terminal.out().flush();
       return ExitStatus.SUCCESS;
     }
@@ -98,7 +102,8 @@ public final class ProxyCommand implements Callable<Integer> {
     if (!options.hasBootstrapServers()) {
       throw usageError("Missing required option: --bootstrap-server or --config.");
     }
-    return ReloadableConfigFile.generated(loaderFactory.create(), options.toYaml(commandLine()));
+    return ReloadableConfigFile.generated(
+        loaderFactory.create(), options.toYaml(commandLine(), Optional.empty()));
   }
 
   private ReloadableConfigFile fromFile(Path path) {

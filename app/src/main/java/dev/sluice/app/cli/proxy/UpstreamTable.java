@@ -58,6 +58,10 @@ final class UpstreamTable {
     rows.add(HEADERS);
     brokers(cluster).forEach(broker -> rows.add(row(broker)));
     var lines = new ArrayList<>(TableFormatter.format(rows));
+    var upstream = cluster.upstream();
+    if (upstream != null && upstream.clusterId() != null) {
+      lines.addFirst("Kafka cluster ID: " + upstream.clusterId());
+    }
     lines.addFirst("");
     return lines;
   }

@@ -9,7 +9,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The health of a virtual cluster's brokers, as documented in {@code openapi.json}. */
-public record UpstreamJson(String status, List<Broker> brokers, @Nullable String discoveryError) {
+public record UpstreamJson(
+    String status,
+    @Nullable String clusterId,
+    List<Broker> brokers,
+    @Nullable String discoveryError) {
 
   /** A broker, or a bootstrap server if it has no node ID. */
   public record Broker(
@@ -34,6 +38,7 @@ public record UpstreamJson(String status, List<Broker> brokers, @Nullable String
   static UpstreamJson of(UpstreamHealth health, DiscoveryStatus discovery) {
     return new UpstreamJson(
         Json.label(health.status()),
+        discovery.clusterId().orElse(null),
         health.brokers().stream().map(Broker::of).toList(),
         discovery.error().orElse(null));
   }

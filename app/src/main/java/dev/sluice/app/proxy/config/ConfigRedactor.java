@@ -29,7 +29,7 @@ final class ConfigRedactor {
       Set.of(
           """
           name drainTimeout drain throttleTime reconnectWait filters gateways
-          target cluster targetCluster bootstrapServers discovery propertiesFile
+          target cluster targetCluster bootstrapServers clusterId discovery propertiesFile
           limits maxFrameSize maxMemory maxConnections maxConnectionsPerAddress maxInFlightRequests
           portIdentifiesNode sniHostIdentifiesNode bootstrapAddress bindAddress
           nodeStartPort nodePortCount nodeIdRanges start end

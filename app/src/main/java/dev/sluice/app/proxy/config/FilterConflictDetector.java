@@ -1,7 +1,6 @@
 package dev.sluice.app.proxy.config;
 
 import dev.sluice.app.config.ConfigTreeNode;
-import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.util.Collection;
 import java.util.Collections;
@@ -12,47 +11,22 @@ final class FilterConflictDetector {
   private FilterConflictDetector() {}
 
   /**
-   * Reports conflicts with previously parsed virtual clusters. Cluster IDs are not known yet, so a
-   * common bootstrap server is taken to mean the same target.
+   * Reports conflicts with previously parsed virtual clusters. This finds those that the file
+   * shows. The proxy checks again with the cluster IDs that the brokers report.
    */
   static void check(
       ConfigTreeNode section,
       VirtualClusterConfig cluster,
       Collection<VirtualClusterConfig> earlierClusters) {
-    if (cluster.filters().isEmpty()) {
-      return;
-    }
+
     for (var other : earlierClusters) {
-      if (!Collections.disjoint(cluster.bootstrapServers(), other.bootstrapServers())) {
-        check(section, cluster, other);
+      boolean sameTarget =
+          (cluster.clusterId().isPresent() && other.clusterId().isPresent())
+              ? cluster.clusterId().equals(other.clusterId())
+              : !Collections.disjoint(cluster.bootstrapServers(), other.bootstrapServers());
+      if (sameTarget) {
+        cluster.findFilterConflict(other, _ -> true).ifPresent(section::error);
       }
     }
-  }
-
-  private static void check(
-      ConfigTreeNode section, VirtualClusterConfig cluster, VirtualClusterConfig other) {
-    for (var filter : cluster.filters()) {
-      for (var otherFilter : other.filters()) {
-        if (isSameType(filter, otherFilter) && !filter.name().equals(otherFilter.name())) {
-          filter
-              .factory()
-              .findConflict(filter.settings(), otherFilter.settings())
-              .ifPresent(
-                  reason ->
-                      section.error(
-                          "filter '%s' of virtual cluster %s conflicts with filter '%s' of virtual cluster %s on the same target cluster: %s"
-                              .formatted(
-                                  filter.name(),
-                                  cluster.name(),
-                                  otherFilter.name(),
-                                  other.name(),
-                                  reason)));
-        }
-      }
-    }
-  }
-
-  private static boolean isSameType(FilterConfig filter, FilterConfig other) {
-    return filter.factory().getClass() == other.factory().getClass();
   }
 }

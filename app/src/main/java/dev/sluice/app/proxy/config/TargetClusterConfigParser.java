@@ -76,7 +76,8 @@ final class TargetClusterConfigParser {
     return new TargetClusterConfig(
         parseBootstrapServers(section),
         tlsParser.parse(section),
-        tlsParser.parseFile(section.child("discovery"), "propertiesFile"));
+        tlsParser.parseFile(section.child("discovery"), "propertiesFile"),
+        section.getString("clusterId"));
   }
 
   /** Warns about unused definitions. Call after all virtual clusters are parsed. */

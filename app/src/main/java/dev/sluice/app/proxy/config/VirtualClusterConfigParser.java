@@ -78,6 +78,7 @@ final class VirtualClusterConfigParser {
         filters,
         target.tls(),
         target.discoveryProperties(),
+        target.clusterId(),
         redactor.redact(section, filters));
   }
 

@@ -279,6 +279,7 @@ class ManagementServerTest {
             List.of(),
             Optional.empty(),
             Optional.empty(),
+            Optional.empty(),
             new RedactedSource(Map.of("drainTimeout", "8s")));
 
     proxy

@@ -49,7 +49,7 @@ class ConfigHashTest {
   /** Fails if the input depends on the JVM run, as an identity hash code does. */
   @Test
   void shouldBeEqualInEveryProcess() {
-    assertThat(hash(CONFIG)).isEqualTo(250_041_851_797_280L);
+    assertThat(hash(CONFIG)).isEqualTo(181_747_584_376_722L);
   }
 
   @ParameterizedTest

@@ -205,7 +205,7 @@ class TakeOverTest {
 
     assertThatThrownBy(server::completeTakeOver)
         .isInstanceOf(TakeOverException.class)
-        .hasMessageContainingAll("orders cannot reach any broker", closedPort);
+        .hasMessageContainingAll("orders", closedPort + ": connection refused");
     assertThat(server.proxy().virtualCluster("orders").orElseThrow().lastDrain()).isEmpty();
     assertThat(old.proxy().isStopping()).isFalse();
     assertServes(orders);
@@ -326,13 +326,15 @@ class TakeOverTest {
         """
         {"version": 1, "type": "OFFER", "addedLater": true, "offer": {
           "socketCount": 3, "ready": true, "readyClusters": ["orders"], "connectedClusters": [], "drained": ["audit"], "routing": [{
-            "virtualCluster": "orders", "bootstrapServers": [{"host": "kafka", "port": 9092}],
+            "virtualCluster": "orders", "gatewayAddresses": [{"host": "localhost", "port": 9192}], "clusterId": "an-id", "bootstrapServers": [{"host": "kafka", "port": 9092}],
             "brokers": {"7": {"host": "kafka-7", "port": 9092}},
             "nodeIdsByPort": {"local": {"9200": 7}}}]}}
         """;
     var routing =
         new RoutingSnapshot(
             "orders",
+            List.of(new Endpoint("localhost", 9192)),
+            "an-id",
             List.of(new Endpoint("kafka", 9092)),
             Map.of(7, new Endpoint("kafka-7", 9092)),
             Map.of("local", Map.of(9200, 7)));

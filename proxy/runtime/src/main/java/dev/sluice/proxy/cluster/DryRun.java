@@ -107,18 +107,14 @@ public final class DryRun {
                         planned.mode() == SwitchMode.IN_PLACE
                             ? connection.previewSwitch(policy.context())
                             : ConnectionImpact.reconnect(planned.reason()));
-    boolean sameServers =
-        current.config().bootstrapServers().equals(next.config().bootstrapServers());
+
     return next.upstream()
         .probeBootstrapServers()
         .thenCompose(
             errors ->
                 predict(
                     Optional.of(planned.mode()),
-                    errors.isEmpty() || sameServers
-                        ? impact
-                        : _ ->
-                            ConnectionImpact.disconnect("the new bootstrap servers do not respond"),
+                    impact,
                     errors.map(text -> "No bootstrap server responds: " + text + ".")));
   }
 

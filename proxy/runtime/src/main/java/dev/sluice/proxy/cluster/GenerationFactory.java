@@ -3,6 +3,7 @@ package dev.sluice.proxy.cluster;
 import dev.sluice.lifecycle.listener.ListenerKey;
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.NodeAddressMapping;
+import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ConnectionLimiter;
 import dev.sluice.proxy.connection.ConnectionRegistry;
@@ -21,6 +22,8 @@ import dev.sluice.proxy.metrics.VirtualClusterMetrics;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.tls.PeerVerifier;
+import dev.sluice.proxy.upstream.ClusterIdRegistry;
+import dev.sluice.proxy.upstream.ClusterIdentity;
 import dev.sluice.proxy.upstream.DiscoveryCredentials;
 import dev.sluice.proxy.upstream.UpstreamCluster;
 import io.netty.util.concurrent.Future;
@@ -39,11 +42,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class GenerationFactory {
 
-  /** How long to wait for the cluster ID while another generation is serving. */
+  /** How long to wait for the brokers, if the generation can serve without them. */
   private static final Duration DISCOVERY_TIMEOUT = Duration.ofSeconds(2);
 
-  /** The same with discovery credentials, whose login may involve another service. */
-  private static final Duration AUTHENTICATED_DISCOVERY_TIMEOUT = Duration.ofSeconds(10);
+  /** The same for a new target, or a login while another generation or process serves. */
+  private static final Duration LONG_DISCOVERY_TIMEOUT = Duration.ofSeconds(10);
 
   private enum Stage {
     /** No ports are held yet, so cancellation needs no cleanup by the caller. */
@@ -59,13 +62,16 @@ final class GenerationFactory {
       LogRateLimiter<DisconnectCause> logLimiter,
       RemovedApiVersionLogger removedApiLogger,
       ReconnectBarrier reconnectBarrier,
-      ConnectionLimiter connectionLimiter) {}
+      ConnectionLimiter connectionLimiter,
+      ClusterIdRegistry clusterIds) {}
 
   private final int number;
   private final VirtualClusterConfig config;
   private final List<NodeAddressMapping> gateways;
   private final ClusterResources cluster;
   private final Optional<Generation> serving;
+  private final Optional<RoutingSnapshot> previous;
+  private final ClusterIdentity identity;
   private final ListenerManager listenerManager;
   private final ProxyContext network;
   private final boolean dryRun;
@@ -80,6 +86,7 @@ final class GenerationFactory {
       List<NodeAddressMapping> gateways,
       ClusterResources cluster,
       Optional<Generation> serving,
+      Optional<RoutingSnapshot> previous,
       ListenerManager listenerManager,
       ProxyContext network,
       boolean dryRun) {
@@ -91,15 +98,24 @@ final class GenerationFactory {
     this.listenerManager = listenerManager;
     this.network = network;
     this.dryRun = dryRun;
+    this.previous = previous;
+    this.identity = cluster.clusterIds().open(config);
     this.promise = network.controlExecutor().newPromise();
+    promise.addListener(
+        result -> {
+          if (result.isSuccess()) {
+            identity.onInitialized();
+          } else {
+            identity.close();
+          }
+        });
   }
 
   /**
    * Starts the initialization.
    *
-   * @param serving the generation that is serving meanwhile, if any, which leaves time to wait for
-   *     the cluster ID
-   * @param takingOver whether another process is serving meanwhile, which has the same effect
+   * @param serving the generation that is serving meanwhile, if any
+   * @param previous the routing of that generation, or of a process that is serving meanwhile
    */
   static GenerationFactory start(
       int number,
@@ -107,14 +123,13 @@ final class GenerationFactory {
       List<NodeAddressMapping> gateways,
       ClusterResources cluster,
       Optional<Generation> serving,
-      boolean takingOver,
+      Optional<RoutingSnapshot> previous,
       ListenerManager listenerManager,
       ProxyContext network) {
     var factory =
         new GenerationFactory(
-            number, config, gateways, cluster, serving, listenerManager, network, false);
-    factory.resolveBootstrapServers(
-        serving.isPresent() || takingOver ? discoveryTimeout(config) : Duration.ZERO);
+            number, config, gateways, cluster, serving, previous, listenerManager, network, false);
+    factory.resolveBootstrapServers();
     return factory;
   }
 
@@ -137,17 +152,12 @@ final class GenerationFactory {
             gateways,
             cluster,
             Optional.of(serving),
+            Optional.of(serving.routing()),
             listenerManager,
             network,
             true);
-    factory.resolveBootstrapServers(discoveryTimeout(config));
+    factory.resolveBootstrapServers();
     return factory.future();
-  }
-
-  private static Duration discoveryTimeout(VirtualClusterConfig config) {
-    return config.discoveryProperties().isPresent()
-        ? AUTHENTICATED_DISCOVERY_TIMEOUT
-        : DISCOVERY_TIMEOUT;
   }
 
   /** Returns the result. A failed initialization releases what it had acquired. */
@@ -171,30 +181,30 @@ final class GenerationFactory {
     }
   }
 
-  private void resolveBootstrapServers(Duration discoveryTimeout) {
+  private void resolveBootstrapServers() {
     UpstreamCluster.resolveBootstrapServers(config, network)
         .addListener(
             (Future<Void> future) -> {
               if (continueOrFail(future)) {
-                loadTlsContexts(discoveryTimeout);
+                loadTlsContexts();
               }
             });
   }
 
-  private void loadTlsContexts(Duration discoveryTimeout) {
+  private void loadTlsContexts() {
     TlsContextsFactory.create(
             config, serving.map(Generation::tlsContexts), network.controlExecutor())
         .addListener(
             (Future<TlsContexts> future) -> {
               if (continueOrFail(future)) {
-                loadCredentials(future.getNow(), discoveryTimeout);
+                loadCredentials(future.getNow());
               }
             });
   }
 
-  private void loadCredentials(TlsContexts tlsContexts, Duration discoveryTimeout) {
+  private void loadCredentials(TlsContexts tlsContexts) {
     if (config.discoveryProperties().isEmpty()) {
-      createFilters(tlsContexts, Optional.empty(), discoveryTimeout);
+      createFilters(tlsContexts, Optional.empty());
       return;
     }
     var file = config.discoveryProperties().get().path();
@@ -202,7 +212,7 @@ final class GenerationFactory {
     loaded.addListener(
         _ -> {
           if (continueOrFail(loaded)) {
-            createFilters(tlsContexts, Optional.of(loaded.getNow()), discoveryTimeout);
+            createFilters(tlsContexts, Optional.of(loaded.getNow()));
           }
         });
     Thread.ofVirtual()
@@ -217,13 +227,11 @@ final class GenerationFactory {
             });
   }
 
-  private void createFilters(
-      TlsContexts tlsContexts,
-      Optional<DiscoveryCredentials> credentials,
-      Duration discoveryTimeout) {
+  private void createFilters(TlsContexts tlsContexts, Optional<DiscoveryCredentials> credentials) {
     var upstream =
         new UpstreamCluster(
             config,
+            identity,
             dryRun ? List.of() : gateways, // Discovery would assign and log their ports.
             tlsContexts,
             credentials,
@@ -252,7 +260,7 @@ final class GenerationFactory {
                     cluster.logLimiter(),
                     cluster.removedApiLogger(),
                     cluster.reconnectBarrier());
-            resolveEndpoints(context, discoveryTimeout);
+            resolveEndpoints(context);
           } else if (future.isSuccess()) {
             future.getNow().close();
           }
@@ -269,28 +277,27 @@ final class GenerationFactory {
         });
   }
 
-  private void resolveEndpoints(SharedConnectionContext context, Duration discoveryTimeout) {
+  private void resolveEndpoints(SharedConnectionContext context) {
     GatewayEndpoints.resolve(gateways, network.controlExecutor())
         .addListener(
             (Future<GatewayEndpoints> future) -> {
               if (continueOrFail(future)) {
-                prevalidateConnections(context, future.getNow(), discoveryTimeout);
+                prevalidateConnections(context, future.getNow());
               }
             });
   }
 
   /** Validating thousands of certificate chains would otherwise stall the event loops. */
-  private void prevalidateConnections(
-      SharedConnectionContext context, GatewayEndpoints endpoints, Duration discoveryTimeout) {
+  private void prevalidateConnections(SharedConnectionContext context, GatewayEndpoints endpoints) {
     if (serving.isEmpty() || context.tlsContexts().equals(TlsContexts.PLAINTEXT)) {
-      bindListeners(context, endpoints, discoveryTimeout);
+      bindListeners(context, endpoints);
       return;
     }
     Promise<Void> validated = network.controlExecutor().newPromise();
     validated.addListener(
         _ -> {
           if (continueOrFail(validated)) {
-            bindListeners(context, endpoints, discoveryTimeout);
+            bindListeners(context, endpoints);
           }
         });
     Thread.ofVirtual()
@@ -312,8 +319,7 @@ final class GenerationFactory {
     return !cancelled && future.isSuccess();
   }
 
-  private void bindListeners(
-      SharedConnectionContext context, GatewayEndpoints endpoints, Duration discoveryTimeout) {
+  private void bindListeners(SharedConnectionContext context, GatewayEndpoints endpoints) {
     stage = Stage.BINDING;
     listenerManager
         .acquire(dryRun ? List.of() : endpoints.all())
@@ -322,7 +328,7 @@ final class GenerationFactory {
               if (future.isSuccess()) {
                 var connections = new ConnectionRegistry(context, cluster.connectionLimiter());
                 created = new Generation(connections, endpoints, future.getNow());
-                discoverBrokers(created, discoveryTimeout, future.getNow());
+                discoverBrokers(created, future.getNow());
               } else if (future.cause() instanceof PortBindException bindFailure) {
                 failWithPortOwners(bindFailure);
               } else {
@@ -331,35 +337,62 @@ final class GenerationFactory {
             });
   }
 
-  private void discoverBrokers(
-      Generation generation, Duration discoveryTimeout, Set<ListenerKey> listenerKeys) {
+  private void discoverBrokers(Generation generation, Set<ListenerKey> listenerKeys) {
     stage = Stage.DISCOVERING;
     if (cancelled) {
       promise.setSuccess(generation);
-    } else {
-      generation
-          .upstream()
-          .discover(discoveryTimeout)
-          .addListener(_ -> onDiscoveryComplete(generation, discoveryTimeout, listenerKeys));
+      return;
     }
+    boolean newTarget = previous.filter(routing -> routing.isTargetChanged(config)).isPresent();
+    boolean login = previous.isPresent() && config.discoveryProperties().isPresent();
+    generation
+        .upstream()
+        .discover(newTarget || login ? LONG_DISCOVERY_TIMEOUT : DISCOVERY_TIMEOUT, previous)
+        .addListener(
+            _ ->
+                cluster
+                    .clusterIds()
+                    .afterEarlierTenants(identity)
+                    .thenRunAsync(
+                        () -> onDiscoveryComplete(generation, listenerKeys),
+                        network.controlExecutor()));
   }
 
-  /**
-   * Fails on an upstream TLS error or rejected credentials if another generation is serving, so
-   * that a bad configuration does not replace a working one. Otherwise the error is only logged.
-   */
-  private void onDiscoveryComplete(
-      Generation generation, Duration discoveryTimeout, Set<ListenerKey> listenerKeys) {
-    // Keeping the serving generation would keep trusting a broker that the new CRLs revoke.
-    var tls = generation.tlsContexts().upstreamContext();
-    boolean revoked = tls != null && PeerVerifier.of(tls).hasRejectedRevokedCertificate();
-    var failure = tlsFailure(generation.upstream()).or(() -> rejection(generation.upstream()));
-    if (discoveryTimeout.isZero() || failure.isEmpty() || revoked || promise.isDone()) {
+  private void onDiscoveryComplete(Generation generation, Set<ListenerKey> listenerKeys) {
+    if (promise.isDone()) {
+      return;
+    }
+    var failure = findUpstreamError(generation).or(this::claimTenant);
+    if (failure.isEmpty()) {
       promise.trySuccess(generation);
       return;
     }
     stage = Stage.BINDING; // Cancellation must wait until the ports are released.
     listenerManager.release(listenerKeys).addListener(_ -> promise.setFailure(failure.get()));
+  }
+
+  /**
+   * A TLS error or rejected credentials count only if another generation or process is serving, so
+   * that a bad configuration does not replace a working one. Otherwise they are only logged.
+   */
+  private Optional<InitializationException> findUpstreamError(Generation generation) {
+    var upstream = generation.upstream();
+    // Keeping the serving generation would keep trusting a broker that the new CRLs revoke.
+    var tls = generation.tlsContexts().upstreamContext();
+    if (tls != null && PeerVerifier.of(tls).hasRejectedRevokedCertificate()) {
+      return Optional.empty();
+    }
+    boolean wasAnonymous =
+        serving.filter(current -> current.upstream().allowsAnonymousClients()).isPresent();
+    return tlsFailure(upstream)
+        .or(() -> rejection(upstream))
+        .filter(_ -> previous.isPresent())
+        .or(() -> upstream.findTargetError(previous, wasAnonymous));
+  }
+
+  private Optional<InitializationException> claimTenant() {
+    return (dryRun ? identity.findOverlap() : identity.claim())
+        .map(overlap -> new InitializationException("tenant_overlap", "The " + overlap + "."));
   }
 
   private static Optional<InitializationException> tlsFailure(UpstreamCluster upstream) {

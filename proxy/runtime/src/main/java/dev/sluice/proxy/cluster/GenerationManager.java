@@ -16,6 +16,7 @@ import dev.sluice.proxy.metrics.RemovedApiVersionLogger;
 import dev.sluice.proxy.metrics.VirtualClusterMetrics;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.tls.ServerTlsContext;
+import dev.sluice.proxy.upstream.ClusterIdRegistry;
 import dev.sluice.proxy.upstream.DiscoveryStatus;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
@@ -57,6 +58,7 @@ public final class GenerationManager {
   private final LogRateLimiter<DisconnectCause> logLimiter;
   private final ListenerManager listenerManager;
   private final Callbacks callbacks;
+  private final ClusterIdRegistry clusterIds;
   private final ConnectionLimiter connectionLimiter = new ConnectionLimiter();
   private final ReconnectBarrier reconnectBarrier = new ReconnectBarrier();
   private final RemovedApiVersionLogger removedApiLogger =
@@ -84,7 +86,9 @@ public final class GenerationManager {
       MemoryBudget memory,
       LogRateLimiter<DisconnectCause> logLimiter,
       ListenerManager listenerManager,
+      ClusterIdRegistry clusterIds,
       Callbacks callbacks) {
+    this.clusterIds = clusterIds;
     this.network = network;
     this.metrics = metrics;
     this.memory = memory;
@@ -150,7 +154,7 @@ public final class GenerationManager {
             gateways,
             clusterResources(),
             serving,
-            previous.isPresent(),
+            serving.map(Generation::routing).or(() -> previous.flatMap(InheritedRouting::namesake)),
             listenerManager,
             network);
     initializing.put(generation, factory);
@@ -176,13 +180,22 @@ public final class GenerationManager {
 
   private GenerationFactory.ClusterResources clusterResources() {
     return new GenerationFactory.ClusterResources(
-        metrics, memory, logLimiter, removedApiLogger, reconnectBarrier, connectionLimiter);
+        metrics,
+        memory,
+        logLimiter,
+        removedApiLogger,
+        reconnectBarrier,
+        connectionLimiter,
+        clusterIds);
   }
 
   private void onInitializationComplete(Future<Generation> future, int generation, int attempt) {
     if (future.isSuccess()) {
       for (var previous : active.descendingMap().values()) {
-        future.getNow().upstream().brokers().maybeInherit(previous.upstream().brokers());
+        var routing = previous.routing();
+        if (routing.hasSameTarget(future.getNow().config())) {
+          future.getNow().upstream().brokers().updateIfEmpty(routing.brokers());
+        }
       }
       if (inherited != null) {
         future.getNow().upstream().brokers().updateIfEmpty(inherited.brokers());
@@ -203,6 +216,7 @@ public final class GenerationManager {
   /** Sends new connections to a generation. */
   void admit(Generation generation) {
     inherited = null;
+    generation.upstream().identity().onServing();
     admittedGateways = generation.endpoints().gateways();
     generation
         .upstream()
@@ -318,7 +332,8 @@ public final class GenerationManager {
     return new DiscoveryStatus(
         discoveryComplete,
         Optional.ofNullable(active.get(generation))
-            .flatMap(instance -> instance.upstream().discoveryError()));
+            .flatMap(instance -> instance.upstream().discoveryError()),
+        clusterId(generation));
   }
 
   /** Returns the brokers that at least one gateway does not expose. Thread-safe. */

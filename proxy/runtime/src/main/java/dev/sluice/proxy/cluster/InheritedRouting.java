@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Selects what a virtual cluster inherits from the previous process. As in a reload, it keeps its
@@ -32,6 +33,11 @@ final class InheritedRouting {
 
   private boolean hasSameName(RoutingSnapshot source) {
     return source.virtualCluster().equals(config.name());
+  }
+
+  /** Returns the previous routing of the virtual cluster with the same name, if there is one. */
+  Optional<RoutingSnapshot> namesake() {
+    return sources.stream().filter(this::hasSameName).findFirst();
   }
 
   /** Returns the earlier assignments, including those outside the gateway's range of ports. */

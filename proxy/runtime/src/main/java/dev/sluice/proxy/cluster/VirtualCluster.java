@@ -31,6 +31,7 @@ import dev.sluice.proxy.metrics.TrafficTotals;
 import dev.sluice.proxy.metrics.VirtualClusterMetrics;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.VirtualClusterTimers;
+import dev.sluice.proxy.upstream.ClusterIdRegistry;
 import dev.sluice.proxy.upstream.UpstreamHealthMonitor;
 import io.netty.util.concurrent.Future;
 import java.time.Duration;
@@ -104,6 +105,7 @@ public final class VirtualCluster {
       ProxyConfig proxyConfig,
       ProxyContext network,
       ListenerRegistries listenerContext,
+      ClusterIdRegistry clusterIds,
       InitializationEventAdapter.RetryDecider retryDecider,
       Listener listener) {
     this.proxyConfig = proxyConfig;
@@ -128,6 +130,7 @@ public final class VirtualCluster {
             memory,
             logLimiter,
             listenerManager,
+            clusterIds,
             new InitializationEventAdapter(config.name(), network, retryDecider, this::handle));
     this.drainManager = new DrainManager(config.name(), network, metrics);
     this.timers = new VirtualClusterTimers(network);

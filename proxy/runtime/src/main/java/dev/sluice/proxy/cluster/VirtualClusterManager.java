@@ -22,6 +22,7 @@ import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.listener.ListenerRegistries;
 import dev.sluice.proxy.net.ControlExecutor;
 import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.proxy.upstream.ClusterIdRegistry;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import io.netty.util.concurrent.PromiseCombiner;
@@ -61,6 +62,7 @@ public final class VirtualClusterManager {
   private final ProxyContext network;
   private final ListenerRegistries listenerContext;
   private final Runnable onShutdownComplete;
+  private final ClusterIdRegistry clusterIds = new ClusterIdRegistry();
   private final List<LifecycleListener> listeners = new CopyOnWriteArrayList<>();
   private final Map<String, VirtualClusterLifecycle> removedLifecycles = new LinkedHashMap<>();
 
@@ -107,8 +109,10 @@ public final class VirtualClusterManager {
     this.removalFuture = network.controlExecutor().newSucceededFuture(null);
     listeners.add(new TransitionLogger(name -> cluster(name).orElseThrow().config()));
     listeners.add(listener);
+    inherited.ifPresent(clusterIds::inherit);
     var initialClusters = new LinkedHashMap<String, VirtualCluster>();
     for (var clusterConfig : config.virtualClusters()) {
+      clusterIds.changeWarning(clusterConfig).ifPresent(warning -> LOG.atWarn().log("{}", warning));
       var cluster = createCluster(clusterConfig, currentBarrier());
       inherited.ifPresent(
           routing -> cluster.generations().inherit(new InheritedRouting(clusterConfig, routing)));
@@ -124,6 +128,10 @@ public final class VirtualClusterManager {
 
   public Optional<VirtualCluster> cluster(String name) {
     return Optional.ofNullable(clusters.get(name));
+  }
+
+  public ClusterIdRegistry clusterIds() {
+    return clusterIds;
   }
 
   public List<LifecycleListener> listeners() {
@@ -191,6 +199,7 @@ public final class VirtualClusterManager {
         config,
         network,
         listenerContext,
+        clusterIds,
         this::decideRetry,
         new ClusterListener());
   }

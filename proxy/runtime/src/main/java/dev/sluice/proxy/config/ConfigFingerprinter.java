@@ -26,7 +26,8 @@ public final class ConfigFingerprinter {
     sections.put(
         ConfigSection.NAMES,
         filterFingerprints(config, filter -> filter.factory().rewritesNames()));
-    sections.put(ConfigSection.UPSTREAM_ADDRESSES, config.bootstrapServers().toString());
+    sections.put(
+        ConfigSection.UPSTREAM_ADDRESSES, config.bootstrapServers() + " " + config.clusterId());
     sections.put(ConfigSection.UPSTREAM_TLS, config.upstreamTls().toString());
     sections.put(ConfigSection.DISCOVERY, config.discoveryProperties().toString());
     sections.put(

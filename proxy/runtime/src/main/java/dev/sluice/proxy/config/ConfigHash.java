@@ -39,6 +39,7 @@ public final class ConfigHash {
             ConfigFingerprinter.upstreamTlsSettings(cluster)
                 + cluster.upstreamTls().map(ConfigHash::crlSetting).orElse(""),
             cluster.discoveryProperties().isPresent(),
+            cluster.clusterId(),
             cluster.filters().stream().map(ConfigHash::settings).toList(),
             cluster.gateways().stream()
                 .sorted(Comparator.comparing(GatewayConfig::name))

@@ -4,6 +4,7 @@ import dev.sluice.filter.FilterFactory;
 import dev.sluice.filter.Settings;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +23,20 @@ public record FilterConfig(
   /** Returns a string that identifies this configuration. Settings may be secret and are hashed. */
   String fingerprint() {
     return "%s %s %s %s".formatted(name, factory.getClass().getName(), timeout, settings.digest());
+  }
+
+  /** Returns whether the other filter has the same type and settings, whatever its name. */
+  public boolean isEquivalent(FilterConfig other) {
+    return factory.getClass() == other.factory.getClass() && settings.equals(other.settings);
+  }
+
+  /**
+   * Returns why two virtual clusters cannot use both filters on one Kafka cluster, if they cannot.
+   */
+  Optional<String> findConflict(FilterConfig other) {
+    return factory.getClass() == other.factory.getClass() && !name.equals(other.name)
+        ? factory.findConflict(settings, other.settings)
+        : Optional.empty();
   }
 
   @Override

@@ -5,34 +5,52 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a virtual cluster has learned about its brokers. A process that takes over needs it, because
  * clients keep their metadata. The component names are part of the take-over protocol.
  *
+ * @param gatewayAddresses the addresses from which clients bootstrap
+ * @param clusterId the ID of the target cluster, or null if it is not known
  * @param bootstrapServers the configured addresses of the target cluster
  * @param brokers the known broker addresses by node ID
  * @param nodeIdsByPort the node of each local broker port, by gateway name
  */
 public record RoutingSnapshot(
     String virtualCluster,
+    List<Endpoint> gatewayAddresses,
+    @Nullable String clusterId,
     List<Endpoint> bootstrapServers,
     Map<Integer, Endpoint> brokers,
     Map<String, Map<Integer, Integer>> nodeIdsByPort) {
 
   public RoutingSnapshot {
+    gatewayAddresses = List.copyOf(gatewayAddresses);
     bootstrapServers = List.copyOf(bootstrapServers);
     brokers = Map.copyOf(brokers);
     nodeIdsByPort = Map.copyOf(nodeIdsByPort);
   }
 
-  /** Returns whether the configuration's preferred bootstrap server belongs to this cluster. */
+  /** Returns whether the configuration names this listener of this cluster. */
   public boolean hasSameTarget(VirtualClusterConfig config) {
-    return isAddressOfTarget(config.bootstrapServers().getFirst());
+    return !isClusterChanged(config) && isAddressOfTarget(config.bootstrapServers().getFirst());
   }
 
-  private boolean isAddressOfTarget(Endpoint address) {
+  /** Returns whether the configuration has other bootstrap servers or another cluster ID. */
+  public boolean isTargetChanged(VirtualClusterConfig config) {
+    return isClusterChanged(config)
+        || !Set.copyOf(bootstrapServers).equals(Set.copyOf(config.bootstrapServers()));
+  }
+
+  private boolean isClusterChanged(VirtualClusterConfig config) {
+    return clusterId != null && !config.clusterId().orElse(clusterId).equals(clusterId);
+  }
+
+  /** Returns whether the address is a bootstrap server or a known broker. */
+  public boolean isAddressOfTarget(Endpoint address) {
     return bootstrapServers.contains(address) || brokers.containsValue(address);
   }
 

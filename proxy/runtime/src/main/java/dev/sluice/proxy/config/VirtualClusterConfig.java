@@ -6,6 +6,7 @@ import dev.sluice.proxy.tls.TlsConfig;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * The configuration of a virtual cluster.
@@ -18,6 +19,7 @@ import java.util.Optional;
  * @param filters the filters in request order
  * @param upstreamTls the TLS settings for broker connections, or empty for plaintext
  * @param discoveryProperties the Kafka client properties with which the proxy discovers the brokers
+ * @param clusterId the ID that the upstream cluster must have; otherwise it is learned
  * @param source the configuration as the operator wrote it, without secrets
  */
 public record VirtualClusterConfig(
@@ -29,6 +31,7 @@ public record VirtualClusterConfig(
     List<FilterConfig> filters,
     Optional<TlsConfig> upstreamTls,
     Optional<FileReference> discoveryProperties,
+    Optional<String> clusterId,
     RedactedSource source) {
 
   /** Creates a configuration without discovery credentials. */
@@ -48,6 +51,7 @@ public record VirtualClusterConfig(
         limits,
         filters,
         upstreamTls,
+        Optional.empty(),
         Optional.empty(),
         RedactedSource.NONE);
   }
@@ -100,7 +104,36 @@ public record VirtualClusterConfig(
         filters,
         upstreamTls,
         discoveryProperties,
+        clusterId,
         source);
+  }
+
+  /** Returns the addresses from which clients bootstrap. */
+  public List<Endpoint> gatewayAddresses() {
+    return gateways.stream().map(GatewayConfig::bootstrapAddress).toList();
+  }
+
+  /**
+   * Returns why this and another virtual cluster cannot share a Kafka cluster, if they cannot.
+   *
+   * @param selector selects the filters of this virtual cluster to check
+   */
+  public Optional<String> findFilterConflict(
+      VirtualClusterConfig other, Predicate<FilterConfig> selector) {
+    if (name.equals(other.name)) {
+      return Optional.empty();
+    }
+    for (var filter : filters) {
+      for (var otherFilter : other.filters) {
+        var conflict = filter.findConflict(otherFilter);
+        if (conflict.isPresent() && selector.test(filter)) {
+          return Optional.of(
+              "filter '%s' of virtual cluster %s conflicts with filter '%s' of virtual cluster %s on the same target cluster: %s"
+                  .formatted(filter.name(), name, otherFilter.name(), other.name, conflict.get()));
+        }
+      }
+    }
+    return Optional.empty();
   }
 
   /** Returns the maximum duration of a drain. */

@@ -104,9 +104,7 @@ final class AuthenticationGate {
   }
 
   private void onMetadata(short apiKey, Future<ClusterMetadata> response) {
-    // During an exchange, Kafka sends an empty response before it closes the connection.
-    if (!response.isSuccess()
-        || (response.getNow().brokers().isEmpty() && response.getNow().clusterId().isEmpty())) {
+    if (!response.isSuccess()) {
       reject(apiKey);
       return;
     }

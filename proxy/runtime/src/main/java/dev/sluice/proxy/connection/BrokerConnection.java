@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.lifecycle.quiesce.ConnectionDrainKey;
+import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.protocol.MetadataProbeCodec.ClusterMetadata;
 import dev.sluice.proxy.config.NodeAddressMapping;
@@ -46,6 +47,9 @@ final class BrokerConnection {
 
   /** Larger than the default socket buffers of Kafka's brokers and producers. */
   private static final int ACKS_ZERO_SOCKET_BUFFER_BYTES = 256 * 1024;
+
+  /** The default request timeout of Kafka's clients, which would wait as long for a busy broker. */
+  private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(30);
 
   interface Listener extends ConnectionErrorListener {
     /**
@@ -137,7 +141,7 @@ final class BrokerConnection {
   boolean ensureReady(short apiKey, short apiVersion) {
     return !waiting
         && ensureConnected()
-        && (state.nodeId().isEmpty() || checkRoute(requireNonNull(upstream), apiKey, apiVersion));
+        && checkRoute(requireNonNull(upstream), apiKey, apiVersion);
   }
 
   /** Returns whether the broker is connected. Otherwise starts to connect. */
@@ -188,23 +192,24 @@ final class BrokerConnection {
   }
 
   private boolean checkRoute(BrokerChannel current, short apiKey, short apiVersion) {
-    int nodeId = state.nodeId().getAsInt();
-    current.route().checkAddresses(nodeId, state.context().upstream().brokers().addresses());
-    boolean metadataAllowed =
-        clientInfo.hasAuthenticated() || state.context().upstream().allowsAnonymousMetadata();
-    var action = current.route().actionFor(apiKey, apiVersion, metadataAllowed);
+    var cluster = state.context().upstream();
+    if (state.nodeId().isPresent()) {
+      current.route().checkAddresses(state.nodeId().getAsInt(), cluster.brokers().addresses());
+    }
+    boolean metadataAllowed = clientInfo.hasAuthenticated() || cluster.allowsAnonymousMetadata();
+    var action = current.route().actionFor(apiKey, apiVersion, metadataAllowed, cluster.identity());
     if (action != BrokerRouteVerifier.Action.FORWARD && !inFlight.isEmpty()) {
       reads.pause(PauseReason.AWAITING_RESPONSES); // Resumed after each response.
       return false;
     }
     switch (action) {
       case FORWARD -> {}
-      case VERIFY -> requestMetadata(lookup -> onLookupComplete(current.route(), lookup));
+      case VERIFY -> requestMetadata(lookup -> closeIfFailed(current.route(), lookup));
       case RECONNECT -> reconnect(current);
       case REJECT ->
           listener.onCloseRequired(
               DisconnectCause.UPSTREAM_UNREACHABLE,
-              nodeId == NodeAddressMapping.UNASSIGNED
+              state.nodeId().getAsInt() == NodeAddressMapping.UNASSIGNED
                   ? "port " + state.localPort() + " does not belong to a live broker"
                   : target() + " is offline, does not exist, or is not exposed by any gateway");
     }
@@ -220,12 +225,14 @@ final class BrokerConnection {
    */
   boolean maybeVerifyRouteBeforeLogin(Runnable completeLogin) {
     var route = requireNonNull(upstream).route();
-    if (route.isVerified() || waiting || !clientInfo.needsReroutingBeforeLogin()) {
+    boolean verified =
+        route.isVerified() && state.context().upstream().identity().isVerified(route);
+    if (verified || waiting || !clientInfo.needsReroutingBeforeLogin()) {
       return false;
     }
     requestMetadata(
         lookup -> {
-          onLookupComplete(route, lookup);
+          closeIfFailed(route, lookup);
           if (route.isMisrouted()) {
             closeMisrouted(route, "It has sent no records, but may log an authentication error");
           } else if (!state.isClosing()) {
@@ -233,6 +240,21 @@ final class BrokerConnection {
           }
         });
     return true;
+  }
+
+  /**
+   * Closes the connection if the login that has failed was at a server that stands in for the
+   * requested broker. That server may belong to another cluster with other users, and clients give
+   * up after a rejected login. With a wrong password, they get the error from the right broker.
+   */
+  void closeIfLoginWasMisrouted() {
+    var route = requireNonNull(upstream).route();
+    if (!route.isVerified() && state.context().upstream().clusterId().isPresent()) {
+      listener.onCloseRequired(
+          DisconnectCause.UPSTREAM_UNREACHABLE,
+          "%s cannot be reached, and the bootstrap server %s has rejected the client's login"
+              .formatted(target(), route.endpoint()));
+    }
   }
 
   /** Pauses reads from the client until the future completes. Does nothing if already waiting. */
@@ -243,16 +265,24 @@ final class BrokerConnection {
   }
 
   /**
-   * Sends a Metadata request on the idle upstream connection, and pauses reads from the client
-   * meanwhile. Does nothing if already waiting.
+   * Sends a Metadata request on the idle upstream connection, and verifies the cluster and the
+   * route with the response. Pauses reads from the client meanwhile. Does nothing if already
+   * waiting.
    *
-   * @param callback not called if a reload has replaced the upstream connection in the meantime
+   * @param callback not called if the broker is refused, which closes the connection, or if a
+   *     reload has replaced the upstream connection in the meantime
    */
   void requestMetadata(Consumer<Future<ClusterMetadata>> callback) {
     var current = requireNonNull(upstream);
     if (startWaiting()) {
       // Deferred so that preceding bytes of the current chunk are forwarded first.
-      state.eventLoop().execute(() -> sendMetadata(current, callback));
+      Runnable send = () -> state.eventLoop().execute(() -> sendMetadata(current, callback));
+      var ready = state.context().upstream().beforeVerification();
+      if (ready.isDone()) {
+        send.run();
+      } else {
+        ready.addListener(_ -> send.run());
+      }
     }
   }
 
@@ -279,32 +309,59 @@ final class BrokerConnection {
                 .newFailedFuture(
                     new IOException("the connection is waiting for an earlier response"))
             : BrokerClient.probe(
-                current.channel(), MetadataProbeCodec::metadataRequest, MetadataProbeCodec::parse);
+                current.channel(),
+                MetadataProbeCodec::metadataRequest,
+                BrokerConnection::parseLookup,
+                LOOKUP_TIMEOUT);
     lookup.addListener(
         _ -> {
-          if (current.equals(upstream)) {
+          if (current.equals(upstream)
+              && (!lookup.isSuccess() || verify(current.route(), lookup.getNow()))) {
             callback.accept(lookup);
           }
           stopWaiting();
         });
   }
 
-  private void onLookupComplete(BrokerRouteVerifier route, Future<ClusterMetadata> lookup) {
+  private static ClusterMetadata parseLookup(ByteBuf response) throws MalformedFrameException {
+    var metadata = MetadataProbeCodec.parse(response);
+    // During a SASL exchange, Kafka sends an empty response before it closes the connection.
+    if (metadata.brokers().isEmpty() && metadata.clusterId().isEmpty()) {
+      throw new MalformedFrameException(
+          MetadataProbeCodec.API_KEY, MetadataProbeCodec.VERSION, "it lists no broker");
+    }
+    return metadata;
+  }
+
+  private void closeIfFailed(BrokerRouteVerifier route, Future<ClusterMetadata> lookup) {
     if (!lookup.isSuccess()) {
-      route.onVerified(null);
       listener.onCloseRequired(
           DisconnectCause.UPSTREAM_UNREACHABLE,
-          "cannot look up the address of %s at %s: %s"
-              .formatted(target(), route.endpoint(), lookup.cause().getMessage()));
-      return;
+          "cannot get metadata from %s: %s"
+              .formatted(route.endpoint(), lookup.cause().getMessage()));
     }
-    var liveBrokers = lookup.getNow().brokers();
-    var brokers = state.context().upstream().brokers();
-    brokers.update(liveBrokers);
-    state.context().upstream().addressListener().onBrokerList(liveBrokers);
-    int nodeId = resolveNodeId();
-    // No address is kept for a broker that no gateway exposes, so reconnecting would not reach it.
-    route.onVerified(brokers.addresses().containsKey(nodeId) ? liveBrokers.get(nodeId) : null);
+  }
+
+  /** Returns false if the broker belongs to another cluster, and closes the connection. */
+  private boolean verify(BrokerRouteVerifier route, ClusterMetadata metadata) {
+    var cluster = state.context().upstream();
+    var refusal = cluster.verify(route, metadata);
+    if (refusal.isPresent()) {
+      listener.onCloseRequired(DisconnectCause.WRONG_CLUSTER, refusal.get());
+      return false;
+    }
+    if (!route.isVerified()) {
+      cluster.brokers().update(metadata.brokers());
+      cluster.addressListener().onBrokerList(metadata.brokers());
+      int nodeId = resolveNodeId();
+      // No address is kept for a broker that no gateway exposes, so reconnecting would not reach
+      // it.
+      route.onVerified(
+          cluster.brokers().addresses().containsKey(nodeId)
+              ? metadata.brokers().get(nodeId)
+              : null);
+    }
+    return true;
   }
 
   /** Returns the requested node. An automatic port may have got one since the client connected. */

@@ -249,11 +249,11 @@ final class ConnectionCloser {
         maybeLogClose(cause, reason, failure);
       }
     } finally {
-      closeChannels(); // Even if logging ran out of memory.
+      closeChannels(cause); // Even if logging ran out of memory.
     }
   }
 
-  private void closeChannels() {
+  private void closeChannels(DisconnectCause cause) {
     requestHandler.release();
     responseWriter.release();
     filters.release();
@@ -261,7 +261,16 @@ final class ConnectionCloser {
     reads.updateClientReads();
     reads.updateBrokerReads();
     broker.close();
-    clientCloser.close();
+    boolean refused =
+        cause == DisconnectCause.UPSTREAM_UNREACHABLE || cause == DisconnectCause.WRONG_CLUSTER;
+    if (refused && inFlight.nextPosition() == 0) {
+      // The client could not have connected to the broker, and a reset is the closest to that. An
+      // EOF
+      // in place of the first response tells franz-go not to retry.
+      SocketChannels.reset(clientChannel);
+    } else {
+      clientCloser.close();
+    }
   }
 
   private void maybeLogClose(DisconnectCause cause, String reason, @Nullable Throwable failure) {

@@ -340,6 +340,9 @@ final class ResponseFrameReader {
     if (sasl) {
       boolean wasAuthenticated = state.isAuthenticated();
       authentication.onResponse(apiKey, version, Objects.requireNonNull(buffer));
+      if (authentication.hasFailed()) {
+        broker.closeIfLoginWasMisrouted();
+      }
       if (state.isClosing()) {
         release();
         return;

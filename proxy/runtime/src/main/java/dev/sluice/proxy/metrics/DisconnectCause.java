@@ -12,6 +12,10 @@ public enum DisconnectCause {
   UPSTREAM_UNREACHABLE,
   /** The client authenticated with another broker before its own broker's address was known. */
   REROUTED,
+  /**
+   * The broker belongs to another Kafka cluster, or to one in which the tenant overlaps another.
+   */
+  WRONG_CLUSTER,
   /** The client sent a malformed or unsupported request. */
   BAD_REQUEST,
   /** The broker sent a malformed or unexpected response. */

@@ -56,6 +56,14 @@ public final class SocketChannels {
     }
   }
 
+  /** Closes the channel immediately with a TCP reset. */
+  public static void reset(SocketChannel channel) {
+    if (channel.isOpen()) {
+      channel.config().setSoLinger(0);
+    }
+    forceClose(channel);
+  }
+
   /** Unwraps an I/O exception that a decoder has wrapped. */
   public static Throwable unwrap(Throwable failure) {
     return failure instanceof DecoderException && failure.getCause() instanceof IOException inner

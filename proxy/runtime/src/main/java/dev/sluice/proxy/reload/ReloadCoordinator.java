@@ -27,6 +27,7 @@ import dev.sluice.proxy.reload.ReloadReport.Outcome;
 import dev.sluice.proxy.tls.FileReference;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -193,7 +194,13 @@ public final class ReloadCoordinator implements ReloadHooks {
                         cluster.state(),
                         ConfigFingerprinter.fingerprint(cluster.config())))
             .toList();
-    return ReloadPlanner.plan(runningClusters, fingerprints);
+    var plan = ReloadPlanner.plan(runningClusters, fingerprints);
+    var warnings = new ArrayList<>(plan.warnings());
+    request
+        .virtualClusters()
+        .forEach(
+            config -> clusterManager.clusterIds().changeWarning(config).ifPresent(warnings::add));
+    return new ReloadPlan(plan.changes(), warnings, plan.rejectionReason());
   }
 
   /** Returns whether the active reload affects the virtual cluster. Thread-safe. */

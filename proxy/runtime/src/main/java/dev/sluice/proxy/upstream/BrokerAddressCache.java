@@ -113,19 +113,6 @@ public final class BrokerAddressCache {
     addresses = Map.copyOf(updated);
   }
 
-  /**
-   * Copies the previous generation's addresses if discovery found none. Without a cluster ID to
-   * compare, the two generations count as one Kafka cluster if the previous one used the new
-   * preferred bootstrap server.
-   */
-  public synchronized void maybeInherit(BrokerAddressCache previous) {
-    var preferred = bootstrapServers.getFirst();
-    if (previous.bootstrapServers.contains(preferred)
-        || previous.addresses.containsValue(preferred)) {
-      updateIfEmpty(previous.addresses);
-    }
-  }
-
   /** Records addresses that were learned earlier, unless discovery has found newer ones. */
   public synchronized void updateIfEmpty(Map<Integer, Endpoint> earlier) {
     if (addresses.isEmpty()) {

@@ -1,5 +1,6 @@
 package dev.sluice.proxy.upstream;
 
+import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.protocol.FrameValidator;
 import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.proxy.net.SocketChannels;
@@ -14,6 +15,7 @@ import io.netty.util.concurrent.Promise;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
@@ -38,7 +40,7 @@ public final class BrokerClient {
   /** The correlation ID of a request follows the length, API key and API version. */
   public static final int CORRELATION_ID_OFFSET = FrameValidator.LENGTH_BYTES + 2 * Short.BYTES;
 
-  private static final long PROBE_TIMEOUT_SECONDS = 5;
+  private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
   static final int MAX_PROBE_RESPONSE_BYTES = 4 * 1024 * 1024;
 
   private record Call<T>(int correlationId, Parser<T> parser, Promise<T> result) {
@@ -87,6 +89,15 @@ public final class BrokerClient {
    */
   public static <T> Future<T> probe(
       Channel channel, Function<ByteBufAllocator, ByteBuf> request, Parser<T> parser) {
+    return probe(channel, request, parser, PROBE_TIMEOUT);
+  }
+
+  /** Like {@link #probe(Channel, Function, Parser)}, with the given timeout. */
+  public static <T> Future<T> probe(
+      Channel channel,
+      Function<ByteBufAllocator, ByteBuf> request,
+      Parser<T> parser,
+      Duration limit) {
     Promise<T> result = channel.eventLoop().newPromise();
     try {
       var timeout =
@@ -96,9 +107,9 @@ public final class BrokerClient {
                   () ->
                       result.tryFailure(
                           new SocketTimeoutException(
-                              "no response within " + PROBE_TIMEOUT_SECONDS + "s")),
-                  PROBE_TIMEOUT_SECONDS,
-                  TimeUnit.SECONDS);
+                              "no response within " + DurationFormat.format(limit))),
+                  limit.toMillis(),
+                  TimeUnit.MILLISECONDS);
       result.addListener(_ -> timeout.cancel(false));
       var client = attach(channel, MAX_PROBE_RESPONSE_BYTES, () -> {});
       client.send(

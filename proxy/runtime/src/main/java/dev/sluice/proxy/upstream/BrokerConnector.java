@@ -168,6 +168,7 @@ public final class BrokerConnector {
                 return;
               }
               try {
+                BrokerRouteVerifier.attach(connectFuture.channel(), endpoint, address);
                 maybeHandshake(endpoint, (SocketChannel) connectFuture.channel(), result);
               } catch (RuntimeException | OutOfMemoryError e) {
                 connectFuture.channel().close();
@@ -190,7 +191,7 @@ public final class BrokerConnector {
   }
 
   private void maybeHandshake(Endpoint endpoint, SocketChannel channel, Promise<Channel> result) {
-    BrokerRouteVerifier.attach(channel, endpoint);
+
     tlsContexts.addSslHandler(channel, endpoint, network);
     var sslHandler = SocketChannels.sslHandler(channel);
     if (sslHandler == null) {

@@ -10,12 +10,20 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
+import io.netty.util.concurrent.PromiseCombiner;
 import io.netty.util.concurrent.PromiseNotifier;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -38,12 +46,31 @@ final class BrokerDiscovery {
   /** Minimum delay between attempts that a connection waits for. */
   private static final long ON_DEMAND_BACKOFF_MS = 250;
 
+  /** How long the other bootstrap servers have to report their cluster ID, once one has. */
+  private static final long COMPARISON_TIMEOUT_MS = 2_000;
+
   private static final Logger LOG = LoggerFactory.getLogger(BrokerDiscovery.class);
+
+  /**
+   * The result of an attempt.
+   *
+   * @param unreachable why no bootstrap server accepted a connection, if none did
+   * @param accepted whether a broker has passed {@link ClusterIdentity#verify}
+   * @param refusals why each other broker that responded has not, by its address
+   */
+  record Result(Optional<String> unreachable, boolean accepted, Map<Endpoint, String> refusals) {
+    static final Result NONE =
+        new Result(Optional.of("no bootstrap server has responded"), false, Map.of());
+  }
+
+  private record Response(BrokerRouteVerifier route, ClusterMetadata metadata) {}
 
   private final String virtualCluster;
   private final ProxyContext network;
   private final BrokerAddressCache brokers;
   private final BrokerProber prober;
+  private final BrokerConnector connector;
+  private final ClusterIdentity identity;
   private final boolean usesTls;
   private final boolean usesSasl;
   private final @Nullable SaslBrokerClient saslClient;
@@ -58,7 +85,15 @@ final class BrokerDiscovery {
 
   private volatile boolean closed;
   private volatile @Nullable String tlsFailure;
-  private volatile @Nullable String clusterId;
+
+  /** Whether a broker has reported the virtual cluster's cluster ID. */
+  private volatile boolean confirmed;
+
+  /** Whether the next successful attempt also asks the other bootstrap servers. */
+  private volatile boolean compareServers;
+
+  private volatile Result result = Result.NONE;
+
   private volatile boolean connected;
   private volatile boolean rejected;
   private volatile boolean anonymousAllowed;
@@ -74,13 +109,16 @@ final class BrokerDiscovery {
       ProxyContext network,
       BrokerAddressCache brokers,
       BrokerProber prober,
-      boolean usesTls,
+      BrokerConnector connector,
+      ClusterIdentity identity,
       Optional<DiscoveryCredentials> credentials) {
     this.virtualCluster = virtualCluster;
     this.network = network;
     this.brokers = brokers;
     this.prober = prober;
-    this.usesTls = usesTls;
+    this.connector = connector;
+    this.identity = identity;
+    this.usesTls = connector.usesTls();
     this.usesSasl = credentials.isPresent() && credentials.get().usesSasl();
     var timeout = network.config().connectTimeout();
     this.saslClient = credentials.map(c -> new SaslBrokerClient(c, timeout)).orElse(null);
@@ -114,9 +152,36 @@ final class BrokerDiscovery {
    * @return see {@link #refresh}
    */
   synchronized Future<Void> refreshOnDemand() {
-    if (saslClient == null || credentialsRejected()) {
-      return refresh();
-    }
+    return saslClient == null || credentialsRejected() ? refresh() : queueRefresh();
+  }
+
+  /**
+   * Gives discovery the chance to compare the bootstrap servers, before a client's connection to
+   * one of them decides the cluster ID. Thread-safe.
+   *
+   * @return see {@link #refresh}
+   */
+  Future<Void> refreshIfUndecided() {
+    return identity.isUndecided()
+            && identity.disagreement().isEmpty()
+            && brokers.bootstrapServers().size() > 1
+            && !rejected
+            && !credentialsRejected()
+        ? queueRefresh()
+        : network.controlExecutor().newSucceededFuture(null);
+  }
+
+  /** Makes the next successful attempt ask all bootstrap servers. Thread-safe. */
+  void compareServers() {
+    compareServers = true;
+  }
+
+  /** Returns the result of the last attempt. Thread-safe. */
+  Result result() {
+    return result;
+  }
+
+  private synchronized Future<Void> queueRefresh() {
     if (queuedRefresh != null) {
       return queuedRefresh;
     }
@@ -213,9 +278,9 @@ final class BrokerDiscovery {
     liveBrokers = listed;
   }
 
-  /** Returns the last reported cluster ID, if any. Thread-safe. */
-  Optional<String> clusterId() {
-    return Optional.ofNullable(clusterId);
+  /** Returns whether a broker has ever reported the expected cluster ID. Thread-safe. */
+  boolean isConfirmed() {
+    return confirmed;
   }
 
   /**
@@ -247,6 +312,9 @@ final class BrokerDiscovery {
           .addKeyValue("virtualCluster", virtualCluster)
           .addKeyValue("cause", connectFuture.cause().getMessage())
           .log("Cannot connect to any bootstrap server of the target cluster; clients will retry");
+      result =
+          new Result(
+              Optional.of(String.valueOf(connectFuture.cause().getMessage())), false, Map.of());
       if (saslClient != null) {
         setFailure(connectFuture.cause());
       }
@@ -254,31 +322,124 @@ final class BrokerDiscovery {
       return;
     }
     var channel = connectFuture.getNow();
-    send(channel, saslClient, MetadataProbeCodec::metadataRequest, MetadataProbeCodec::parse)
+    requestMetadata(channel)
         .addListener(
-            (Future<ClusterMetadata> response) -> {
-              try {
-                onMetadata(response);
-              } finally {
-                promise.trySuccess(null);
-                channel.close();
+            (Future<Response> response) -> {
+              if (!response.isSuccess()) {
+                try {
+                  onFailure(response.cause());
+                } finally {
+                  promise.trySuccess(null);
+                }
+                return;
               }
+              askOtherServers(response.getNow(), channel.eventLoop())
+                  .addListener(
+                      (Future<List<Response>> all) -> {
+                        try {
+                          onResponses(all.getNow());
+                        } finally {
+                          promise.trySuccess(null);
+                        }
+                      });
             });
+  }
+
+  /** Asks the broker of a new channel for its metadata, and closes the channel. */
+  private Future<Response> requestMetadata(Channel channel) {
+    var route = BrokerRouteVerifier.of(channel);
+    return send(
+            channel,
+            saslClient,
+            MetadataProbeCodec::metadataRequest,
+            null,
+            frame -> new Response(route, MetadataProbeCodec.parse(frame)))
+        .addListener(_ -> channel.close());
+  }
+
+  /**
+   * Returns the first response, followed by those of the other servers if they must be compared.
+   */
+  private Future<List<Response>> askOtherServers(Response first, EventLoop eventLoop) {
+    if (first.metadata().clusterId().isEmpty() || !(compareServers || identity.isUndecided())) {
+      return eventLoop.newSucceededFuture(List.of(first));
+    }
+    compareServers = false;
+    var responses = new ArrayList<>(List.of(first));
+    var servers = new PromiseCombiner(eventLoop);
+    for (var server : new LinkedHashSet<>(brokers.bootstrapServers())) {
+      Future<?> asked =
+          BrokerConnector.resolve(
+              server,
+              eventLoop,
+              addresses -> {
+                var each = new PromiseCombiner(eventLoop);
+                addresses.stream()
+                    .filter(
+                        address ->
+                            !(server.equals(first.route().endpoint())
+                                && address.equals(first.route().address().getAddress())))
+                    .forEach(address -> each.add(ask(server, address, eventLoop, responses)));
+                Promise<Void> done = eventLoop.newPromise();
+                each.finish(done);
+                return done;
+              });
+      servers.add(asked);
+    }
+    Promise<List<Response>> result = eventLoop.newPromise();
+    Runnable complete = () -> result.trySuccess(List.copyOf(responses));
+    var timer = eventLoop.schedule(complete, COMPARISON_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+    servers.finish(eventLoop.<Void>newPromise().addListener(_ -> complete.run()));
+    return result.addListener(_ -> timer.cancel(false));
+  }
+
+  private Future<?> ask(
+      Endpoint server, InetAddress address, EventLoop eventLoop, List<Response> responses) {
+    Promise<Void> done = eventLoop.newPromise();
+    connector
+        .connect(server, address, eventLoop)
+        .addListener(
+            (Future<Channel> attempt) -> {
+              if (!attempt.isSuccess()) {
+                done.setSuccess(null);
+                return;
+              }
+              requestMetadata(attempt.getNow())
+                  .addListener(
+                      (Future<Response> response) -> {
+                        if (response.isSuccess()) {
+                          responses.add(response.getNow());
+                        }
+                        done.setSuccess(null);
+                      });
+            });
+    return done;
   }
 
   /** Sends a filter's request to the broker of a new channel, which the caller must close. */
   <T> Future<T> sendForFilter(Channel channel, ByteBuf request, BrokerClient.Parser<T> parser) {
-    return send(channel, filterSaslClient, _ -> request, parser);
+    var route = BrokerRouteVerifier.of(channel);
+    return send(
+        channel,
+        filterSaslClient,
+        _ -> request,
+        identity.isVerified(route)
+            ? null
+            : metadata -> identity.verify(route, metadata.clusterId()),
+        parser);
   }
 
   private static <T> Future<T> send(
       Channel channel,
       @Nullable SaslBrokerClient client,
       Function<ByteBufAllocator, ByteBuf> request,
+      SaslBrokerClient.@Nullable Verifier verifier,
       BrokerClient.Parser<T> parser) {
     channel.config().setAutoRead(true);
     if (client == null) {
-      return BrokerClient.probe(channel, request, parser);
+      return verifier == null
+          ? BrokerClient.probe(channel, request, parser)
+          : verifyAndSend(channel, request, verifier, parser);
     }
     var server = BrokerRouteVerifier.of(channel).endpoint();
     var address = (InetSocketAddress) channel.remoteAddress();
@@ -293,7 +454,8 @@ final class BrokerDiscovery {
                 var bytes = ByteBufUtil.getBytes(frame);
                 frame.release();
                 PromiseNotifier.cascade(
-                    client.send(server, address.getAddress(), bytes, parser, channel.eventLoop()),
+                    client.send(
+                        server, address.getAddress(), bytes, verifier, parser, channel.eventLoop()),
                     result);
               } else if (!probe.isSuccess() && SocketChannels.isNegotiationFailure(probe.cause())) {
                 result.setFailure(probe.cause());
@@ -303,6 +465,30 @@ final class BrokerDiscovery {
                         server
                             + " does not respond to ApiVersions; check the broker and targetCluster.tls"));
               }
+            });
+    return result;
+  }
+
+  private static <T> Future<T> verifyAndSend(
+      Channel channel,
+      Function<ByteBufAllocator, ByteBuf> request,
+      SaslBrokerClient.Verifier verifier,
+      BrokerClient.Parser<T> parser) {
+    Promise<T> result = channel.eventLoop().newPromise();
+    BrokerClient.probe(channel, MetadataProbeCodec::metadataRequest, MetadataProbeCodec::parse)
+        .addListener(
+            (Future<ClusterMetadata> lookup) -> {
+              if (!lookup.isSuccess()) {
+                result.setFailure(lookup.cause());
+                return;
+              }
+              verifier
+                  .verify(lookup.getNow())
+                  .ifPresentOrElse(
+                      refusal -> result.setFailure(new IOException(refusal)),
+                      () ->
+                          PromiseNotifier.cascade(
+                              BrokerClient.probe(channel, request, parser), result));
             });
     return result;
   }
@@ -324,40 +510,68 @@ final class BrokerDiscovery {
           .log(
               "Discovered brokers {} of cluster {}",
               new TreeSet<>(liveBrokers.keySet()),
-              clusterId);
+              identity.clusterId().orElse("without an ID"));
     }
   }
 
-  private void onMetadata(Future<ClusterMetadata> response) {
-    if (!(response.cause() instanceof SocketTimeoutException)) {
-      anonymousAllowed = response.isSuccess() && !usesSasl;
+  private void onResponses(List<Response> responses) {
+    rejected = false;
+    var clusterIds = new HashMap<InetSocketAddress, String>();
+    responses.forEach(
+        response ->
+            response
+                .metadata()
+                .clusterId()
+                .ifPresent(id -> clusterIds.put(response.route().address(), id)));
+    identity.compare(clusterIds);
+    var refusals = new LinkedHashMap<Endpoint, String>();
+    var accepted = new ArrayList<ClusterMetadata>();
+    for (var response : responses) {
+      identity
+          .verify(response.route(), response.metadata().clusterId())
+          .ifPresentOrElse(
+              reason -> refusals.put(response.route().endpoint(), reason),
+              () -> accepted.add(response.metadata()));
     }
-    rejected =
-        saslClient == null
-            && !response.isSuccess()
-            && clusterId == null
-            && !(response.cause() instanceof SocketTimeoutException);
-    if (response.isSuccess()) {
-      clusterId = response.getNow().clusterId().orElse(clusterId);
-      brokers.update(response.getNow().brokers());
-      onBrokerList(response.getNow().brokers());
-      if (saslClient != null) {
-        setFailure(
-            response.getNow().brokers().isEmpty()
-                ? new IOException("the cluster's metadata lists no broker yet")
-                : null);
-      }
-      return;
+    result = new Result(Optional.empty(), !accepted.isEmpty(), refusals);
+    if (!accepted.isEmpty()) {
+      onMetadata(accepted.getFirst());
+    } else if (saslClient != null) {
+      setFailure(new IOException(refusals.firstEntry().getValue()));
     }
+  }
+
+  private void onMetadata(ClusterMetadata metadata) {
+    anonymousAllowed = !usesSasl;
+    if (metadata.clusterId().isPresent()) {
+      confirmed = true;
+    }
+    brokers.update(metadata.brokers());
+    onBrokerList(metadata.brokers());
     if (saslClient != null) {
-      setFailure(response.cause());
+      setFailure(
+          metadata.brokers().isEmpty()
+              ? new IOException("the cluster's metadata lists no broker yet")
+              : null);
     }
-    if (SocketChannels.isNegotiationFailure(response.cause())) {
-      tlsFailure = UpstreamTlsException.rejectedAfterHandshake(response.cause()).getMessage();
+  }
+
+  private void onFailure(Throwable cause) {
+    boolean timedOut = cause instanceof SocketTimeoutException;
+    if (!timedOut) {
+      anonymousAllowed = false;
+    }
+    rejected = saslClient == null && !confirmed && !timedOut;
+    result = timedOut ? Result.NONE : new Result(Optional.empty(), false, Map.of());
+    if (saslClient != null) {
+      setFailure(cause);
+    }
+    if (SocketChannels.isNegotiationFailure(cause)) {
+      tlsFailure = UpstreamTlsException.rejectedAfterHandshake(cause).getMessage();
     }
     LOG.atDebug()
         .addKeyValue("virtualCluster", virtualCluster)
-        .setCause(response.cause())
+        .setCause(cause)
         .log("Broker discovery failed");
   }
 
@@ -372,7 +586,7 @@ final class BrokerDiscovery {
       return;
     }
     var plaintext = new BrokerConnector(network, TlsContexts.PLAINTEXT, _ -> {});
-    new BrokerProber(brokers, plaintext, network)
+    new BrokerProber(brokers, identity, plaintext, network)
         .connectToBootstrapServer(network.workerGroup().next())
         .addListener(
             (Future<Channel> attempt) -> {

@@ -14,8 +14,11 @@ import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import io.netty.util.concurrent.PromiseNotifier;
+import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -51,11 +54,17 @@ final class BrokerProber {
   private final EventLoop probeLoop;
   private final List<Server> bootstrapServers;
   private final BrokerAddressCache brokers;
+  private final ClusterIdentity identity;
 
   /** The known brokers that are not bootstrap servers. Used only on the probe loop. */
   private final Map<Endpoint, Server> fallbacks = new HashMap<>();
 
-  BrokerProber(BrokerAddressCache brokers, BrokerConnector connector, ProxyContext network) {
+  BrokerProber(
+      BrokerAddressCache brokers,
+      ClusterIdentity identity,
+      BrokerConnector connector,
+      ProxyContext network) {
+    this.identity = identity;
     this.brokers = brokers;
     this.connector = connector;
     this.connectTimeout = network.config().connectTimeout();
@@ -66,8 +75,9 @@ final class BrokerProber {
 
   /**
    * Connects to the first bootstrap server that responds to a probe now. Servers that have stopped
-   * responding are probed last. If none responds, any other known broker is used. If there is only
-   * one IP address to choose from, it is not probed.
+   * responding are probed last. If none responds, any other known broker is used. A server of
+   * another Kafka cluster is the last resort, because only a connection shows whether it still is
+   * one. If there is only one IP address to choose from, it is not probed.
    *
    * @return see {@link BrokerConnector#connect}; the error message lists every server
    */
@@ -95,7 +105,7 @@ final class BrokerProber {
   private Future<Channel> connectToResponder(EventLoop eventLoop) {
     Promise<Channel> result = eventLoop.newPromise();
     runOnProbeLoop(
-        this::findResponder,
+        this::findResponderOrRefused,
         eventLoop,
         probe -> {
           if (probe.isSuccess()) {
@@ -109,6 +119,23 @@ final class BrokerProber {
     return result;
   }
 
+  private Future<Responder> findResponderOrRefused() {
+    Promise<Responder> result = probeLoop.newPromise();
+    findResponder()
+        .addListener(
+            (Future<Responder> probe) -> {
+              if (probe.isSuccess()) {
+                result.setSuccess(probe.getNow());
+                return;
+              }
+              bootstrapServers.stream()
+                  .flatMap(server -> server.refused.stream())
+                  .findFirst()
+                  .ifPresentOrElse(result::setSuccess, () -> result.setFailure(probe.cause()));
+            });
+    return result;
+  }
+
   private List<Endpoint> otherBrokers() {
     return brokers.addresses().values().stream()
         .filter(address -> !brokers.bootstrapServers().contains(address))
@@ -116,10 +143,7 @@ final class BrokerProber {
         .toList();
   }
 
-  /**
-   * Uses other brokers only if every bootstrap server has failed or is overdue. The bootstrap
-   * servers take precedence, because their names may have been moved to another cluster.
-   */
+  /** Uses other brokers only if every bootstrap server has failed or is overdue. */
   private Future<Responder> findResponder() {
     var others = otherBrokers();
     fallbacks.keySet().retainAll(others);
@@ -266,6 +290,10 @@ final class BrokerProber {
     if (SocketChannels.isNegotiationFailure(cause)) {
       return UpstreamTlsException.rejectedAfterHandshake(cause);
     }
+    if (cause instanceof IOException && !(cause instanceof SocketTimeoutException)) {
+      return new ConnectException(
+          "the broker accepted the connection and closed it; if it is not restarting, check its max.connections.per.ip, which all clients of this proxy share");
+    }
     return cause instanceof DecoderException
         ? new ConnectException(
             "received a non-Kafka response; the listener may require TLS (--upstream-tls or targetCluster.tls)")
@@ -278,6 +306,10 @@ final class BrokerProber {
     private @Nullable Future<Responder> pending;
     private long pendingSinceNanos;
     private @Nullable InetAddress lastResponder;
+
+    /** An address that responded to the last probe, but that {@link ClusterIdentity} refuses. */
+    private Optional<Responder> refused = Optional.empty();
+
     private volatile @Nullable Throwable lastFailure;
 
     Server(Endpoint endpoint) {
@@ -296,6 +328,7 @@ final class BrokerProber {
       if (pending != null) {
         return pending;
       }
+      refused = Optional.empty();
       var probe = BrokerConnector.resolve(endpoint, probeLoop, this::probeAddresses);
       pending = probe;
       pendingSinceNanos = System.nanoTime();
@@ -315,9 +348,29 @@ final class BrokerProber {
               .sorted(Comparator.comparing(address -> !address.equals(lastResponder)))
               .toList();
       return StaggeredAttempts.start(
-          BrokerConnector.attempts(ordered, address -> probeAddress(endpoint, address)),
-          _ -> {},
-          probeLoop);
+          BrokerConnector.attempts(ordered, this::probeUsable), _ -> {}, probeLoop);
+    }
+
+    private Future<Responder> probeUsable(InetAddress address) {
+      var socketAddress = new InetSocketAddress(address, endpoint.port());
+      Promise<Responder> result = probeLoop.newPromise();
+      probeAddress(endpoint, address)
+          .addListener(
+              (Future<Responder> probe) -> {
+                if (!probe.isSuccess()) {
+                  identity.onUnreachable(socketAddress);
+                  result.setFailure(probe.cause());
+                  return;
+                }
+                var refusal = identity.refusal(socketAddress);
+                if (refusal.isPresent()) {
+                  refused = Optional.of(probe.getNow());
+                  result.setFailure(new ConnectException(refusal.get()));
+                } else {
+                  result.setSuccess(probe.getNow());
+                }
+              });
+      return result;
     }
   }
 }

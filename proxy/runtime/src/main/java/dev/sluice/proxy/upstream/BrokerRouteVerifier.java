@@ -6,12 +6,15 @@ import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.protocol.rewrite.ApiVersionsRewriter;
 import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks whether an upstream connection leads to the broker that the client requested.
+ * Tracks whether an upstream connection leads to the virtual cluster's Kafka cluster (see {@link
+ * ClusterIdentity}), and to the broker that the client requested.
  *
  * <p>A SASL listener returns broker addresses only to authenticated clients. Unless the proxy has
  * {@link DiscoveryCredentials}, the clients of a broker whose address is unknown therefore
@@ -46,15 +49,19 @@ public final class BrokerRouteVerifier {
   private static final short API_VERSIONS_WITH_NODE_ID = 5;
 
   private final Endpoint endpoint;
+  private final InetSocketAddress address;
+  private boolean clusterVerified;
+  private @Nullable String clusterId;
   private State state = State.VERIFIED;
   private @Nullable Map<Integer, Endpoint> checkedAddresses;
 
-  private BrokerRouteVerifier(Endpoint endpoint) {
+  private BrokerRouteVerifier(Endpoint endpoint, InetAddress address) {
+    this.address = new InetSocketAddress(address, endpoint.port());
     this.endpoint = endpoint;
   }
 
-  static void attach(Channel channel, Endpoint endpoint) {
-    channel.attr(ATTRIBUTE).set(new BrokerRouteVerifier(endpoint));
+  static void attach(Channel channel, Endpoint endpoint, InetAddress address) {
+    channel.attr(ATTRIBUTE).set(new BrokerRouteVerifier(endpoint, address));
   }
 
   public static BrokerRouteVerifier of(Channel channel) {
@@ -65,6 +72,25 @@ public final class BrokerRouteVerifier {
     return endpoint;
   }
 
+  InetSocketAddress address() {
+    return address;
+  }
+
+  boolean isClusterVerified() {
+    return clusterVerified;
+  }
+
+  /** Returns the verified cluster ID, or null if there is none. */
+  @Nullable String clusterId() {
+    return clusterId;
+  }
+
+  void onClusterVerified(@Nullable String id) {
+    clusterVerified = true;
+    clusterId = id;
+  }
+
+  /** Returns whether this is known to be the requested broker, if the cluster is the right one. */
   public boolean isVerified() {
     return state == State.VERIFIED;
   }
@@ -113,14 +139,19 @@ public final class BrokerRouteVerifier {
    * @param metadataAllowed whether the client has authenticated or the listener is known not to
    *     require it
    */
-  public Action actionFor(short apiKey, short apiVersion, boolean metadataAllowed) {
+  public Action actionFor(
+      short apiKey, short apiVersion, boolean metadataAllowed, ClusterIdentity cluster) {
+    boolean ownCluster = cluster.isVerified(this);
+    if (ownCluster && state == State.VERIFIED) {
+      return Action.FORWARD;
+    }
     boolean apiVersions = apiKey == ApiVersionsRewriter.API_KEY;
     boolean handshake = ApiRegistry.isAuthentication(apiKey) || (apiVersions && !metadataAllowed);
     // These let a client that knows only an offline broker find the others.
     boolean bootstrap =
         apiKey == MetadataProbeCodec.API_KEY
             || (apiVersions && apiVersion < API_VERSIONS_WITH_NODE_ID);
-    return switch (state) {
+    return switch (ownCluster ? state : State.UNVERIFIED) {
       case VERIFIED -> Action.FORWARD;
       case UNVERIFIED -> handshake ? Action.FORWARD : Action.VERIFY;
       case MISROUTED -> Action.RECONNECT;

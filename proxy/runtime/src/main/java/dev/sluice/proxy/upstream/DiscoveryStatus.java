@@ -8,5 +8,7 @@ import java.util.Optional;
  * @param complete whether an attempt has succeeded or, without credentials, has finished. It stays
  *     true across reloads and Kafka outages, until the virtual cluster stops.
  * @param error why the last attempt with credentials failed; contains no secret
+ * @param clusterId the ID of the Kafka cluster that the virtual cluster belongs to, if it is known
  */
-public record DiscoveryStatus(boolean complete, Optional<String> error) {}
+public record DiscoveryStatus(
+    boolean complete, Optional<String> error, Optional<String> clusterId) {}

@@ -2,7 +2,12 @@ package dev.sluice.proxy.upstream;
 
 import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.protocol.Endpoint;
+import dev.sluice.protocol.MalformedFrameException;
+import dev.sluice.protocol.MetadataProbeCodec;
+import dev.sluice.protocol.MetadataProbeCodec.ClusterMetadata;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
@@ -12,6 +17,7 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.metrics.Metrics;
@@ -43,6 +49,11 @@ final class SaslBrokerClient implements AutoCloseable {
     }
   }
 
+  /** Returns why a broker with this metadata must not be used, or empty if it may be. */
+  interface Verifier {
+    Optional<String> verify(ClusterMetadata metadata);
+  }
+
   private static final String CONNECTION_ID = "discovery";
   private static final long POLL_TIMEOUT_MS = 100;
 
@@ -68,12 +79,15 @@ final class SaslBrokerClient implements AutoCloseable {
    * Sends one request to an address of a server.
    *
    * @param request a length-prefixed frame
+   * @param verifier if not null, receives the cluster's metadata from the same connection first,
+   *     and returns why the request must not be sent
    * @return a future on the event loop; it fails with an exception that contains no secret
    */
   <T> Future<T> send(
       Endpoint server,
       InetAddress address,
       byte[] request,
+      @Nullable Verifier verifier,
       BrokerClient.Parser<T> parser,
       EventLoop eventLoop) {
     long startNanos = System.nanoTime();
@@ -86,7 +100,8 @@ final class SaslBrokerClient implements AutoCloseable {
               try {
                 var response =
                     parser.parse(
-                        Unpooled.wrappedBuffer(sendBlocking(server, address, request, startNanos)));
+                        Unpooled.wrappedBuffer(
+                            sendBlocking(server, address, request, verifier, startNanos)));
                 completion = () -> result.setSuccess(response);
               } catch (CredentialsRejectedException e) {
                 completion = () -> result.setFailure(e);
@@ -104,12 +119,16 @@ final class SaslBrokerClient implements AutoCloseable {
   }
 
   private synchronized ByteBuffer sendBlocking(
-      Endpoint server, InetAddress address, byte[] request, long startNanos) throws IOException {
+      Endpoint server,
+      InetAddress address,
+      byte[] request,
+      @Nullable Verifier verifier,
+      long startNanos)
+      throws IOException, MalformedFrameException {
     if (closed) {
       throw new IOException("discovery has stopped");
     }
-    long waitedNanos = System.nanoTime() - startNanos;
-    if (waitedNanos >= timeout.toNanos()) {
+    if (System.nanoTime() - startNanos >= timeout.toNanos()) {
       throw timedOut();
     }
     var current = selector == null ? logIn() : selector;
@@ -122,7 +141,19 @@ final class SaslBrokerClient implements AutoCloseable {
           new InetSocketAddress(named, server.port()),
           Selectable.USE_DEFAULT_BUFFER_SIZE,
           Selectable.USE_DEFAULT_BUFFER_SIZE);
-      return exchange(current, server, request, timeout.toNanos() - waitedNanos);
+      if (verifier != null) {
+        var lookup = MetadataProbeCodec.metadataRequest(UnpooledByteBufAllocator.DEFAULT);
+        var bytes = ByteBufUtil.getBytes(lookup);
+        lookup.release();
+        var refusal =
+            verifier.verify(
+                MetadataProbeCodec.parse(
+                    Unpooled.wrappedBuffer(exchange(current, server, bytes, startNanos))));
+        if (refusal.isPresent()) {
+          throw new IOException(refusal.get());
+        }
+      }
+      return exchange(current, server, request, startNanos);
     } catch (CredentialsRejectedException e) {
       logOut(); // The next attempt gets a new token and reads a rotated keytab or keystore.
       throw e;
@@ -150,11 +181,10 @@ final class SaslBrokerClient implements AutoCloseable {
     }
   }
 
-  private ByteBuffer exchange(Selector current, Endpoint server, byte[] request, long timeoutNanos)
+  private ByteBuffer exchange(Selector current, Endpoint server, byte[] request, long startNanos)
       throws IOException {
-    long startNanos = System.nanoTime();
     boolean sent = false;
-    while (!closed && System.nanoTime() - startNanos < timeoutNanos) {
+    while (!closed && System.nanoTime() - startNanos < timeout.toNanos()) {
       if (!sent && current.isChannelReady(CONNECTION_ID)) {
         current.send(new NetworkSend(CONNECTION_ID, new ByteBufferSend(ByteBuffer.wrap(request))));
         sent = true;

@@ -1,10 +1,12 @@
 package dev.sluice.proxy.upstream;
 
 import dev.sluice.protocol.Endpoint;
+import dev.sluice.protocol.MetadataProbeCodec.ClusterMetadata;
 import dev.sluice.protocol.rewrite.BrokerAddressListener;
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.NodeAddressMapping;
+import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.net.HostResolver;
@@ -41,9 +43,11 @@ public final class UpstreamCluster {
   private final BrokerDiscovery discovery;
   private final BrokerConnector connector;
   private final BrokerProber prober;
+  private final ClusterIdentity identity;
 
   public UpstreamCluster(
       VirtualClusterConfig config,
+      ClusterIdentity identity,
       List<NodeAddressMapping> gateways,
       TlsContexts tlsContexts,
       Optional<DiscoveryCredentials> credentials,
@@ -53,10 +57,11 @@ public final class UpstreamCluster {
     this.bootstrapServers = config.bootstrapServers();
     this.brokers = new BrokerAddressCache(config.name(), config.bootstrapServers(), gateways);
     this.connector = new BrokerConnector(network, tlsContexts, onLimitReached);
-    this.prober = new BrokerProber(brokers, connector, network);
+    this.identity = identity;
+    this.prober = new BrokerProber(brokers, identity, connector, network);
     this.discovery =
         new BrokerDiscovery(
-            config.name(), network, brokers, prober, connector.usesTls(), credentials);
+            config.name(), network, brokers, prober, connector, identity, credentials);
   }
 
   /**
@@ -95,35 +100,103 @@ public final class UpstreamCluster {
   }
 
   /**
-   * Fetches the broker addresses and the cluster ID.
+   * Fetches the broker addresses and the cluster ID for {@link #findTargetError}.
    *
-   * @param timeout how long to wait for the result; zero does not wait
+   * @param timeout how long to wait for the result
+   * @param previous what the generation or process that serves meanwhile knows, if there is one
    * @return a future that succeeds even if discovery fails
    */
-  public Future<Void> discover(Duration timeout) {
-    Promise<Void> promise = network.controlExecutor().newPromise();
-    var refresh = discovery.refresh();
-    if (timeout.isZero()) {
-      return promise.setSuccess(null);
+  public Future<Void> discover(Duration timeout, Optional<RoutingSnapshot> previous) {
+    if (previous.map(routing -> routing.isTargetChanged(identity.config())).orElse(true)) {
+      discovery.compareServers();
     }
-    refresh.addListener(_ -> discovery.detectPlaintextListener(() -> promise.trySuccess(null)));
-    var timer =
-        network
-            .controlExecutor()
-            .schedule(() -> promise.trySuccess(null), timeout.toMillis(), TimeUnit.MILLISECONDS);
+    var executor = network.controlExecutor();
+    Promise<Void> promise = executor.newPromise();
+    Runnable complete = () -> promise.trySuccess(null);
+    var timer = executor.schedule(complete, timeout.toMillis(), TimeUnit.MILLISECONDS);
+    promise.addListener(_ -> timer.cancel(false));
+    if (previous.isEmpty()) {
+      discovery.refresh().addListener(_ -> complete.run());
+      return promise;
+    }
+    discovery.refresh().addListener(_ -> discovery.detectPlaintextListener(complete));
     // A hung bootstrap server delays the failure of the refresh beyond the timeout.
     var earlyCheck =
-        network
-            .controlExecutor()
-            .schedule(
-                () -> discovery.detectPlaintextListener(() -> {}),
-                timeout.toMillis() / 2,
-                TimeUnit.MILLISECONDS);
-    return promise.addListener(
-        _ -> {
-          timer.cancel(false);
-          earlyCheck.cancel(false);
-        });
+        executor.schedule(
+            () -> discovery.detectPlaintextListener(() -> {}),
+            timeout.toMillis() / 2,
+            TimeUnit.MILLISECONDS);
+    return promise.addListener(_ -> earlyCheck.cancel(false));
+  }
+
+  /**
+   * Returns why the last discovery rules out this configuration, if it does. An outage does not,
+   * but new bootstrap servers must show that they lead to the virtual cluster's Kafka cluster: the
+   * next process has only the file, and would follow them to any other.
+   *
+   * @param previous what the generation or process that serves meanwhile knows, if there is one
+   * @param wasAnonymous whether that one serves clients without SASL
+   */
+  public Optional<InitializationException> findTargetError(
+      Optional<RoutingSnapshot> previous, boolean wasAnonymous) {
+    var result = discovery.result();
+    var config = identity.config();
+    boolean changed = previous.filter(routing -> routing.isTargetChanged(config)).isPresent();
+    if (identity.disagreement().isPresent()) {
+      return targetError(
+          "wrong_cluster",
+          identity.disagreement().get() + ". Check targetCluster.bootstrapServers");
+    }
+    boolean allRefused =
+        !result.accepted() && result.refusals().keySet().containsAll(bootstrapServers);
+    if (!result.refusals().isEmpty() && (changed || (allRefused && previous.isEmpty()))) {
+      return targetError(
+          "wrong_cluster",
+          result.refusals().values().iterator().next()
+              + ". Check targetCluster.bootstrapServers, or set targetCluster.clusterId to move to another cluster");
+    }
+    if (!changed || result.accepted()) {
+      return Optional.empty();
+    }
+    if (result.unreachable().isPresent()) {
+      return targetError("bootstrap_unreachable", result.unreachable().get());
+    }
+    // Requiring SASL must not wait for a proof. Each client's connection is verified in any case.
+    boolean vouchedFor =
+        config.clusterId().isPresent()
+            || wasAnonymous
+            || bootstrapServers.stream().allMatch(previous.orElseThrow()::isAddressOfTarget);
+    return clusterId()
+        .filter(_ -> !vouchedFor)
+        .flatMap(
+            id ->
+                targetError(
+                    "wrong_cluster",
+                    "the new bootstrap servers do not report their cluster ID without a login. Set targetCluster.clusterId, which is %s for the current cluster, or set discovery credentials"
+                        .formatted(id)));
+  }
+
+  private static Optional<InitializationException> targetError(String code, String problem) {
+    return Optional.of(
+        new InitializationException(code, "Cannot use the target cluster: " + problem + "."));
+  }
+
+  public ClusterIdentity identity() {
+    return identity;
+  }
+
+  /** See {@link BrokerDiscovery#refreshIfUndecided}. */
+  public Future<Void> beforeVerification() {
+    return discovery.refreshIfUndecided();
+  }
+
+  /**
+   * Checks the metadata that a broker has sent on a client's connection. Thread-safe.
+   *
+   * @return why the connection must not be used, or empty if it may be
+   */
+  public Optional<String> verify(BrokerRouteVerifier route, ClusterMetadata metadata) {
+    return identity.verify(route, metadata.clusterId());
   }
 
   /** Returns why TLS negotiation failed in the last discovery, if it did. Thread-safe. */
@@ -148,7 +221,7 @@ public final class UpstreamCluster {
 
   /** Returns whether a broker has sent metadata without authentication. Thread-safe. */
   public boolean allowsAnonymousMetadata() {
-    return !discovery.hasCredentials() && clusterId().isPresent();
+    return !discovery.hasCredentials() && discovery.isConfirmed();
   }
 
   /** Returns whether the listener is known not to require SASL. Thread-safe. */
@@ -171,14 +244,15 @@ public final class UpstreamCluster {
     connector.requireTrustOf(context);
   }
 
-  /** Releases the login of the discovery credentials. Does not block. */
+  /** Releases the tenant and the login of the discovery credentials. Does not block. */
   public void close() {
+    identity.close();
     discovery.close();
   }
 
   /** Returns the Kafka cluster ID, if known. Thread-safe. */
   public Optional<String> clusterId() {
-    return discovery.clusterId();
+    return identity.clusterId();
   }
 
   /** Returns the brokers that at least one gateway does not expose. Thread-safe. */
@@ -337,7 +411,7 @@ public final class UpstreamCluster {
     long nowNanos = System.nanoTime();
     brokers.onConnectFailed(nowNanos);
     discovery.refresh(); // The broker may have moved.
-    boolean discoveryWorks = clusterId().isPresent() && !discovery.credentialsRejected();
+    boolean discoveryWorks = discovery.isConfirmed() && !discovery.credentialsRejected();
     if (!discoveryWorks && brokers.mayBeStale(nowNanos)) {
       connectUnverified(eventLoop, result);
     } else {

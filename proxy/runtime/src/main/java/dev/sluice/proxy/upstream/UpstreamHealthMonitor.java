@@ -61,7 +61,7 @@ public final class UpstreamHealthMonitor {
     next.refreshBrokers().addListener(_ -> poll());
   }
 
-  /** Without cluster IDs, the rule is that of {@link BrokerAddressCache#maybeInherit}. */
+  /** Without cluster IDs, a known preferred bootstrap server means the same cluster. */
   private boolean isSameCluster(UpstreamCluster next) {
     var previousId = Optional.ofNullable(upstream).flatMap(UpstreamCluster::clusterId);
     return switch (UpstreamClusterMatch.of(previousId, next.clusterId())) {

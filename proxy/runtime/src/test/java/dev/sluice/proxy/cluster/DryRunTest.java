@@ -10,7 +10,6 @@ import dev.sluice.lifecycle.reload.ClusterOutcome;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.ConfigOverrides;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
@@ -27,7 +26,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.AfterEach;
@@ -39,7 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Compares the predictions of dry runs with what the operations then do. */
 class DryRunTest {
 
-  private final StubBroker broker = brokerOf("cluster-a");
+  private final StubBroker broker = StubBroker.echo("cluster-a");
   private final ProxyFixture proxy = ProxyFixture.serving(broker);
   private final VirtualClusterConfig config = proxy.status().config();
 
@@ -61,7 +59,7 @@ class DryRunTest {
   })
   void shouldPredictWhichConnectionsSurviveReload(
       String change, SwitchMode mode, Effect anonymousEffect, Effect saslEffect) throws Exception {
-    try (var other = brokerOf(change.startsWith("same") ? "cluster-a" : "cluster-b");
+    try (var other = StubBroker.echo(change.startsWith("same") ? "cluster-a" : "cluster-b");
         var anonymous = connect(false);
         var sasl = connect(true)) {
       var request = new ReloadRequest(List.of(changed(change, other)), ReloadPolicy.DEFAULT);
@@ -109,6 +107,8 @@ class DryRunTest {
                       gateway.advertisedBrokerAddressPattern())));
       case "renamed" -> copy("two", config.gateways());
       case "removed" -> copy("two", List.of(gateway));
+      case "other Kafka cluster" ->
+          ConfigOverrides.withClusterId(changed("servers", other), "cluster-b");
       default -> ConfigOverrides.withUpstream(config, List.of(other.endpoint()), Optional.empty());
     };
   }
@@ -123,16 +123,18 @@ class DryRunTest {
   }
 
   @Test
-  void shouldPredictDisconnectsWhenNewBootstrapServerDoesNotRespond() throws Exception {
+  void shouldPredictFailureWhenNewBootstrapServerDoesNotRespond() {
     var server = new Endpoint("127.0.0.1", FreePorts.allocate());
     var next = ConfigOverrides.withUpstream(config, List.of(server), Optional.empty());
-    try (var _ = connect(false)) {
-      var impact = planReload(new ReloadRequest(List.of(next), ReloadPolicy.DEFAULT)).impact();
 
-      assertThat(impact.count(Effect.DISCONNECT)).isOne();
-      assertThat(impact.warning())
-          .contains("No bootstrap server responds: " + server + ": connection refused.");
-    }
+    var report =
+        awaitResult(
+            proxy.proxy().planReload(new ReloadRequest(List.of(next), ReloadPolicy.DEFAULT)));
+
+    assertThat(report.warnings())
+        .singleElement()
+        .asString()
+        .contains("would fail", server + ": connection refused");
   }
 
   @Test
@@ -246,17 +248,5 @@ class DryRunTest {
     if (effect == Effect.KEEP) {
       InPlaceSwitchTest.assertRoundTrip(client, 4);
     }
-  }
-
-  private static StubBroker brokerOf(String clusterId) {
-    return new StubBroker(
-        StubBroker::echo,
-        peer ->
-            peer.write(
-                KafkaFrames.response(
-                    ApiKeys.METADATA,
-                    MetadataProbeCodec.VERSION,
-                    0,
-                    new MetadataResponseData().setClusterId(clusterId))));
   }
 }

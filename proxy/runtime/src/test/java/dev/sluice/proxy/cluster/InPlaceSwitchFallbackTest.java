@@ -3,13 +3,14 @@ package dev.sluice.proxy.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.lifecycle.VirtualClusterState.Fallback;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
-import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
+import dev.sluice.proxy.ReloadSteps;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestSocket;
 import java.io.IOException;
@@ -45,13 +46,20 @@ class InPlaceSwitchFallbackTest {
   @Test
   void shouldCloseConnectionWhenNewBrokerIsUnreachable() throws Exception {
     try (var oldBroker = StubBroker.echo();
+        var newBroker = StubBroker.echo();
         var proxy = ProxyFixture.serving(oldBroker);
         var client = proxy.connect()) {
       InPlaceSwitchTest.assertRoundTrip(client, 1);
-      int closedPort = FreePorts.allocate();
-      var config =
-          InPlaceSwitchTest.configWithUpstream(proxy, new Endpoint("127.0.0.1", closedPort));
-      ProxyOperations.switchTo(proxy, config, SwitchMode.IN_PLACE);
+      var steps = ReloadSteps.of(proxy.proxy());
+      int generation =
+          ProxyOperations.awaitResult(
+                  steps.submit(InPlaceSwitchTest.configWithUpstream(proxy, newBroker)))
+              .generation();
+      ProxyOperations.awaitPrepared(proxy, generation);
+      newBroker.stopAccepting();
+
+      ProxyOperations.awaitResult(
+          steps.switchTo(ProxyFixture.NAME, generation, SwitchMode.IN_PLACE, Fallback.ROLL_BACK));
       assertThat(client.readToEnd()).isEmpty();
       client.disconnect();
       ProxyOperations.awaitReloadComplete(proxy);

@@ -9,6 +9,7 @@ import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestSocket;
+import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
@@ -260,6 +261,7 @@ class AddressRewritingTest {
         var proxy = ProxyFixture.serving(first)) {
 
       await()
+          .ignoreException(SocketException.class)
           .pollInterval(Duration.ofMillis(200))
           .until(
               () -> {

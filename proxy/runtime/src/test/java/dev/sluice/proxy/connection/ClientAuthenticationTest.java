@@ -97,7 +97,7 @@ class ClientAuthenticationTest {
       assertThat(identities).map(id -> id.principal().orElse("")).containsExactly("alice", "bob");
       assertThat(identities.element().softwareName()).contains("lib");
       assertThat(identities.element().softwareVersion()).contains("1.2");
-      assertThat(received).doesNotContain(ApiKeys.METADATA);
+      assertThat(received).as("checks of the cluster ID").containsOnlyOnce(ApiKeys.METADATA);
     }
   }
 

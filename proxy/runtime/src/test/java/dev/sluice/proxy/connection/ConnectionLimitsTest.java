@@ -559,8 +559,7 @@ class ConnectionLimitsTest {
                 TestLimits.connectTimeout(300));
         var client = proxy.connect()) {
       client.write(KafkaFrames.heartbeat(1));
-      assertThat(client.readToEnd()).isEmpty();
-      client.disconnect();
+      client.assertReset();
       proxy.awaitDisconnect(DisconnectCause.UPSTREAM_UNREACHABLE);
       assertThat(proxy.limitReachedCount(LimitType.CONNECT_TIMEOUT))
           .as("connect timeouts, including broker discovery")

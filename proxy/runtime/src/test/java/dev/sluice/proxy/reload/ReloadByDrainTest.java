@@ -7,7 +7,7 @@ import dev.sluice.lifecycle.VirtualClusterState.DrainPurpose;
 import dev.sluice.lifecycle.VirtualClusterState.Draining;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.localcluster.FreePorts;
-import dev.sluice.protocol.MetadataProbeCodec;
+import dev.sluice.proxy.ConfigOverrides;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
@@ -15,8 +15,6 @@ import dev.sluice.proxy.ReloadSteps;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestSocket;
 import java.util.concurrent.CountDownLatch;
-import org.apache.kafka.common.message.MetadataResponseData;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -117,13 +115,16 @@ class ReloadByDrainTest {
 
   @Test
   void shouldKnowBothClusterIdsOnceGenerationIsPrepared() throws Exception {
-    try (var oldBroker = brokerWithClusterId("old-cluster");
-        var newBroker = brokerWithClusterId("new-cluster");
+    try (var oldBroker = StubBroker.echo("old-cluster");
+        var newBroker = StubBroker.echo("new-cluster");
         var proxy = ProxyFixture.serving(oldBroker)) {
       var config =
           ProxyFixture.clusterConfig(
               ProxyFixture.NAME, newBroker.endpoint(), proxy.bootstrap().port());
-      var submission = ProxyOperations.awaitResult(ReloadSteps.of(proxy.proxy()).submit(config));
+      var submission =
+          ProxyOperations.awaitResult(
+              ReloadSteps.of(proxy.proxy())
+                  .submit(ConfigOverrides.withClusterId(config, "new-cluster")));
       ProxyOperations.awaitPrepared(proxy, submission.generation());
       var steps = ReloadSteps.of(proxy.proxy());
       assertThat(steps.upstreamClusterId(ProxyFixture.NAME, 1)).contains("old-cluster");
@@ -140,17 +141,5 @@ class ReloadByDrainTest {
           client.write(KafkaFrames.echoResponse(first));
           StubBroker.echo(client);
         });
-  }
-
-  private static StubBroker brokerWithClusterId(String clusterId) {
-    return new StubBroker(
-        StubBroker::echo,
-        peer ->
-            peer.write(
-                KafkaFrames.response(
-                    ApiKeys.METADATA,
-                    MetadataProbeCodec.VERSION,
-                    0,
-                    new MetadataResponseData().setClusterId(clusterId))));
   }
 }

@@ -80,7 +80,8 @@ class ReloadCoordinatorTest {
             "limits",
             "filters",
             "upstreamTls",
-            "discoveryProperties");
+            "discoveryProperties",
+            "clusterId");
   }
 
   @Test

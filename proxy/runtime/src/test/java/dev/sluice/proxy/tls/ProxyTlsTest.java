@@ -392,7 +392,7 @@ class ProxyTlsTest {
     try (var broker = tlsBroker(tls.listen(certificate));
         var proxy = startWithUpstreamTls(broker, tls.clientConfig())) {
       try (var client = proxy.connect()) {
-        client.write(KafkaFrames.heartbeat(1)).readToEnd();
+        client.write(KafkaFrames.heartbeat(1)).assertReset();
       }
 
       assertSuggestsJdkEngine(proxy, DisconnectCause.UPSTREAM_UNREACHABLE);
@@ -429,9 +429,7 @@ class ProxyTlsTest {
     try (var broker = tlsBroker(tls.listen(tls.issueForWrongHost("nobody")));
         var proxy = startWithUpstreamTls(broker, tls.clientConfig());
         var client = proxy.connect()) {
-      client.write(KafkaFrames.heartbeat(1));
-      assertThat(client.readToEnd()).isEmpty();
-      client.disconnect();
+      client.write(KafkaFrames.heartbeat(1)).assertReset();
 
       proxy.awaitDisconnect(DisconnectCause.UPSTREAM_UNREACHABLE);
       assertThat(proxy.log().connectionWarnings())

@@ -162,7 +162,8 @@ class AuthenticatedDiscoveryTest {
 
       assertThat(report.outcome()).isEqualTo(Outcome.FAILED);
       assertThat(report.toString()).contains("authentication with").doesNotContain("wrong-secret");
-      assertThat(proxy.status().discovery()).isEqualTo(new DiscoveryStatus(true, Optional.empty()));
+      assertThat(proxy.status().discovery().complete()).isTrue();
+      assertThat(proxy.status().discovery().error()).isEmpty();
       assertServedBy(bootstrap, proxy.node(1));
     }
   }
@@ -233,6 +234,7 @@ class AuthenticatedDiscoveryTest {
         List.of(),
         Optional.empty(),
         Optional.of(FileReference.read(file)),
+        Optional.empty(),
         RedactedSource.NONE);
   }
 

@@ -13,6 +13,7 @@ import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.BlackholeServer;
+import dev.sluice.proxy.ConfigOverrides;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyFixture.Options;
@@ -21,6 +22,7 @@ import dev.sluice.proxy.ProxyTlsFixture;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.upstream.UpstreamHealth.Status;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -180,7 +182,12 @@ class UpstreamHealthMonitorTest {
         awaitBrokers(proxy, "1 up", "2 down");
         advertised.clear();
         advertised.put(3, other.endpoint());
-        reload(proxy, other, SwitchMode.DRAIN);
+        ProxyOperations.switchTo(
+            proxy,
+            ConfigOverrides.withClusterId(
+                withUpstream(proxy.status().config(), List.of(other.endpoint()), Optional.empty()),
+                "b"),
+            SwitchMode.DRAIN);
         awaitBrokers(proxy, "3 up");
         assertThat(nodeIdLabels(proxy)).containsExactly("3");
       }
@@ -307,5 +314,36 @@ class UpstreamHealthMonitorTest {
 
   private static List<String> logLines(ProxyFixture proxy, String text) {
     return proxy.log().atLeast(Level.INFO).stream().filter(line -> line.contains(text)).toList();
+  }
+
+  @Test
+  void shouldSuggestConnectionLimitIfBrokerClosesNewConnections() throws Exception {
+    try (var full = ProxyFixture.occupyPort(FreePorts.allocate());
+        var proxy =
+            ProxyFixture.start(
+                TestLimits.NETWORK,
+                VirtualClusterFailurePolicy.DEFAULT,
+                List.of(
+                    ProxyFixture.clusterConfig(
+                        ProxyFixture.NAME,
+                        new Endpoint("127.0.0.1", full.getLocalPort()),
+                        FreePorts.allocateRange(ProxyFixture.NODES + 1))))) {
+      Thread.ofVirtual()
+          .start(
+              () -> {
+                try {
+                  while (true) {
+                    full.accept().close();
+                  }
+                } catch (IOException _) { // The test has ended.
+                }
+              });
+
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(proxy.status().upstream().brokers().toString())
+                      .contains("max.connections.per.ip"));
+    }
   }
 }

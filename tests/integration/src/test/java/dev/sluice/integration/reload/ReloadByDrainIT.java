@@ -28,8 +28,7 @@ class ReloadByDrainIT {
       var reasons = new ArrayList<>(workload.migrateAndReturn());
       reasons.addAll(workload.migrateAndReturn());
 
-      // A reload also drains if a busy broker is slow to report its cluster ID.
-      assertThat(reasons).contains(SwitchDecision.Reason.DIFFERENT_KAFKA_CLUSTER);
+      assertThat(reasons).containsOnly(SwitchDecision.Reason.DIFFERENT_KAFKA_CLUSTER);
       probe.stopAndVerify();
       workload.stopAndVerify();
     }

@@ -1,0 +1,152 @@
+package dev.sluice.proxy.upstream;
+
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.config.RoutingSnapshot;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+
+/**
+ * Remembers which Kafka cluster each virtual cluster of the process belongs to, and which tenants
+ * share a Kafka cluster.
+ *
+ * <p>An ID outlives generations, and also the removal of its virtual cluster, because clients do.
+ * They know a virtual cluster only by its address, so one that reuses a gateway's bootstrap address
+ * under a new name inherits the ID too.
+ *
+ * <p>Thread-safe.
+ */
+public final class ClusterIdRegistry {
+  private static final int MAX_REMEMBERED = 100_000;
+
+  /** By virtual cluster name, and by a gateway's {@code host:port}, which is not a valid name. */
+  private final SequencedMap<String, String> clusterIds = new LinkedHashMap<>();
+
+  /** The identities of the unreleased generations, oldest first. */
+  private final Set<ClusterIdentity> open = new LinkedHashSet<>();
+
+  /** The cluster IDs in which generations have been allowed to serve their tenants. */
+  private final Map<ClusterIdentity, String> claims = new HashMap<>();
+
+  /** Adopts the IDs of a previous process. */
+  public void inherit(List<RoutingSnapshot> previous) {
+    for (var routing : previous) {
+      if (routing.clusterId() != null) {
+        remember(keys(routing.virtualCluster(), routing.gatewayAddresses()), routing.clusterId());
+      }
+    }
+  }
+
+  /** Returns the ID of the Kafka cluster that the clients of this virtual cluster have used. */
+  public synchronized Optional<String> find(VirtualClusterConfig config) {
+    return keys(config.name(), config.gatewayAddresses()).stream()
+        .map(clusterIds::get)
+        .filter(Objects::nonNull)
+        .findFirst();
+  }
+
+  /** Returns a warning if the configuration moves a virtual cluster to another Kafka cluster. */
+  public Optional<String> changeWarning(VirtualClusterConfig config) {
+    return config
+        .clusterId()
+        .flatMap(
+            next ->
+                find(config)
+                    .filter(current -> !current.equals(next))
+                    .map(
+                        current ->
+                            "Virtual cluster %s moves from Kafka cluster %s to %s. Restart its clients: their producer IDs and offsets are not valid there, so they can lose or skip records."
+                                .formatted(config.name(), current, next)));
+  }
+
+  /** Creates the identity of a new generation, which the caller must close. */
+  public synchronized ClusterIdentity open(VirtualClusterConfig config) {
+    var identity = new ClusterIdentity(config, this);
+    open.add(identity);
+    return identity;
+  }
+
+  synchronized void close(ClusterIdentity identity) {
+    open.remove(identity);
+    claims.remove(identity);
+  }
+
+  void remember(VirtualClusterConfig config, String clusterId) {
+    remember(keys(config.name(), config.gatewayAddresses()), clusterId);
+  }
+
+  private synchronized void remember(List<String> keys, String clusterId) {
+    keys.forEach(key -> clusterIds.putLast(key, clusterId));
+    while (clusterIds.size() > MAX_REMEMBERED) {
+      clusterIds.pollFirstEntry();
+    }
+  }
+
+  private static List<String> keys(String name, List<Endpoint> gatewayAddresses) {
+    return Stream.concat(Stream.of(name), gatewayAddresses.stream().map(Endpoint::toString))
+        .toList();
+  }
+
+  /**
+   * Returns a stage that completes when the earlier generations whose tenants could overlap with
+   * this one's have been initialized, so that the order of the configuration decides between them.
+   */
+  public synchronized CompletionStage<Void> afterEarlierTenants(ClusterIdentity identity) {
+    return CompletableFuture.allOf(
+        open.stream()
+            .takeWhile(other -> !other.equals(identity))
+            .filter(
+                other ->
+                    identity.config().findFilterConflict(other.config(), _ -> true).isPresent())
+            .map(ClusterIdentity::initialized)
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
+  /** Describes how a generation's tenant would overlap with another in a Kafka cluster. */
+  synchronized Optional<String> findOverlap(VirtualClusterConfig config, String clusterId) {
+    if (config.filters().isEmpty()) {
+      return Optional.empty();
+    }
+    var neighbors =
+        claims.entrySet().stream()
+            .filter(claim -> claim.getValue().equals(clusterId))
+            .map(claim -> claim.getKey().config())
+            .toList();
+    // A filter that is already in use exposes nothing new, even if a reload renames it.
+    var inUse =
+        neighbors.stream()
+            .filter(other -> other.name().equals(config.name()))
+            .flatMap(other -> other.filters().stream())
+            .toList();
+    return neighbors.stream()
+        .flatMap(
+            other ->
+                config
+                    .findFilterConflict(
+                        other, filter -> inUse.stream().noneMatch(filter::isEquivalent))
+                    .stream())
+        .findFirst();
+  }
+
+  /** Lets a generation serve its tenant in a Kafka cluster, or returns why it must not. */
+  synchronized Optional<String> claim(ClusterIdentity identity, String clusterId) {
+    if (clusterId.equals(claims.get(identity))) {
+      return Optional.empty();
+    }
+    var overlap = findOverlap(identity.config(), clusterId);
+    if (overlap.isEmpty() && open.contains(identity)) {
+      claims.put(identity, clusterId);
+    }
+    return overlap;
+  }
+}

@@ -1,0 +1,223 @@
+package dev.sluice.proxy.upstream;
+
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import java.net.InetSocketAddress;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides which brokers a generation may use: a virtual cluster belongs to one Kafka cluster.
+ *
+ * <p>An address proves nothing, because another cluster's broker can listen there at any time. So
+ * every broker connection carries only ApiVersions, SASL and Metadata until the cluster ID that the
+ * broker has reported on that connection has passed {@link #verify}.
+ *
+ * <p>The expected ID is {@code targetCluster.clusterId}, or else the one in the {@link
+ * ClusterIdRegistry}, or else the first that a broker reports. A generation changes the registry
+ * only once it serves, so a dry run or a failed reload leaves no trace.
+ *
+ * <p>Thread-safe. Uses no I/O.
+ */
+public final class ClusterIdentity {
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterIdentity.class);
+
+  private static final int MAX_FOREIGN_ADDRESSES = 1_000;
+
+  private final VirtualClusterConfig config;
+  private final ClusterIdRegistry registry;
+  private final CompletableFuture<Boolean> initialized = new CompletableFuture<>();
+
+  /** Why the addresses at which another cluster last responded are refused. */
+  private final Map<InetSocketAddress, String> foreignAddresses = new ConcurrentHashMap<>();
+
+  private volatile @Nullable String clusterId;
+  private volatile boolean reportsNoId;
+
+  /** Why no broker may be used. */
+  private volatile @Nullable String disagreement;
+
+  private volatile @Nullable String overlap;
+  private boolean serving;
+
+  ClusterIdentity(VirtualClusterConfig config, ClusterIdRegistry registry) {
+    this.config = config;
+    this.registry = registry;
+    this.clusterId = config.clusterId().or(() -> registry.find(config)).orElse(null);
+  }
+
+  VirtualClusterConfig config() {
+    return config;
+  }
+
+  CompletableFuture<Boolean> initialized() {
+    return initialized;
+  }
+
+  /** Returns the ID of the Kafka cluster, if it is known. */
+  public Optional<String> clusterId() {
+    return Optional.ofNullable(clusterId);
+  }
+
+  /** Returns whether no broker has responded yet, and no ID is known otherwise. */
+  boolean isUndecided() {
+    return clusterId == null && !reportsNoId;
+  }
+
+  /**
+   * Returns whether a connection may carry any request. Cheap enough to call for each one. Call on
+   * the connection's event loop.
+   */
+  public boolean isVerified(BrokerRouteVerifier route) {
+    var expected = clusterId;
+    if (expected != null) {
+      return expected.equals(route.clusterId());
+    }
+    if (reportsNoId) {
+      route.onClusterVerified(null); // Also for later generations, which may not have asked yet.
+    }
+    return route.isClusterVerified();
+  }
+
+  /**
+   * Checks the cluster ID that a broker has reported on a connection.
+   *
+   * @return why the connection must not be used, or empty if it may be
+   */
+  synchronized Optional<String> verify(BrokerRouteVerifier route, Optional<String> reported) {
+    if (clusterId == null && disagreement == null) {
+      registry.find(config).or(() -> reported).ifPresentOrElse(this::learn, this::onNoClusterId);
+    }
+    var expected = clusterId;
+    if (expected == null && disagreement != null) {
+      return Optional.of(disagreement);
+    }
+    if (expected != null && !reported.equals(Optional.of(expected))) {
+      return Optional.of(onForeignBroker(route, reported, expected));
+    }
+    foreignAddresses.remove(route.address());
+    var refusal = serving ? claim() : Optional.<String>empty();
+    if (refusal.isEmpty()) {
+      route.onClusterVerified(expected);
+    }
+    return refusal;
+  }
+
+  private void learn(String id) {
+    clusterId = id;
+    if (serving) {
+      registry.remember(config, id);
+    }
+  }
+
+  private void onNoClusterId() {
+    if (!reportsNoId) {
+      reportsNoId = true;
+      LOG.atWarn()
+          .addKeyValue("virtualCluster", config.name())
+          .log(
+              "The brokers report no cluster ID, so the proxy cannot tell if an address starts to lead to another cluster");
+    }
+  }
+
+  private String onForeignBroker(
+      BrokerRouteVerifier route, Optional<String> reported, String expected) {
+    var reason =
+        "%s %s, but virtual cluster %s belongs to cluster %s"
+            .formatted(
+                route.endpoint(),
+                reported.map("belongs to Kafka cluster "::concat).orElse("reports no cluster ID"),
+                config.name(),
+                expected);
+    if (foreignAddresses.size() >= MAX_FOREIGN_ADDRESSES) {
+      foreignAddresses.clear();
+    }
+    if (foreignAddresses.put(route.address(), reason) == null) {
+      LOG.atWarn()
+          .addKeyValue("virtualCluster", config.name())
+          .log("Refusing a broker: {}", reason);
+    }
+    return reason;
+  }
+
+  /** Records what the bootstrap servers report. While no ID is known, they must all agree. */
+  synchronized void compare(Map<InetSocketAddress, String> clusterIds) {
+    boolean disagree = clusterId == null && Set.copyOf(clusterIds.values()).size() > 1;
+    var reason =
+        clusterIds.entrySet().stream()
+            .map(
+                entry ->
+                    "%s:%d is in %s"
+                        .formatted(
+                            entry.getKey().getHostString(),
+                            entry.getKey().getPort(),
+                            entry.getValue()))
+            .sorted()
+            .collect(
+                Collectors.joining(
+                    ", ", "the bootstrap servers belong to different Kafka clusters (", ")"));
+    if (disagree && disagreement == null) {
+      disagreement =
+          reason; // Stays when one of them goes down, which says nothing about the other.
+      LOG.atError()
+          .addKeyValue("virtualCluster", config.name())
+          .log("Refusing all brokers: {}", reason);
+    }
+  }
+
+  /** Returns why the bootstrap servers cannot be used, if they disagree. */
+  public Optional<String> disagreement() {
+    return clusterId == null ? Optional.ofNullable(disagreement) : Optional.empty();
+  }
+
+  /** Describes how this generation's tenant would overlap with another, without claiming it. */
+  public Optional<String> findOverlap() {
+    return clusterId().flatMap(id -> registry.findOverlap(config, id));
+  }
+
+  /**
+   * Claims this generation's tenant if the ID is known, or returns how it overlaps with another.
+   */
+  public synchronized Optional<String> claim() {
+    var result = clusterId().flatMap(id -> registry.claim(this, id));
+    overlap = result.orElse(null);
+    return result;
+  }
+
+  /** Returns why a connection to the address was last refused, unless that has changed since. */
+  Optional<String> refusal(InetSocketAddress address) {
+    return Optional.ofNullable(foreignAddresses.get(address))
+        .or(this::disagreement)
+        .or(() -> overlap == null ? Optional.empty() : claim());
+  }
+
+  /** Called when nothing responds at an address, so that it may belong to any cluster next. */
+  void onUnreachable(InetSocketAddress address) {
+    foreignAddresses.remove(address);
+  }
+
+  /** Called when the generation's initialization has ended. */
+  public void onInitialized() {
+    initialized.complete(true);
+  }
+
+  /** Makes this the Kafka cluster of the virtual cluster. Call before it accepts connections. */
+  public synchronized void onServing() {
+    serving = true;
+    // The previous generation may have learned an ID while this one was being initialized.
+    config.clusterId().or(() -> registry.find(config)).or(this::clusterId).ifPresent(this::learn);
+    var _ = claim();
+  }
+
+  /** Releases the claim. Idempotent. */
+  public void close() {
+    registry.close(this);
+    onInitialized();
+  }
+}

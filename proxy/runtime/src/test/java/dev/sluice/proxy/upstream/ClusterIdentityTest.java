@@ -1,0 +1,419 @@
+package dev.sluice.proxy.upstream;
+
+import static dev.sluice.proxy.ConfigOverrides.withClusterId;
+import static dev.sluice.proxy.ConfigOverrides.withUpstream;
+import static dev.sluice.proxy.ProxyFixture.NAME;
+import static dev.sluice.proxy.ProxyOperations.awaitResult;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.lifecycle.reload.ReloadPolicy;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.protocol.MetadataProbeCodec;
+import dev.sluice.proxy.KafkaFrames;
+import dev.sluice.proxy.ProxyFixture;
+import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
+import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.config.RoutingSnapshot;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.metrics.DisconnectCause;
+import dev.sluice.proxy.reload.ReloadReport;
+import dev.sluice.proxy.reload.ReloadRequest;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.SocketException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.common.message.HeartbeatResponseData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslAuthenticateResponseData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.message.SaslHandshakeResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Checks that a virtual cluster stays with one Kafka cluster, whatever answers at an address. */
+class ClusterIdentityTest {
+  private static final byte[] HANDSHAKE =
+      KafkaFrames.request(
+          ApiKeys.SASL_HANDSHAKE, 1, 1, new SaslHandshakeRequestData().setMechanism("PLAIN"));
+  private static final byte[] LOGIN =
+      KafkaFrames.request(ApiKeys.SASL_AUTHENTICATE, 2, 2, new SaslAuthenticateRequestData());
+
+  /** A cluster whose only broker has node ID 1. */
+  private final class Kafka implements AutoCloseable {
+    private final AtomicInteger requests = new AtomicInteger();
+    private final StubBroker broker;
+    private volatile @Nullable String clusterId;
+    private volatile Errors loginError = Errors.NONE;
+
+    Kafka(String clusterId, int port) {
+      this.clusterId = clusterId;
+      try {
+        broker =
+            new StubBroker(
+                new ServerSocket(port, 100, InetAddress.getLoopbackAddress()),
+                this::serve,
+                this::serveDiscovery);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    private void serveDiscovery(TestSocket peer) throws IOException {
+      if (!sasl) {
+        peer.write(
+            KafkaFrames.response(ApiKeys.METADATA, MetadataProbeCodec.VERSION, 0, metadata()));
+        serve(peer);
+      }
+    }
+
+    private MetadataResponseData metadata() {
+      var metadata = new MetadataResponseData().setClusterId(clusterId);
+      metadata
+          .brokers()
+          .add(
+              new MetadataResponseBroker()
+                  .setNodeId(1)
+                  .setHost("127.0.0.1")
+                  .setPort(broker.endpoint().port()));
+      return metadata;
+    }
+
+    private void serve(TestSocket peer) throws IOException {
+      for (var next = peer.tryReadFrame(); next.isPresent(); next = peer.tryReadFrame()) {
+        var frame = ByteBuffer.wrap(next.get());
+        var api = ApiKeys.forId(frame.getShort(4));
+        ApiMessage response =
+            switch (api) {
+              case SASL_HANDSHAKE -> new SaslHandshakeResponseData();
+              case SASL_AUTHENTICATE ->
+                  new SaslAuthenticateResponseData().setErrorCode(loginError.code());
+              case METADATA -> metadata();
+              default -> {
+                requests.incrementAndGet();
+                yield new HeartbeatResponseData();
+              }
+            };
+        peer.write(KafkaFrames.response(api, frame.getShort(6), frame.getInt(8), response));
+      }
+    }
+
+    @Override
+    public void close() throws IOException {
+      broker.close();
+    }
+  }
+
+  private volatile boolean sasl;
+  @AutoClose private final Kafka own = new Kafka("own-id", FreePorts.allocate());
+  @AutoClose private final Kafka other = new Kafka("other-id", FreePorts.allocate());
+  private final int port = FreePorts.allocateRange(ProxyFixture.NODES + 1);
+
+  @ParameterizedTest
+  @CsvSource({"false, 0", "false, 1", "true, 0", "true, 1"})
+  void shouldRefuseOtherClusterAtAddressOfOwnBroker(boolean sasl, int portOffset) throws Exception {
+    this.sasl = sasl;
+    try (var _ = serving(config(own))) {
+      assertThat(isServed(port + 1)).isTrue();
+
+      own.clusterId = "other-id";
+      assertThat(isServed(port + portOffset)).isFalse();
+      assertThat(own.requests).hasValue(1);
+
+      own.clusterId = "own-id";
+      assertThat(isServed(port + portOffset)).isTrue();
+    }
+  }
+
+  @Test
+  void shouldReportOtherClusterUntilOwnIsBack() throws Exception {
+    sasl = true;
+    try (var proxy = serving(config(own))) {
+      assertThat(isServed(port)).isTrue();
+      own.clusterId = "other-id";
+      assertThat(isServed(port)).isFalse();
+
+      proxy.awaitDisconnect(DisconnectCause.WRONG_CLUSTER);
+      await().until(() -> proxy.status().upstream().status() == UpstreamHealth.Status.UNREACHABLE);
+      assertThat(proxy.status().upstream().brokers().getFirst().lastError().orElseThrow().message())
+          .contains("own-id", "other-id");
+
+      own.clusterId = "own-id";
+      assertThat(isServed(port)).isTrue();
+      await().until(() -> proxy.status().upstream().status() == UpstreamHealth.Status.HEALTHY);
+    }
+  }
+
+  @Test
+  void shouldRefuseBrokerWithoutClusterIdOnceItIsKnown() throws Exception {
+    try (var _ = serving(config(own))) {
+      own.clusterId = null;
+
+      assertThat(isServed(port + 1)).isFalse();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldServeAndWarnOnceWithoutClusterId(boolean sasl) throws Exception {
+    this.sasl = sasl;
+    own.clusterId = null;
+    try (var proxy = serving(config(own))) {
+      assertThat(isServed(port)).isTrue();
+      assertThat(isServed(port + 1)).isTrue();
+
+      assertThat(proxy.log().missingClusterIdWarnings()).hasSize(1);
+    }
+  }
+
+  @Test
+  void shouldAvoidPreferredBootstrapServerThatHasJoinedOtherCluster() throws Exception {
+    sasl = true;
+    other.clusterId = "own-id";
+    try (var proxy = serving(config(other, own))) {
+      assertThat(isServed(port)).isTrue();
+      other.clusterId = "other-id";
+      other.requests.set(0);
+      own.requests.set(0);
+
+      isServed(port);
+      assertThat(isServed(port)).isTrue();
+
+      assertThat(other.requests).hasValue(0);
+      assertThat(proxy.status().lifecycle().state())
+          .isInstanceOf(VirtualClusterState.Serving.class);
+    }
+  }
+
+  /** Clients treat a rejected login as fatal, and another cluster has other users. */
+  @Test
+  void shouldNotPassOnRejectedLoginOfServerThatStandsInForBroker() throws Exception {
+    sasl = true;
+    other.loginError = Errors.SASL_AUTHENTICATION_FAILED;
+    other.broker.holdProbes();
+    try (var _ = serving(config(own, other))) {
+      assertThat(isServed(port + 1)).isTrue();
+      own.broker.stopAccepting();
+      other.broker.releaseProbes();
+
+      try (var client = TestSocket.connect(new Endpoint("127.0.0.1", port + 2))) {
+        client.write(HANDSHAKE).readFrame();
+        assertThat(client.write(LOGIN).tryReadFrame()).isEmpty();
+      }
+    }
+  }
+
+  @Test
+  void shouldFailIfBootstrapServersDisagree() throws Exception {
+    try (var proxy = start(config(own, other))) {
+      await()
+          .until(
+              () ->
+                  !(proxy.status().lifecycle().state()
+                      instanceof VirtualClusterState.Initializing));
+
+      assertThat(isServed(port)).isFalse();
+      assertThat(proxy.log().errors())
+          .anySatisfy(line -> assertThat(line).contains("own-id", "other-id"));
+    }
+  }
+
+  @Test
+  void shouldNotChooseBetweenBootstrapServersThatDisagreeAfterOutage() throws Exception {
+    var servers =
+        List.of(
+            new Endpoint("127.0.0.1", FreePorts.allocate()),
+            new Endpoint("127.0.0.1", FreePorts.allocate()));
+    try (var proxy = serving(withUpstream(config(own), servers, Optional.empty()));
+        var _ = new Kafka("own-id", servers.getFirst().port());
+        var _ = new Kafka("other-id", servers.getLast().port())) {
+      assertThat(isServed(port)).isFalse();
+      assertThat(proxy.log().errors())
+          .anySatisfy(line -> assertThat(line).contains("own-id", "other-id"));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldRefuseReloadToOtherCluster(boolean sasl) throws Exception {
+    this.sasl = sasl;
+    try (var proxy = serving(config(own))) {
+      assertThat(isServed(port)).isTrue();
+
+      for (var changed : List.of(config(other), config(own, other))) {
+        assertThat(reload(proxy, changed).outcome()).isEqualTo(ReloadReport.Outcome.FAILED);
+      }
+
+      assertThat(isServed(port)).isTrue();
+      assertThat(other.requests).hasValue(0);
+    }
+  }
+
+  @Test
+  void shouldRefuseReloadToUnreachableServers() throws Exception {
+    try (var proxy = serving(config(own))) {
+      other.broker.stopAccepting();
+
+      assertThat(reload(proxy, config(other)).outcome()).isEqualTo(ReloadReport.Outcome.FAILED);
+    }
+  }
+
+  @Test
+  void shouldKeepClusterIdWhileStopped() throws Exception {
+    sasl = true;
+    try (var proxy = serving(config(own))) {
+      assertThat(isServed(port)).isTrue();
+      awaitResult(proxy.proxy().drain(NAME));
+      proxy.awaitState(NAME, VirtualClusterState.Stopped.class);
+      own.clusterId = "other-id";
+      awaitResult(proxy.proxy().start(NAME));
+      proxy.awaitServing(NAME);
+
+      assertThat(isServed(port)).isFalse();
+    }
+  }
+
+  @Test
+  void shouldKeepClusterIdWhenRenamed() throws Exception {
+    try (var proxy = serving(config(own))) {
+      var renamed = ProxyFixture.clusterConfig("renamed", other.broker.endpoint(), port);
+
+      assertThat(reload(proxy, renamed).outcome()).isNotEqualTo(ReloadReport.Outcome.APPLIED);
+    }
+  }
+
+  @Test
+  void shouldKeepClusterIdInTakeOver() throws Exception {
+    sasl = true;
+    List<RoutingSnapshot> routing;
+    try (var proxy = serving(config(own))) {
+      assertThat(isServed(port)).isTrue();
+      routing = awaitResult(proxy.proxy().takeOver().routing());
+    }
+    own.clusterId = "other-id";
+
+    try (var proxy = ProxyFixture.takingOver(config(own), routing)) {
+      proxy.awaitServing(NAME);
+      assertThat(isServed(port)).isFalse();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldMoveToOtherClusterWithItsIdAndStayThereWithout(boolean sasl) throws Exception {
+    this.sasl = sasl;
+    try (var proxy = serving(config(own))) {
+      assertThat(isServed(port + 1)).isTrue();
+
+      var report = reload(proxy, withClusterId(config(other), "other-id"));
+      assertThat(report.warnings()).singleElement().asString().contains("own-id", "other-id");
+      assertThat(isServed(port + 1)).isTrue();
+      assertThat(other.requests).hasValue(1);
+
+      assertThat(reload(proxy, config(other)).outcome()).isEqualTo(ReloadReport.Outcome.APPLIED);
+      assertThat(reload(proxy, config(own)).outcome()).isEqualTo(ReloadReport.Outcome.FAILED);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldServeNothingButPinnedCluster(boolean sasl) throws Exception {
+    this.sasl = sasl;
+    try (var proxy = start(withClusterId(config(other), "own-id"))) {
+      await()
+          .until(
+              () ->
+                  !(proxy.status().lifecycle().state()
+                      instanceof VirtualClusterState.Initializing));
+
+      assertThat(isServed(port)).isFalse();
+      assertThat(other.requests).hasValue(0);
+    }
+  }
+
+  @Test
+  void shouldNotLearnClusterIdFromDryRun() throws Exception {
+    sasl = true;
+    try (var proxy = serving(config(own))) {
+      awaitResult(
+          proxy
+              .proxy()
+              .planReload(
+                  new ReloadRequest(
+                      List.of(withClusterId(config(other), "other-id")), ReloadPolicy.DEFAULT)));
+
+      assertThat(isServed(port)).isTrue();
+    }
+  }
+
+  /** To franz-go, an EOF in place of the first response means a wrong security protocol. */
+  @Test
+  void shouldResetNewConnectionIfBrokerIsDown() throws Exception {
+    try (var proxy = serving(config(own))) {
+      own.broker.stopAccepting();
+      try (var client = proxy.connect()) {
+        client.write(KafkaFrames.heartbeat(1)).assertReset();
+      }
+    }
+  }
+
+  private VirtualClusterConfig config(Kafka... servers) {
+    return withUpstream(
+        ProxyFixture.clusterConfig(NAME, own.broker.endpoint(), port),
+        Arrays.stream(servers).map(kafka -> kafka.broker.endpoint()).toList(),
+        Optional.empty());
+  }
+
+  private static ProxyFixture start(VirtualClusterConfig... configs) {
+    return ProxyFixture.start(
+        TestLimits.NETWORK,
+        new VirtualClusterFailurePolicy(
+            VirtualClusterFailurePolicy.Serve.REMAINING, Optional.empty()),
+        List.of(configs));
+  }
+
+  private static ProxyFixture serving(VirtualClusterConfig config) {
+    var proxy = start(config);
+    proxy.awaitServing(NAME);
+    return proxy;
+  }
+
+  private static ReloadReport reload(ProxyFixture proxy, VirtualClusterConfig... configs) {
+    return awaitResult(
+        proxy.proxy().reload(new ReloadRequest(List.of(configs), ReloadPolicy.DEFAULT)));
+  }
+
+  /** Returns whether a request on a new connection gets a response. */
+  private boolean isServed(int localPort) throws IOException {
+    try (var client = TestSocket.connect(new Endpoint("127.0.0.1", localPort))) {
+      var heartbeat = KafkaFrames.heartbeat(3);
+      for (var request : sasl ? List.of(HANDSHAKE, LOGIN, heartbeat) : List.of(heartbeat)) {
+        if (client.write(request).tryReadFrame().isEmpty()) {
+          return false;
+        }
+      }
+      return true;
+    } catch (SocketException _) {
+      return false;
+    }
+  }
+}
