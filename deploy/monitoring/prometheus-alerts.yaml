@@ -93,7 +93,7 @@ groups:
           runbook: docs/troubleshooting.md#log-lines-are-dropped
 
       - alert: SluiceReloadFailing
-        expr: sum by (instance, outcome) (increase(sluice_reloads_total{outcome=~"partially_applied|failed|invalid|restart_required"}[15m])) > 0
+        expr: sum by (instance, outcome) (increase(sluice_reloads_total{outcome=~"partially_applied|failed|invalid|restart_required|confirmation_required"}[15m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "A reload of {{ $labels.instance }} was not fully applied (outcome: {{ $labels.outcome }})"

@@ -16,8 +16,6 @@ final class ConfigKeyPaths {
           "(?i).*(password|passphrase|secret|token|credential).*"
               + "|.*(key|sasl|\\.url)|.*properties([.\\[].*)?");
 
-  private static final Pattern TLS = Pattern.compile(".*\\.tls(\\..*)?");
-
   private ConfigKeyPaths() {}
 
   static String child(String path, String key) {
@@ -29,11 +27,6 @@ final class ConfigKeyPaths {
 
   static String child(String path, int index) {
     return path + "[" + index + "]";
-  }
-
-  /** Returns whether the path is a {@code tls} section or lies within one. */
-  static boolean isTls(String path) {
-    return TLS.matcher(path).matches();
   }
 
   /** Returns whether the value at the path must be omitted from messages. */

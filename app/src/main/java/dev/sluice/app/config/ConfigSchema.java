@@ -73,41 +73,29 @@ public final class ConfigSchema {
     errors.forEach(error -> report(error, document));
   }
 
-  /**
-   * Warns about ignored keys, and removes lists and mappings that have no value, so that their
-   * defaults apply. Call before {@link #validate}.
-   */
-  public void normalize(YamlDocument document) {
-    normalize("", document.root(), schema.getSchemaNode(), document.issues());
+  /** Warns about ignored keys. */
+  public void warnAboutIgnoredKeys(YamlDocument document) {
+    warnAboutIgnoredKeys("", document.root(), schema.getSchemaNode(), document.issues());
   }
 
-  private void normalize(String path, JsonNode value, JsonNode subschema, ConfigIssues issues) {
+  private void warnAboutIgnoredKeys(
+      String path, JsonNode value, JsonNode subschema, ConfigIssues issues) {
     if (subschema.path("deprecated").asBoolean()) {
       issues.warning(path, asMessage(subschema));
     }
     if (value instanceof ArrayNode array) {
       var items = resolve(subschema.path("items"));
       for (int i = 0; i < array.size(); i++) {
-        normalize(ConfigKeyPaths.child(path, i), array.get(i), items, issues);
-      }
-    } else if (value instanceof ObjectNode object) {
-      for (var property : subschema.path("properties").properties()) {
-        var childPath = ConfigKeyPaths.child(path, property.getKey());
-        var childSchema = resolve(property.getValue());
-        var child = object.path(property.getKey());
-        if (child.isNull() && mayBeNull(childPath, childSchema)) {
-          object.remove(property.getKey());
-        } else if (!child.isMissingNode()) {
-          normalize(childPath, child, childSchema, issues);
-        }
+        warnAboutIgnoredKeys(ConfigKeyPaths.child(path, i), array.get(i), items, issues);
       }
     }
-  }
-
-  /** A TLS mapping without a value stays an error, because omitting it would disable a check. */
-  private static boolean mayBeNull(String path, JsonNode subschema) {
-    var type = subschema.path("type").asText();
-    return type.equals("array") || (type.equals("object") && !ConfigKeyPaths.isTls(path));
+    for (var property : subschema.path("properties").properties()) {
+      var key = property.getKey();
+      if (value.has(key)) {
+        warnAboutIgnoredKeys(
+            ConfigKeyPaths.child(path, key), value.get(key), resolve(property.getValue()), issues);
+      }
+    }
   }
 
   private JsonNode resolve(JsonNode subschema) {

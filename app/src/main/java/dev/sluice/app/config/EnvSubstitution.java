@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
  * The result of expanding {@code ${env:NAME}} and {@code ${env:NAME:-DEFAULT}} in a scalar.
  *
  * @param text the expanded text, which may contain secrets
- * @param missingVariables the variables that are unset and have no default
+ * @param missingVariables the variables that are unset or empty and have no default
  * @param replaced whether the scalar contained a placeholder
  * @param placeholders maps each substituted value to its placeholder, for redaction
  */
@@ -44,10 +44,8 @@ record EnvSubstitution(
     var replaced = false;
     while (matcher.find()) {
       replaced = true;
-      var envValue = environment.apply(matcher.group(1));
-      envValue
-          .filter(text -> !text.isEmpty())
-          .ifPresent(text -> placeholders.put(text, matcher.group()));
+      var envValue = environment.apply(matcher.group(1)).filter(text -> !text.isEmpty());
+      envValue.ifPresent(text -> placeholders.put(text, matcher.group()));
       var value = envValue.or(() -> Optional.ofNullable(matcher.group(2)));
       if (value.isEmpty()) {
         missingVariables.add(matcher.group(1));

@@ -196,7 +196,7 @@ public final class YamlDocument {
     }
     substitution.placeholders().forEach(issues::redact);
     for (var name : substitution.missingVariables()) {
-      issues.error(path, "environment variable " + name + " is not set");
+      issues.error(path, "environment variable " + name + " is not set or is empty");
     }
     if (substitution.replaced()) {
       unexpandedValues.put(path, scalar.getValue());

@@ -8,5 +8,8 @@ public final class ExitStatus {
   public static final int USAGE_ERROR = 2;
   public static final int HALTED_FOR_SAFETY = 3;
 
+  /** The proxy stopped as requested, so a supervisor must not restart it, but not gracefully. */
+  public static final int FORCE_CLOSED = 4;
+
   private ExitStatus() {}
 }

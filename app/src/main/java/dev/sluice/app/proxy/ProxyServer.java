@@ -157,7 +157,7 @@ public final class ProxyServer implements AutoCloseable {
         configFile.initialDigests(),
         () -> {
           if (reloader.isWatchEnabled()) {
-            reloader.reloadFile("configuration file change");
+            reloader.reloadChangedFile("configuration file change");
           }
         });
   }

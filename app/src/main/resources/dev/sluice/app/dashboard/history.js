@@ -38,9 +38,9 @@ export function renderHistory({ state, history, lastDrain, lastFailure }) {
   ];
 }
 
-function renderLastDrain({ mode, since, durationMs, connections, lateConnections = 0, outcomes, notForwarded, unanswered }) {
+function renderLastDrain({ mode, since, durationMs, connections, lateConnections = 0, waitingConnections: waiting, outcomes, notForwarded, unanswered }) {
   const sum = (countsByApi = {}) => Object.values(countsByApi).reduce((a, b) => a + b, 0);
-  const summary = describeClosedConnections(connections + lateConnections, outcomes, sum(notForwarded), sum(unanswered));
+  const summary = describeClosedConnections(connections + lateConnections, { ...outcomes, waiting }, sum(notForwarded), sum(unanswered));
   return element(
     "p",
     { class: "last-drain" },

@@ -16,6 +16,7 @@ const DRAIN_PURPOSE_LABELS = {
 
 const CONNECTION_OUTCOME_LABELS = {
   switched: "kept open",
+  waiting: "kept open and switched later",
   quiesced: "closed cleanly",
   rejected_then_quiesced: "closed after a retriable error",
   closed_unread: "closed between requests",

@@ -29,11 +29,11 @@ final class ConfigReferencePage {
 
     This page lists every key of the proxy and roll configuration files. Unknown and duplicate keys are errors.
     In the tables, `[]` marks a list element and `*` a name that you choose. `${env:NAME}` in a value is replaced with
-    the environment variable `NAME`. `sluice schema` and `sluice schema roll` print the JSON Schemas for use in an editor.
+    the environment variable `NAME`, which must not be empty; `${env:NAME:-DEFAULT}` has a default. `sluice schema` and `sluice schema roll` print the JSON Schemas for use in an editor.
 
     ## Proxy configuration
 
-    A list or mapping without a value counts as omitted, except for a mapping in `tls`. The keys that are ignored or not
+    A key without a value is an error. The keys that are ignored or not
     supported come from [Kroxylicious](../proxy/migrating-from-kroxylicious.md).
 
     Check the file with `sluice validate -c FILE` and run it with `sluice proxy -c FILE`.

@@ -4,6 +4,7 @@ import dev.sluice.lifecycle.LifecycleEvent;
 import dev.sluice.lifecycle.ProxyState;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterLifecycle;
+import dev.sluice.proxy.cluster.CommandOutcome;
 import dev.sluice.proxy.cluster.CommandRejections;
 import dev.sluice.proxy.cluster.DryRun;
 import dev.sluice.proxy.cluster.DryRunResult;
@@ -16,6 +17,7 @@ import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.connection.ConnectionInfo;
+import dev.sluice.proxy.drain.CloseOperation;
 import dev.sluice.proxy.listener.ListenerRegistries;
 import dev.sluice.proxy.memory.MemoryManager;
 import dev.sluice.proxy.metrics.ProxyMetrics;
@@ -212,10 +214,9 @@ public final class Proxy {
    *
    * @param selector selects the connections, on the control thread
    * @param description what the selected connections have in common, for the log
-   * @return the number of selected connections, including those that were already closing; empty if
-   *     the cluster does not exist. The stage fails if the proxy has shut down.
+   * @return empty if the cluster does not exist. The stage fails if the proxy has shut down.
    */
-  public Optional<CompletionStage<Integer>> closeConnections(
+  public Optional<CompletionStage<CloseOperation.Started>> closeConnections(
       String name, Predicate<ConnectionInfo> selector, String description) {
     return clusterManager
         .cluster(name)
@@ -292,6 +293,23 @@ public final class Proxy {
         cluster ->
             controlExecutor.compose(
                 () -> new RestartOperation(cluster, mode, network.clock()).start()));
+  }
+
+  /**
+   * Runs a command and waits for the end of the operation that it starts.
+   *
+   * @param command {@link #retry}, {@link #drain}, {@link #start} or {@link #restart}
+   * @return empty if the cluster does not exist
+   */
+  public Optional<CompletionStage<CommandOutcome>> runToCompletion(
+      String name, Function<String, Optional<CompletionStage<TransitionResult>>> command) {
+    // Chained on the control thread, so that no other operation can come between the two steps.
+    return clusterManager
+        .cluster(name)
+        .map(
+            cluster ->
+                controlExecutor.compose(
+                    () -> command.apply(name).orElseThrow().thenCompose(cluster::awaitOutcome)));
   }
 
   /** Returns what {@link #drain} would do, or empty if the cluster does not exist. */
@@ -371,7 +389,7 @@ public final class Proxy {
   public CompletionStage<ShutdownResult> stop(String reason, Duration delay) {
     try {
       controlExecutor.execute(
-          () -> clusterManager.requestShutdown(new ShutdownResult(false, reason), delay));
+          () -> clusterManager.requestShutdown(new ShutdownResult(false, reason, 0), delay));
     } catch (RejectedExecutionException _) {
       // The proxy has already shut down.
     }

@@ -18,6 +18,9 @@ import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 
@@ -26,6 +29,8 @@ public final class ManagementClient implements AutoCloseable {
 
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration OPERATION_TIMEOUT = Duration.ofHours(1);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
   private static final int MIN_ERROR_STATUS = 400;
   private static final int NOT_FOUND = 404;
 
@@ -97,6 +102,46 @@ public final class ManagementClient implements AutoCloseable {
   }
 
   /**
+   * Starts an operation, and returns its result however long that takes.
+   *
+   * @param whileWaiting called about ten times a second
+   */
+  public JsonNode postAndWait(String path, Progress whileWaiting) throws InterruptedException {
+    var _ = send(newRequest("/livez").GET().build()); // Tells a lost server from a missing one.
+    var request =
+        newRequest(path + (path.contains("?") ? "&" : "?") + "wait=true")
+            .timeout(OPERATION_TIMEOUT)
+            .POST(BodyPublishers.noBody());
+    var response = http.sendAsync(request.build(), BodyHandlers.ofString());
+    try {
+      while (true) {
+        try {
+          return parseResponse(response.get(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS));
+        } catch (TimeoutException _) {
+          whileWaiting.update();
+        }
+      }
+    } catch (ExecutionException e) {
+      throw connectionLost(e);
+    } finally {
+      response.cancel(true);
+    }
+  }
+
+  /** Shows the progress of an operation. */
+  public interface Progress {
+    void update() throws InterruptedException;
+  }
+
+  private CommandFailedException connectionLost(Exception cause) {
+    return new CommandFailedException(
+        "Lost the connection to the management API at "
+            + baseUrl
+            + " before the command completed. Check the server's log for the result.",
+        cause);
+  }
+
+  /**
    * Posts the text and returns any response that has an {@code outcome} field, even with an error
    * status.
    */
@@ -155,11 +200,7 @@ public final class ManagementClient implements AutoCloseable {
       return response;
     } catch (IOException e) {
       if (receivedResponse) {
-        throw new CommandFailedException(
-            "Lost the connection to the management API at "
-                + baseUrl
-                + " before the command completed. Check the server's log for the result.",
-            e);
+        throw connectionLost(e);
       }
       var tlsError = ManagementClientTls.describeFailure(e, baseUrl, customTrust);
       if (tlsError.isPresent()) {

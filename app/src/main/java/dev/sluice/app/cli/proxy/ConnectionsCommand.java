@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
     name = "connections",
     description = {
       "List the client connections of a virtual cluster, or close some gracefully.",
-      "Closing completes the requests in flight, within drainTimeout. The clients can reconnect."
+      "Closing completes the requests in flight, within drainTimeout. The clients can reconnect. The exit status is 1 if a connection is force-closed."
     },
     footer = {
       "",
@@ -125,9 +125,9 @@ public final class ConnectionsCommand implements Callable<Integer> {
     var path = "/api/v1/virtual-clusters/" + PathEncoder.encode(name) + "/connections";
     try (var client = management.createClient(terminal)) {
       if (closeId != null) {
-        close(client, path + "/" + closeId + "/close", "connection " + closeId);
+        return close(client, path + "/" + closeId + "/close", "connection " + closeId);
       } else if (closePrincipal != null) {
-        close(
+        return close(
             client,
             path + "/close?principal=" + PathEncoder.encode(closePrincipal),
             "all connections of principal '" + closePrincipal + "'");
@@ -176,7 +176,7 @@ public final class ConnectionsCommand implements Callable<Integer> {
     }
   }
 
-  private void close(ManagementClient client, String path, String description)
+  private int close(ManagementClient client, String path, String description)
       throws IOException, InterruptedException {
     var question = "Close " + description + " in virtual cluster " + name + "?";
     if (!yes
@@ -184,8 +184,9 @@ public final class ConnectionsCommand implements Callable<Integer> {
         && !ConfirmationPrompt.ask(question, System.in, terminal.err())) {
       throw new CommandFailedException("Closing was not confirmed. Nothing was changed.");
     }
-    var response = client.post(path);
-    int count = Json.fromTree(response, ConnectionJson.Closing.class).connections();
+    var response = client.postAndWait(path, () -> {});
+    var result = Json.fromTree(response, ConnectionJson.Closing.class);
+    int count = result.connections();
     if (count == 0) {
       throw new CommandFailedException(
           "Virtual cluster %s has no connection of principal '%s'. Give the name as 'sluice connections %s' shows it, without 'User:'."
@@ -194,8 +195,9 @@ public final class ConnectionsCommand implements Callable<Integer> {
     print(
         response,
         List.of(
-            "Closing %s of %s gracefully. Clients can reconnect."
+            "Closed %s of %s. Clients can reconnect."
                 .formatted(Plurals.count(count, "connection"), name)));
+    return ForcedCloses.exitStatus("Closing", result.forcedConnections());
   }
 
   private void print(JsonNode response, List<String> table) {

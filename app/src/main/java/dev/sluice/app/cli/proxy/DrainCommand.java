@@ -1,7 +1,6 @@
 package dev.sluice.app.cli.proxy;
 
 import dev.sluice.app.console.Terminal;
-import dev.sluice.app.proxy.api.VirtualClusterJson;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -40,13 +39,6 @@ public final class DrainCommand implements Callable<Integer> {
     if (dryRun) {
       return cluster.dryRun("drain?dryRun=true", terminal);
     }
-    return cluster.execute(
-        new VirtualClusterCommandMixin.Operation(
-            "drain", "stopped", DrainCommand::isInProgress, true),
-        terminal);
-  }
-
-  private static boolean isInProgress(VirtualClusterJson cluster) {
-    return cluster.state().equals("draining");
+    return cluster.execute("drain", "stopped", terminal);
   }
 }

@@ -66,6 +66,9 @@ final class DrainFormatter {
                       ? "1 of the connections was"
                       : report.lateConnections() + " of the connections were"));
     }
+    if (report.waitingConnections() > 0) {
+      lines.add("  waiting: still open, and switched as soon as their requests have completed.");
+    }
     if (report.totals().outcomes().containsKey("closed_unread")) {
       lines.add(
           "  closed_unread: Sluice stopped reading, usually because the client ignores throttling; the client must retry requests that got no response.");
@@ -83,6 +86,9 @@ final class DrainFormatter {
   /** A connection has no outcome if it closed before the drain started to quiesce it. */
   private static Map<String, Integer> outcomesOfAllConnections(DrainJson.Report report) {
     var outcomes = new LinkedHashMap<>(report.totals().outcomes());
+    if (report.waitingConnections() > 0) {
+      outcomes.put("waiting", report.waitingConnections());
+    }
     int others =
         report.connections()
             + report.lateConnections()

@@ -34,7 +34,7 @@ import picocli.CommandLine.Spec;
     name = "proxy",
     description = {
       "Run the proxy in the foreground until Ctrl-C or 'sluice stop'.",
-      "The first SIGINT or SIGTERM starts a graceful shutdown (exit status 0); a second one exits immediately. The exit status is 1 if a failed virtual cluster causes the shutdown (see proxy.onVirtualClusterFailure).",
+      "The first SIGINT or SIGTERM starts a graceful shutdown (exit status 0, or 4 if a connection is force-closed); a second one exits immediately. The exit status is 1 if a failed virtual cluster causes the shutdown (see proxy.onVirtualClusterFailure).",
       "SIGHUP reloads the configuration, like 'sluice reload'. Without a file, a reload applies the options again and rereads the --upstream-ca file."
     },
     footer = {
@@ -92,7 +92,7 @@ public final class ProxyCommand implements Callable<Integer> {
       return ExitStatus.SUCCESS;
     }
     int status = run(config, source);
-    if (file == null && status != ExitStatus.SUCCESS) {
+    if (file == null && status == ExitStatus.FAILURE) {
       terminal.err().println(FAILURE_HINT);
     }
     return status;
@@ -169,8 +169,9 @@ public final class ProxyCommand implements Callable<Integer> {
   /** Waits for the proxy to shut down and returns the matching exit status. */
   public static int awaitExitStatus(ProxyServer server) throws InterruptedException {
     var result = server.awaitShutdown();
-    return result.isPresent() && !result.get().byFailurePolicy()
-        ? ExitStatus.SUCCESS
-        : ExitStatus.FAILURE;
+    if (result.isEmpty() || result.get().byFailurePolicy()) {
+      return ExitStatus.FAILURE;
+    }
+    return result.get().forcedConnections() > 0 ? ExitStatus.FORCE_CLOSED : ExitStatus.SUCCESS;
   }
 }

@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
     description = {
       "Reload the configuration of a running proxy and wait for the result.",
       "With -c, the given file is sent to the proxy and stays in effect until the proxy next reloads its own file. Add --dry-run to preview a file before you install it. Relative paths are resolved against the directory of the proxy's own file. Sending a file requires --token-file, and the file cannot refer to environment variables.",
-      "The exit status is 1 if the configuration was rejected or could not be applied to every virtual cluster, or if a dry run predicts that."
+      "The exit status is 1 if the configuration was rejected or could not be applied to every virtual cluster, if a dry run predicts that, or if a connection was force-closed."
     },
     footer = {
       "",
@@ -76,7 +76,14 @@ public final class ReloadCommand implements Callable<Integer> {
       terminal.out().println(output.serialize(result));
     }
     return switch (result.path("outcome").asText()) {
-      case "applied", "unchanged" -> ExitStatus.SUCCESS;
+      case "applied", "unchanged" ->
+          ForcedCloses.exitStatus(
+              "A drain",
+              result
+                  .path("virtualClusters")
+                  .valueStream()
+                  .mapToInt(cluster -> cluster.at("/connections/forced").asInt())
+                  .sum());
       case "planned" -> wouldFail(result) ? ExitStatus.FAILURE : ExitStatus.SUCCESS;
       default -> ExitStatus.FAILURE;
     };

@@ -64,9 +64,14 @@ public final class ReloadTable {
             .formatted(
                 result.source(),
                 result.at(),
-                result.outcome().equals("partially_applied")
-                    ? "was only partially applied"
-                    : "failed"));
+                switch (result.outcome()) {
+                  case "partially_applied" -> "was only partially applied";
+                  case "confirmation_required" -> "waits for confirmation";
+                  default -> "failed";
+                }));
+    if (result.warnings() != null) {
+      result.warnings().forEach(warning -> lines.add("  " + warning));
+    }
     result.formatIssues().forEach(issue -> lines.add("  " + issue));
     result
         .sections()

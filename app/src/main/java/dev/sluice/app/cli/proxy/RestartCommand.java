@@ -1,7 +1,6 @@
 package dev.sluice.app.cli.proxy;
 
 import dev.sluice.app.console.Terminal;
-import dev.sluice.app.proxy.api.VirtualClusterJson;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -12,7 +11,7 @@ import picocli.CommandLine.Option;
     name = "restart",
     description = {
       "Restart a virtual cluster with its current configuration and wait for the result.",
-      "Clients stay connected: each client connection is switched to a new broker connection when it has no requests in flight. A share consumer keeps the broker connection that holds its acquired records. Connections that cannot be switched in time are closed gracefully, or force-closed after drainTimeout."
+      "Clients stay connected: each client connection is switched to a new broker connection when it has no requests in flight. SASL clients and share consumers keep their broker connection. A connection that is still busy after drainTimeout is switched later."
     },
     footer = {
       "",
@@ -28,7 +27,7 @@ public final class RestartCommand implements Callable<Integer> {
   @Option(
       names = "--close-connections",
       description =
-          "Also close client connections gracefully, one node at a time for each client. Clients can reconnect immediately.")
+          "Also close client connections gracefully, one node at a time for each client. Clients can reconnect immediately. The exit status is 1 if a connection is force-closed after drainTimeout.")
   private boolean closeConnections;
 
   @Option(
@@ -46,13 +45,6 @@ public final class RestartCommand implements Callable<Integer> {
       return cluster.dryRun("restart?dryRun=true&closeConnections=" + closeConnections, terminal);
     }
     var path = closeConnections ? "restart?closeConnections=true" : "restart";
-    return cluster.execute(
-        new VirtualClusterCommandMixin.Operation(
-            path, "serving", RestartCommand::isInProgress, true),
-        terminal);
-  }
-
-  private static boolean isInProgress(VirtualClusterJson cluster) {
-    return cluster.drain() != null;
+    return cluster.execute(path, "serving", terminal);
   }
 }

@@ -1,7 +1,6 @@
 package dev.sluice.app.cli.proxy;
 
 import dev.sluice.app.console.Terminal;
-import dev.sluice.app.proxy.api.VirtualClusterJson;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -25,13 +24,6 @@ public final class StartCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    return cluster.execute(
-        new VirtualClusterCommandMixin.Operation(
-            "start", "serving", StartCommand::isInProgress, false),
-        terminal);
-  }
-
-  private static boolean isInProgress(VirtualClusterJson cluster) {
-    return cluster.state().equals("initializing");
+    return cluster.execute("start", "serving", terminal);
   }
 }

@@ -3,7 +3,6 @@ package dev.sluice.app.cli.proxy;
 import dev.sluice.app.cli.client.ManagementClient;
 import dev.sluice.app.cli.client.ManagementClientOptions;
 import dev.sluice.app.console.CommandFailedException;
-import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.api.ShutdownJson;
@@ -17,7 +16,8 @@ import picocli.CommandLine.Mixin;
 /** Implements {@code sluice stop}. */
 @Command(
     name = "stop",
-    description = "Gracefully shut down a running proxy and wait for it to exit.",
+    description =
+        "Gracefully shut down a running proxy and wait for it to exit. The exit status is 1 if a connection is force-closed.",
     footer = {"", "Example:", "  sluice stop"})
 public final class StopCommand implements Callable<Integer> {
 
@@ -32,15 +32,17 @@ public final class StopCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
+    ShutdownJson result;
     try (var client = management.createClient(terminal)) {
-      stop(client);
+      result = Json.fromTree(client.postAndWait("/api/v1/stop", () -> {}), ShutdownJson.class);
+      awaitExit(client, result);
     }
     terminal.out().println("The proxy has stopped.");
-    return ExitStatus.SUCCESS;
+    return ForcedCloses.exitStatus("The shutdown", result.forcedConnections());
   }
 
-  private static void stop(ManagementClient client) throws InterruptedException {
-    var response = Json.fromTree(client.post("/api/v1/stop"), ShutdownJson.class);
+  private static void awaitExit(ManagementClient client, ShutdownJson response)
+      throws InterruptedException {
     var timeout = Duration.parse(Objects.requireNonNullElse(response.shutdownTimeout(), "PT60S"));
     var deadlineNanos = System.nanoTime() + timeout.plusSeconds(5).toNanos();
     while (client.isReachable()) {

@@ -7,37 +7,16 @@ import dev.sluice.app.cli.client.PathEncoder;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.OutputOption;
-import dev.sluice.app.console.Plurals;
 import dev.sluice.app.console.ProgressLine;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
-import dev.sluice.app.proxy.api.DrainJson;
 import dev.sluice.app.proxy.api.ImpactJson;
 import dev.sluice.app.proxy.api.VirtualClusterJson;
-import java.time.Duration;
-import java.time.Instant;
-import java.util.Objects;
-import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** Options and logic shared by the commands that run an operation on one virtual cluster. */
 final class VirtualClusterCommandMixin {
-
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
-
-  /** Timeout for operations that have no drain deadline, such as initialization. */
-  private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
-
-  /** Additional time to wait after a drain's deadline. */
-  private static final Duration DEADLINE_GRACE_PERIOD = Duration.ofSeconds(5);
-
-  /**
-   * Time to wait for the drain report, which appears only after force-closed connections are
-   * counted.
-   */
-  private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
 
   @Mixin private final ManagementClientOptions management = new ManagementClientOptions();
   @Mixin private final OutputOption output = new OutputOption();
@@ -46,33 +25,50 @@ final class VirtualClusterCommandMixin {
   private String name = "";
 
   /**
-   * An operation of the management API.
+   * Runs an operation, prints its result and returns the exit status.
    *
-   * @param path the last path segment, including the query
+   * @param operation the last path segment, including the query
    * @param targetState the state that indicates success
-   * @param inProgress tests whether a status shows the operation still running
-   * @param drains whether the operation produces a drain report
    */
-  record Operation(
-      String path, String targetState, Predicate<VirtualClusterJson> inProgress, boolean drains) {}
-
-  /** Submits the operation, waits for it, prints the result and returns the exit status. */
-  int execute(Operation operation, Terminal terminal) throws InterruptedException {
-    var path = clusterPath();
-    JsonNode before;
-    JsonNode status;
+  int execute(String operation, String targetState, Terminal terminal) throws InterruptedException {
+    JsonNode response;
+    var progress = new ProgressLine(terminal);
     try (var client = management.createClient(terminal)) {
-      before = client.get(path);
-      status = submitAndAwait(client, path, operation, new ProgressLine(terminal));
-      if (operation.drains()) {
-        status = awaitDrainReport(client, path, before, status);
-      }
+      response =
+          client.postAndWait(clusterPath() + "/" + operation, () -> showProgress(client, progress));
+    } finally {
+      progress.clear();
     }
-    printResult(operation, status, terminal);
-    if (operation.targetState().equals("stopped")) {
-      failIfForceClosed(parse(before).lastDrain(), parse(status).lastDrain());
+    var status = parse(response);
+    var state = status.state();
+    var message =
+        name
+            + (state.equals("failed") ? " has " : " is ")
+            + state
+            + ": "
+            + status.reason().message();
+    if (output.format() != OutputOption.Format.table) {
+      terminal.out().println(output.serialize(response));
+    } else if (state.equals(targetState)) {
+      terminal.out().println(message);
+      DrainFormatter.formatReport(status.lastDrain()).forEach(terminal.out()::println);
     }
-    return ExitStatus.SUCCESS;
+    if (!state.equals(targetState)) {
+      throw new CommandFailedException(message);
+    }
+    var report = status.lastDrain();
+    return ForcedCloses.exitStatus(
+        "Drain of " + name, report == null ? null : report.totals().outcomes().get("forced"));
+  }
+
+  private void showProgress(ManagementClient client, ProgressLine progress)
+      throws InterruptedException {
+    try {
+      progress.update(
+          name + ": " + DrainFormatter.formatProgress(parse(client.get(clusterPath()))));
+    } catch (CommandFailedException _) {
+      // Only the operation's own response decides the result.
+    }
   }
 
   /**
@@ -97,79 +93,6 @@ final class VirtualClusterCommandMixin {
 
   private String clusterPath() {
     return "/api/v1/virtual-clusters/" + PathEncoder.encode(name);
-  }
-
-  private void failIfForceClosed(
-      DrainJson.@Nullable Report previous, DrainJson.@Nullable Report report) {
-    if (report == null || report.equals(previous)) {
-      return;
-    }
-    int forced = report.totals().outcomes().getOrDefault("forced", 0);
-    if (forced > 0) {
-      throw new CommandFailedException(
-          "Drain of %s timed out; force-closed %s. The virtual cluster is stopped. Increase drainTimeout if its clients need more time."
-              .formatted(name, Plurals.count(forced, "connection")));
-    }
-  }
-
-  private JsonNode submitAndAwait(
-      ManagementClient client, String path, Operation operation, ProgressLine progress)
-      throws InterruptedException {
-    var status = client.post(path + "/" + operation.path());
-    var deadline = Instant.now().plus(DEFAULT_TIMEOUT);
-    while (operation.inProgress().test(parse(status)) && Instant.now().isBefore(deadline)) {
-      progress.update(name + ": " + DrainFormatter.formatProgress(parse(status)));
-      Thread.sleep(POLL_INTERVAL);
-      status = client.get(path);
-      deadline = extendDeadline(deadline, parse(status).drain());
-    }
-    progress.clear();
-    return status;
-  }
-
-  private static Instant extendDeadline(Instant deadline, @Nullable DrainJson drain) {
-    if (drain == null || drain.deadline() == null) {
-      return deadline;
-    }
-    var extended = drain.deadline().plus(DEADLINE_GRACE_PERIOD);
-    return extended.isAfter(deadline) ? extended : deadline;
-  }
-
-  private static JsonNode awaitDrainReport(
-      ManagementClient client, String path, JsonNode before, JsonNode finalStatus)
-      throws InterruptedException {
-    var status = finalStatus;
-    var deadline = Instant.now().plus(REPORT_TIMEOUT);
-    while (Objects.equals(parse(status).lastDrain(), parse(before).lastDrain())
-        && Instant.now().isBefore(deadline)) {
-      Thread.sleep(POLL_INTERVAL);
-      status = client.get(path);
-    }
-    return status;
-  }
-
-  private void printResult(Operation operation, JsonNode response, Terminal terminal) {
-    var status = parse(response);
-    var state = status.state();
-    var message =
-        name
-            + (state.equals("failed") ? " has " : " is ")
-            + state
-            + ": "
-            + status.reason().message();
-    boolean succeeded =
-        state.equals(operation.targetState()) && !operation.inProgress().test(status);
-    if (output.format() != OutputOption.Format.table) {
-      terminal.out().println(output.serialize(response));
-    } else if (succeeded) {
-      terminal.out().println(message);
-      if (operation.drains()) {
-        DrainFormatter.formatReport(status.lastDrain()).forEach(terminal.out()::println);
-      }
-    }
-    if (!succeeded) {
-      throw new CommandFailedException(message);
-    }
   }
 
   private static VirtualClusterJson parse(JsonNode response) {

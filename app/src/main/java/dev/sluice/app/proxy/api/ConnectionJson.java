@@ -44,8 +44,12 @@ public record ConnectionJson(
       int usingRemovedApiVersions,
       List<ConnectionJson> connections) {}
 
-  /** The number of connections that are being closed. */
-  public record Closing(int connections) {}
+  /**
+   * The number of connections that are being closed.
+   *
+   * @param forcedConnections how many were force-closed, if the request has waited for them
+   */
+  public record Closing(int connections, @Nullable Integer forcedConnections) {}
 
   static String truncatePrincipal(String name) {
     return name.substring(0, Math.min(name.length(), MAX_PRINCIPAL_LENGTH));

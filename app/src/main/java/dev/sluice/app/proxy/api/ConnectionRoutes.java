@@ -4,6 +4,7 @@ import dev.sluice.app.http.Json;
 import dev.sluice.app.http.ProblemException;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.connection.ConnectionInfo;
+import dev.sluice.proxy.drain.CloseOperation;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.ContentType;
 import io.javalin.http.Context;
@@ -45,31 +46,42 @@ final class ConnectionRoutes {
 
   private void closeByPrincipal(Context ctx) {
     var principal =
-        new ConnectionQuery.Parameters(ctx.queryParamMap(), List.of("principal"))
+        new ConnectionQuery.Parameters(
+                ctx.queryParamMap(), List.of("principal", VirtualClusterRoutes.WAIT))
             .require("principal");
-    int count =
+    var started =
         close(
             ctx,
             connection -> connection.identity().principal().equals(Optional.of(principal)),
             "principal " + principal);
-    respond(ctx, 202, new ConnectionJson.Closing(count));
+    respondToClose(ctx, started);
   }
 
   private void closeById(Context ctx) {
-    var _ = new ConnectionQuery.Parameters(ctx.queryParamMap(), List.of());
+    var _ = new ConnectionQuery.Parameters(ctx.queryParamMap(), List.of(VirtualClusterRoutes.WAIT));
     var id = ctx.pathParam("id");
-    int count = close(ctx, connection -> Long.toString(connection.id()).equals(id), "ID " + id);
-    if (count == 0) {
+    var started = close(ctx, connection -> Long.toString(connection.id()).equals(id), "ID " + id);
+    if (started.connections() == 0) {
       throw new ProblemException(
           404,
           "Not Found",
           "Virtual cluster %s has no connection with ID %s. It may have closed already."
               .formatted(ctx.pathParam("name"), id));
     }
-    respond(ctx, 202, new ConnectionJson.Closing(count));
+    respondToClose(ctx, started);
   }
 
-  private int close(Context ctx, Predicate<ConnectionInfo> selector, String description) {
+  private static void respondToClose(Context ctx, CloseOperation.Started started) {
+    if (VirtualClusterRoutes.shouldWait(ctx)) {
+      var forced = started.forced().toCompletableFuture().join();
+      respond(ctx, 200, new ConnectionJson.Closing(started.connections(), forced));
+    } else {
+      respond(ctx, 202, new ConnectionJson.Closing(started.connections(), null));
+    }
+  }
+
+  private CloseOperation.Started close(
+      Context ctx, Predicate<ConnectionInfo> selector, String description) {
     var name = ctx.pathParam("name");
     return VirtualClusterRoutes.await(
         proxy

@@ -63,6 +63,7 @@ public record DrainJson(
       long durationMs,
       int connections,
       int lateConnections,
+      int waitingConnections,
       @JsonUnwrapped Totals totals) {
     static Report of(DrainReport report) {
       return new Report(
@@ -72,6 +73,7 @@ public record DrainJson(
           report.duration().toMillis(),
           report.connections(),
           report.lateConnections(),
+          report.waitingConnections(),
           Totals.of(report.totals()));
     }
   }

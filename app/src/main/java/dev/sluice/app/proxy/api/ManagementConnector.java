@@ -207,15 +207,23 @@ public final class ManagementConnector implements ManagementTlsReloader {
   }
 
   @Override
-  public Optional<String> validate(ManagementConfig next) {
+  public synchronized Optional<String> validate(ManagementConfig next) {
     try {
       if (next.tls().isPresent()) {
-        SslContextLoader.validateServer(next.tls().get());
+        var _ = loadReplacement(next.tls().get());
       }
       return Optional.empty();
     } catch (TlsMaterialException e) {
       return Optional.of(e.message());
     }
+  }
+
+  private ServerTlsContext loadReplacement(TlsConfig next) throws TlsMaterialException {
+    var tls = SslContextLoader.forServer(next);
+    if (currentTls.isPresent() && verifier != null) {
+      PeerVerifier.of(tls.context()).checkReplaces(next, verifier, currentTls.get());
+    }
+    return tls;
   }
 
   @Override
@@ -224,10 +232,7 @@ public final class ManagementConnector implements ManagementTlsReloader {
       return;
     }
     try {
-      var tls = SslContextLoader.forServer(next.tls().get());
-      PeerVerifier.of(tls.context())
-          .findOlderCrls(Objects.requireNonNull(verifier))
-          .forEach(warning -> LOG.atWarn().log("management.tls: {}", warning));
+      var tls = loadReplacement(next.tls().get());
       sslContextFactory.reload(_ -> configureTls(tls, next.tls().get()));
       currentTls = next.tls();
       closeUntrustedConnections();

@@ -22,6 +22,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -52,6 +54,7 @@ final class ManagementRoutes {
   private final ConfigReloader reloader;
   private final TrafficHistory traffic;
   private final Clock clock;
+  private final ReentrantReadWriteLock stopResponses = new ReentrantReadWriteLock();
 
   ManagementRoutes(
       ManagementConfig config,
@@ -225,11 +228,36 @@ final class ManagementRoutes {
     return ProxyJson.of(proxy, readiness(), reloader.activeSource());
   }
 
-  private void stop(Context ctx) {
-    QueryFlags.parse(ctx); // There is no dry run, so a request for one must not stop the proxy.
-    proxy.stop("requested through the management API");
-    ctx.status(202);
-    respond(ctx, new ShutdownJson(shutdownTimeout.toString()));
+  private void stop(Context ctx) throws IOException {
+    // There is no dry run, so a request for one must not stop the proxy.
+    QueryFlags.parse(ctx, VirtualClusterRoutes.WAIT);
+    stopResponses.readLock().lock();
+    try {
+      var shutdown = proxy.stop("requested through the management API");
+      if (!VirtualClusterRoutes.shouldWait(ctx)) {
+        respond(ctx.status(202), new ShutdownJson(shutdownTimeout.toString(), null));
+        return;
+      }
+      int forced = shutdown.toCompletableFuture().join().forcedConnections();
+      var body = Json.serialize(new ShutdownJson(shutdownTimeout.toString(), forced));
+      // Written now, because the server stops as soon as the lock is free.
+      try (var out = ctx.contentType(JSON).res().getOutputStream()) {
+        out.write(body.getBytes(StandardCharsets.UTF_8));
+      }
+    } finally {
+      stopResponses.readLock().unlock();
+    }
+  }
+
+  /** Waits until the requests that wait for the shutdown have their responses. */
+  void awaitStopResponses(Duration timeout) {
+    try {
+      if (stopResponses.writeLock().tryLock(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
+        stopResponses.writeLock().unlock();
+      }
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   static void respond(Context ctx, Object body) {

@@ -21,6 +21,8 @@ public final class ManagementServer implements AutoCloseable {
 
   private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(2);
 
+  private static final Duration STOP_RESPONSE_TIMEOUT = Duration.ofSeconds(5);
+
   private final Javalin javalin;
   private final ManagementRoutes routes;
   private final EventBroadcaster events;
@@ -147,6 +149,7 @@ public final class ManagementServer implements AutoCloseable {
     traffic.close();
     drainEvents.close();
     events.close();
+    routes.awaitStopResponses(STOP_RESPONSE_TIMEOUT);
     javalin.stop();
   }
 }

@@ -17,7 +17,10 @@ final class ReloadErrorResponses {
   static ProblemException toProblem(ReloadResult result) {
     var status =
         switch (result.disposition()) {
-          case Disposition.Invalid _, Disposition.RestartRequired _ -> Status.UNPROCESSABLE;
+          case Disposition.Invalid _,
+              Disposition.RestartRequired _,
+              Disposition.ConfirmationRequired _ ->
+              Status.UNPROCESSABLE;
           case Disposition.Completed(var report, _) ->
               report.outcome() == Outcome.ABORTED ? Status.UNAVAILABLE : Status.CONFLICT;
         };
@@ -46,6 +49,7 @@ final class ReloadErrorResponses {
               + " has "
               + formatErrorCount(ConfigReloader.errors(issues).size())
               + ". No changes were made.";
+      case Disposition.ConfirmationRequired held -> held.message();
       case Disposition.RestartRequired(var sections) ->
           "Changing "
               + String.join(", ", sections)

@@ -123,6 +123,9 @@ public record ReloadJson(
       var counts = new LinkedHashMap<String, Integer>();
       counts.put("before", drain.connections());
       counts.putAll(totals.outcomes());
+      if (drain.waitingConnections() > 0) {
+        counts.put("waiting", drain.waitingConnections());
+      }
       counts.put("not_forwarded", totals.notForwarded().values().stream().reduce(0, Integer::sum));
       counts.put("unanswered", totals.unanswered().values().stream().reduce(0, Integer::sum));
       return counts;
@@ -136,7 +139,7 @@ public record ReloadJson(
         switch (disposition) {
           case Disposition.Completed completed -> completed.warnings();
           case Disposition.Invalid invalid -> invalid.issues();
-          case Disposition.RestartRequired _ -> null;
+          case Disposition.RestartRequired _, Disposition.ConfirmationRequired _ -> null;
         };
     return new ReloadJson(
         result.number(),
@@ -146,7 +149,9 @@ public record ReloadJson(
         result.requestedAt(),
         result.duration().toMillis(),
         report == null ? null : report.configHash().orElse(null),
-        report == null ? null : report.warnings(),
+        disposition instanceof Disposition.ConfirmationRequired held
+            ? List.of(held.message())
+            : report == null ? null : report.warnings(),
         issues == null ? null : issues.stream().map(Issue::of).toList(),
         disposition instanceof Disposition.RestartRequired(var sections) ? sections : List.of(),
         report == null ? null : report.clusters().stream().map(Cluster::of).toList());

@@ -11,11 +11,14 @@ import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.Initializing;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
+import dev.sluice.proxy.cluster.CommandOutcome;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.config.FilterConfig;
+import dev.sluice.proxy.drain.DrainReport;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The status of a virtual cluster, as documented in {@code openapi.json}. */
@@ -107,7 +110,12 @@ public record VirtualClusterJson(
 
   /** Converts a status without its history. */
   static VirtualClusterJson of(VirtualClusterStatus status) {
-    return create(status, null);
+    return create(status, status.lastDrain(), null);
+  }
+
+  /** Converts the result of a command, whose {@code lastDrain} is the command's own. */
+  static VirtualClusterJson of(CommandOutcome outcome) {
+    return create(outcome.status(), outcome.drain(), null);
   }
 
   /** Converts a status with all retained transitions, oldest first. */
@@ -118,11 +126,16 @@ public record VirtualClusterJson(
   static VirtualClusterJson withHistory(VirtualClusterStatus status, int maxTransitions) {
     var transitions = status.lifecycle().history().transitions();
     int omitted = Math.max(0, transitions.size() - maxTransitions);
-    return create(status, transitions.stream().skip(omitted).map(HistoryEntry::of).toList());
+    return create(
+        status,
+        status.lastDrain(),
+        transitions.stream().skip(omitted).map(HistoryEntry::of).toList());
   }
 
   private static VirtualClusterJson create(
-      VirtualClusterStatus status, @Nullable List<HistoryEntry> history) {
+      VirtualClusterStatus status,
+      Optional<DrainReport> lastDrain,
+      @Nullable List<HistoryEntry> history) {
     var snapshot = status.lifecycle();
     var state = snapshot.state();
     boolean serving = state instanceof Serving;
@@ -158,7 +171,7 @@ public record VirtualClusterJson(
         state instanceof Failed failed ? Retry.of(failed) : null,
         state instanceof Stopped stopped ? stopped.stopReason().label() : null,
         DrainJson.current(status).orElse(null),
-        status.lastDrain().map(DrainJson.Report::of).orElse(null),
+        lastDrain.map(DrainJson.Report::of).orElse(null),
         List.copyOf(status.unmappedNodeIds()),
         status.retiredPorts().entrySet().stream()
             .map(port -> new RetiredPort(port.getKey(), port.getValue()))

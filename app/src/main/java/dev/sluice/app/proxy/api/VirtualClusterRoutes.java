@@ -22,13 +22,14 @@ import java.util.concurrent.TimeoutException;
 
 /**
  * Routes that retry, drain, start and restart a virtual cluster. They respond once the operation
- * has started.
+ * has started or, with {@code wait=true}, with its result.
  */
 final class VirtualClusterRoutes {
 
   /** Maximum wait for the first transition. A restart prepares a new generation before it. */
   private static final Duration TRANSITION_TIMEOUT = Duration.ofSeconds(15);
 
+  static final String WAIT = "wait";
   private static final String CLOSE_CONNECTIONS = "closeConnections";
 
   private final Proxy proxy;
@@ -55,7 +56,7 @@ final class VirtualClusterRoutes {
   }
 
   private void drain(Context ctx) {
-    if (QueryFlags.parse(ctx, DRY_RUN).contains(DRY_RUN)) {
+    if (QueryFlags.parse(ctx, DRY_RUN, WAIT).contains(DRY_RUN)) {
       dryRun(ctx, proxy::planDrain);
     } else {
       execute(ctx, proxy::drain);
@@ -63,7 +64,7 @@ final class VirtualClusterRoutes {
   }
 
   private void restart(Context ctx) {
-    var flags = QueryFlags.parse(ctx, CLOSE_CONNECTIONS, DRY_RUN);
+    var flags = QueryFlags.parse(ctx, CLOSE_CONNECTIONS, DRY_RUN, WAIT);
     var mode =
         flags.contains(CLOSE_CONNECTIONS)
             ? RestartMode.CLOSE_CONNECTIONS
@@ -87,13 +88,33 @@ final class VirtualClusterRoutes {
 
   /** A caller that expects a dry run here must not start the real operation. */
   private void executeWithoutFlags(Context ctx, Operation<TransitionResult> operation) {
-    QueryFlags.parse(ctx);
+    QueryFlags.parse(ctx, WAIT);
     execute(ctx, operation);
   }
 
   private void execute(Context ctx, Operation<TransitionResult> operation) {
     var name = ctx.pathParam("name");
-    var result = await(operation.submit(name).orElseThrow(() -> notFound(name)));
+    if (shouldWait(ctx)) {
+      var outcome =
+          proxy
+              .runToCompletion(name, operation::submit)
+              .orElseThrow(() -> notFound(name))
+              .toCompletableFuture()
+              .join();
+      failIfRejected(name, outcome.result());
+      ManagementRoutes.respond(ctx, VirtualClusterJson.of(outcome));
+    } else {
+      failIfRejected(name, await(operation.submit(name).orElseThrow(() -> notFound(name))));
+      ManagementRoutes.respond(ctx, VirtualClusterJson.of(requireCluster(name)));
+    }
+  }
+
+  /** Returns whether the caller wants the result of the operation, however long it takes. */
+  static boolean shouldWait(Context ctx) {
+    return "true".equals(ctx.queryParam(WAIT));
+  }
+
+  private static void failIfRejected(String name, TransitionResult result) {
     if (result.reason().code() == TransitionReason.Code.PREPARE_FAILED_NEXT_GENERATION) {
       // The cluster is still healthy, so its status would not show the failure.
       throw new ProblemException(
@@ -101,13 +122,8 @@ final class VirtualClusterRoutes {
           "Conflict",
           "Cannot restart virtual cluster " + name + ". " + result.reason().message());
     }
-    switch (result) {
-      case TransitionResult.Rejected rejected ->
-          throw new ProblemException(409, "Conflict", name + ": " + rejected.reason().message());
-      case TransitionResult.Transitioned _,
-          TransitionResult.Updated _,
-          TransitionResult.Ignored _ ->
-          ManagementRoutes.respond(ctx, VirtualClusterJson.of(requireCluster(name)));
+    if (result instanceof TransitionResult.Rejected) {
+      throw new ProblemException(409, "Conflict", name + ": " + result.reason().message());
     }
   }
 

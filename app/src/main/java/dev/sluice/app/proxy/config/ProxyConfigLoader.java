@@ -81,7 +81,7 @@ public final class ProxyConfigLoader {
               "this is a roll configuration, not a proxy configuration; check it with 'sluice roll plan -c FILE'");
       return new Result.Rejected(document.issues().sorted());
     }
-    schema.normalize(document);
+    schema.warnAboutIgnoredKeys(document);
     schema.validate(document);
     var config = parse(document, directory);
     var issues = document.issues().sorted();

@@ -126,7 +126,14 @@ public final class ConfigReloader {
   public Submission reloadFile(String trigger) {
     synchronized (lock) {
       var pending = startReload(trigger, configFile.source());
-      return new Submission(pending.number(), reload(pending, configFile::load));
+      return new Submission(pending.number(), reload(pending, configFile::load, true));
+    }
+  }
+
+  /** Reloads the configuration file because it has changed, unless that drops protection. */
+  public CompletionStage<ReloadResult> reloadChangedFile(String trigger) {
+    synchronized (lock) {
+      return reload(startReload(trigger, configFile.source()), configFile::load, false);
     }
   }
 
@@ -134,7 +141,7 @@ public final class ConfigReloader {
   public Submission reloadText(String trigger, String text) {
     synchronized (lock) {
       var pending = startReload(trigger, REQUEST_BODY);
-      return new Submission(pending.number(), reload(pending, () -> loadPosted(text)));
+      return new Submission(pending.number(), reload(pending, () -> loadPosted(text), true));
     }
   }
 
@@ -151,7 +158,7 @@ public final class ConfigReloader {
   /** Reloads the watched configuration from its source, either the file or the posted text. */
   public CompletionStage<ReloadResult> reloadWatchedConfig(String trigger) {
     synchronized (lock) {
-      return reload(startReload(trigger, watchedConfig.source()), watchedConfig.loader());
+      return reload(startReload(trigger, watchedConfig.source()), watchedConfig.loader(), false);
     }
   }
 
@@ -201,13 +208,17 @@ public final class ConfigReloader {
   }
 
   private CompletionStage<ReloadResult> reload(
-      PendingReload pending, Supplier<ProxyConfigLoader.Result> loader) {
+      PendingReload pending, Supplier<ProxyConfigLoader.Result> loader, boolean explicit) {
     return switch (loader.get()) {
       case Rejected(var issues) -> reject(pending, new Disposition.Invalid(issues));
       case Accepted(var next, var warnings) -> {
         var rejection = validate(next);
         if (rejection.isPresent() && rejection.get() instanceof Disposition.RestartRequired) {
           yield reject(pending, rejection.get());
+        }
+        var dropped = ProtectionChecker.findDropped(requestedConfig, next);
+        if (!explicit && !dropped.isEmpty()) {
+          yield reject(pending, new Disposition.ConfirmationRequired(dropped));
         }
         var candidate = new WatchedConfig(next, pending.source(), loader);
         if (!pending.source().equals(REQUEST_BODY)) {

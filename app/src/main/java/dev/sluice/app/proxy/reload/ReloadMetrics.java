@@ -17,7 +17,7 @@ public final class ReloadMetrics implements ReloadListener {
       MetricDefinition.counter(
           "sluice.reloads",
           "Number of configuration reloads, by outcome.",
-          "Alert on `partially_applied`, `failed`, `invalid` and `restart_required`. `GET /api/v1/reloads/last` has the details.",
+          "Alert on `partially_applied`, `failed`, `invalid`, `restart_required` and `confirmation_required`. `GET /api/v1/reloads/last` has the details.",
           Label.of("outcome", "The reload outcome", ReloadResult.outcomes().stream()));
   private static final MetricDefinition DURATION =
       MetricDefinition.summary(

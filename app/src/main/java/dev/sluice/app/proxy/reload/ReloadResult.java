@@ -49,6 +49,22 @@ public record ReloadResult(
         sections = List.copyOf(sections);
       }
     }
+
+    /**
+     * A watched file has changed in a way that drops protection. Nothing was changed.
+     *
+     * @param dropped a sentence for each protection
+     */
+    record ConfirmationRequired(List<String> dropped) implements Disposition {
+      public ConfirmationRequired {
+        dropped = List.copyOf(dropped);
+      }
+
+      /** Describes the change and how to apply it. */
+      public String message() {
+        return String.join(" ", dropped) + " If that is intended, run 'sluice reload'.";
+      }
+    }
   }
 
   /** Returns the label used in the API and metrics, such as {@code applied}. */
@@ -66,6 +82,7 @@ public record ReloadResult(
           };
       case Disposition.Invalid _ -> "invalid";
       case Disposition.RestartRequired _ -> "restart_required";
+      case Disposition.ConfirmationRequired _ -> "confirmation_required";
     };
   }
 
@@ -88,6 +105,7 @@ public record ReloadResult(
         "superseded",
         "aborted",
         "invalid",
-        "restart_required");
+        "restart_required",
+        "confirmation_required");
   }
 }

@@ -42,6 +42,8 @@ final class ReloadResultLogger {
             result,
             "Reload rejected: the configuration is invalid; keeping the current configuration");
       }
+      case Disposition.ConfirmationRequired held ->
+          logRejection(result, "Reload not applied: " + held.message());
       case Disposition.RestartRequired(var sections) ->
           logRejection(
               result,

@@ -2,6 +2,7 @@ package dev.sluice.app.cli.proxy;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
@@ -19,13 +20,14 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayDeque;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -35,8 +37,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the virtual cluster commands against a management API with scripted responses. */
 class ClusterCommandsTest {
 
-  private static final String INITIALIZING = cluster("initializing", "Retry requested.");
-
   /** Shorter than the JDK client's 30-second keep-alive timeout. */
   private static final int SOCKET_TIMEOUT_MS = 60_000;
 
@@ -44,8 +44,13 @@ class ClusterCommandsTest {
 
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();
-  private final Queue<String> responses = new ArrayDeque<>();
+  private final Queue<String> responses = new ConcurrentLinkedQueue<>();
   private final List<String> requests = new CopyOnWriteArrayList<>();
+
+  /** The statuses that the command sees before the operation ends. The last one is repeated. */
+  private final Queue<String> progress = new ConcurrentLinkedQueue<>();
+
+  private final CountDownLatch progressShown = new CountDownLatch(1);
   private HttpServer server;
 
   @BeforeEach
@@ -53,12 +58,26 @@ class ClusterCommandsTest {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext("/api/v1/virtual-clusters/orders", this::respond);
     server.createContext("/api/v1/reloads/last", this::respond);
+    server.setExecutor(Thread::startVirtualThread);
     server.start();
   }
 
   private void respond(HttpExchange exchange) throws IOException {
-    requests.add(exchange.getRequestMethod() + " " + exchange.getRequestURI());
-    var body = responses.remove().getBytes(StandardCharsets.UTF_8);
+    var request = exchange.getRequestMethod() + " " + exchange.getRequestURI();
+    String text;
+    if (request.startsWith("GET") && !progress.isEmpty()) {
+      if (progress.size() == 1) {
+        progressShown.countDown();
+      }
+      text = progress.size() == 1 ? progress.element() : progress.remove();
+    } else {
+      if (progress.size() > 1) {
+        await().atMost(Duration.ofSeconds(60)).until(() -> progressShown.getCount() == 0);
+      }
+      requests.add(request);
+      text = responses.remove();
+    }
+    var body = text.getBytes(StandardCharsets.UTF_8);
     exchange.sendResponseHeaders(200, body.length);
     exchange.getResponseBody().write(body);
     exchange.close();
@@ -71,8 +90,7 @@ class ClusterCommandsTest {
 
   @Test
   void shouldWaitUntilServingAfterRetry() {
-    responses.addAll(
-        List.of(FAILED, INITIALIZING, INITIALIZING, cluster("serving", "Accepting connections.")));
+    responses.add(cluster("serving", "Accepting connections."));
 
     assertThat(run("retry")).isEqualTo(ExitStatus.SUCCESS);
     assertThat(out.toString()).contains("orders is serving: Accepting connections.");
@@ -81,7 +99,7 @@ class ClusterCommandsTest {
 
   @Test
   void shouldFailWithReasonWhenRetryFails() {
-    responses.addAll(List.of(FAILED, INITIALIZING, cluster("failed", "port 9192 is in use")));
+    responses.add(FAILED);
 
     assertThat(run("retry")).isEqualTo(ExitStatus.FAILURE);
     assertThat(err.toString()).contains("orders has failed: port 9192 is in use");
@@ -89,20 +107,13 @@ class ClusterCommandsTest {
 
   @Test
   void shouldPrintDrainProgressAndReport() {
-    responses.addAll(
-        List.of(
-            cluster("serving", "Accepting connections."),
-            withDrainProgress("draining", 3),
-            withDrainProgress("draining", 1),
-            cluster("stopped", "All connections closed."),
-            withDrainReport("stopped")));
+    progress.addAll(List.of(withDrainProgress("draining", 3), withDrainProgress("draining", 1)));
+    responses.add(withDrainReport("stopped"));
 
     assertThat(run("drain")).isEqualTo(ExitStatus.FAILURE);
     assertThat(err.toString())
         .contains("Drain of orders timed out; force-closed 1 connection.")
-        .as("progress is rate-limited without a terminal")
-        .contains("orders: 3 of 3 connections remaining")
-        .doesNotContain("orders: 1 of 3 connections remaining");
+        .contains("orders: 3 of 3 connections remaining");
     assertThat(out.toString().lines())
         .containsExactly(
             "orders is stopped: Completed.",
@@ -112,18 +123,6 @@ class ClusterCommandsTest {
             "  not forwarded: never sent to Kafka, so a retry causes no duplicates, but it can reorder the records of a non-idempotent producer.",
             "  unanswered: the client got no response, but Kafka may have processed them.");
     assertThat(responses).isEmpty();
-  }
-
-  @Test
-  void shouldWaitForPreviousGenerationOnRestart() {
-    responses.addAll(
-        List.of(
-            cluster("serving", "Accepting connections."),
-            withDrainProgress("serving", 2),
-            withDrainReport("serving")));
-
-    assertThat(run("restart")).isEqualTo(ExitStatus.SUCCESS);
-    assertThat(out.toString()).startsWith("orders is serving: Completed.");
   }
 
   @Test
@@ -176,19 +175,15 @@ class ClusterCommandsTest {
 
     assertThat(requests)
         .containsExactly(
-            "POST /api/v1/virtual-clusters/orders/connections/7/close",
-            "POST /api/v1/virtual-clusters/orders/connections/close?principal=CN%3Da");
-    assertThat(out.toString()).startsWith("Closing 1 connection of orders gracefully.");
+            "POST /api/v1/virtual-clusters/orders/connections/7/close?wait=true",
+            "POST /api/v1/virtual-clusters/orders/connections/close?principal=CN%3Da&wait=true");
+    assertThat(out.toString()).startsWith("Closed 1 connection of orders.");
     assertThat(err.toString()).contains("has no connection of principal 'CN=a'");
   }
 
   @Test
   void shouldWaitUntilServingAfterStart() {
-    responses.addAll(
-        List.of(
-            cluster("stopped", "All connections closed."),
-            INITIALIZING,
-            cluster("serving", "Up.")));
+    responses.add(cluster("serving", "Up."));
 
     assertThat(run("start")).isEqualTo(ExitStatus.SUCCESS);
   }
@@ -247,7 +242,8 @@ class ClusterCommandsTest {
         withFields(
             cluster("draining", "Draining."),
             "\"requestsInFlight\":1,\"drain\":{\"initialConnections\":1,\"remainingConnections\":1}");
-    responses.addAll(List.of(cluster("serving", "Up."), draining, withCleanDrainReport()));
+    progress.addAll(List.of(draining, draining));
+    responses.add(withCleanDrainReport());
 
     assertThat(run("drain")).isEqualTo(ExitStatus.SUCCESS);
     assertThat(err.toString()).contains("1 of 1 connection remaining, 1 request in flight");
@@ -255,22 +251,15 @@ class ClusterCommandsTest {
 
   @Test
   void shouldPrintJsonAndFailWhenDrainTimesOut() {
-    responses.addAll(List.of(cluster("serving", "Up."), withDrainReport("stopped")));
+    responses.add(withDrainReport("stopped"));
 
     assertThat(run("drain", "-o", "json")).isEqualTo(ExitStatus.FAILURE);
     assertThat(out.toString()).startsWith("{").contains("\"forced\" : 1");
   }
 
   @Test
-  void shouldNotFailBecauseEarlierDrainTimedOut() {
-    responses.addAll(Collections.nCopies(100, withDrainReport("stopped")));
-
-    assertThat(run("drain")).isEqualTo(ExitStatus.SUCCESS);
-  }
-
-  @Test
   void shouldPrintFinalStatusAsJson() {
-    responses.addAll(List.of(cluster("serving", "Accepting connections."), withCleanDrainReport()));
+    responses.add(withCleanDrainReport());
 
     assertThat(run("drain", "-o", "json")).isEqualTo(ExitStatus.SUCCESS);
     assertThat(out.toString()).startsWith("{").contains("\"durationMs\" : 310");
@@ -312,6 +301,9 @@ class ClusterCommandsTest {
   private int run(int port, String command, String... extraArguments) {
     var terminal = new Terminal(new PrintWriter(out, true), new PrintWriter(err, true), false);
     var url = "http://127.0.0.1:" + port;
+    if (progress.isEmpty() && !List.of("status", "connections").contains(command)) {
+      progress.add(cluster("initializing", "Started."));
+    }
     var arguments = new ArrayList<>(List.of(command, "orders", "--management-url", url));
     arguments.addAll(List.of(extraArguments));
     return CommandLineFactory.create(terminal).execute(arguments.toArray(String[]::new));

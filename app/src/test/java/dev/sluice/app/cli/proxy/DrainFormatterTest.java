@@ -13,7 +13,7 @@ class DrainFormatterTest {
   void shouldReportConnectionsThatWereOpenedDuringDrain() {
     var totals =
         new DrainJson.Totals(Map.of("quiesced", 13), Map.of(), Map.of(), Map.of(), 0, 0, 0, 0, 0);
-    var report = new DrainJson.Report("drain", 1, Instant.EPOCH, 2_900, 13, 9, totals);
+    var report = new DrainJson.Report("drain", 1, Instant.EPOCH, 2_900, 13, 9, 0, totals);
 
     assertThat(DrainFormatter.formatReport(report))
         .anyMatch(line -> line.startsWith("  22 connections in 2.9s"))

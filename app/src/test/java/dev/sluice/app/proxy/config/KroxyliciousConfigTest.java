@@ -108,34 +108,37 @@ class KroxyliciousConfigTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "root, filterDefinitions:",
-    "root, defaultFilters:",
-    "root, clusterDefinitions:",
-    "root, routerDefinitions:",
-    "root, routerDefinitions: []",
-    "root, micrometer:",
-    "root, management:",
-    "root, network:",
-    "cluster, filters:",
-    "ports, nodeIdRanges:",
-    "ports, nodeIdRanges: []"
-  })
-  void shouldTreatKeyWithoutValueAsOmitted(String place, String yaml) {
+  @CsvSource({"root, routerDefinitions: []", "ports, nodeIdRanges: []"})
+  void shouldTreatEmptyListAsOmitted(String place, String yaml) {
     var result = load(place, yaml);
 
     assertThat(result.issues()).isEmpty();
     assertThat(accepted(result)).isEqualTo(accepted(LOADER.load(TEMPLATE, directory)));
   }
 
-  @Test
-  void shouldApplyDefaultFiltersWhenFiltersHasNoValue() {
-    var text =
-        TEMPLATE.replace("#cluster", "filters:")
-            + "filterDefinitions: [ { name: log, type: AuditLog } ]\ndefaultFilters: [ log ]\n";
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          cluster | filters:
+          cluster | filters: ${env:EMPTY}
+          cluster | limits:
+          root    | defaultFilters:
+          root    | management:
+          root    | filterDefinitions: [ { name: a, type: ProduceValidation, config: } ]
+          root    | filterDefinitions: [ { name: a, type: TopicPrefix, config: { prefix: "t-${env:EMPTY}" } } ]
+          target  | tls: { protocols: { deny: } }
+          target  | tls: { protocols: { allow: [] } }
+          target  | tls: { cipherSuites: { allowed: [] } }
+          """)
+  void shouldRejectEmptyValue(String place, String yaml) {
+    var loader = new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.of(""));
 
-    assertThat(accepted(LOADER.load(text, directory)).virtualClusters().getFirst().filters())
-        .hasSize(1);
+    assertThat(loader.load(TEMPLATE.replace("#" + place, yaml), directory).issues())
+        .filteredOn(issue -> issue.severity() == Severity.ERROR)
+        .extracting(ConfigIssue::message)
+        .anyMatch(message -> message.contains("empty"));
   }
 
   @Test
@@ -144,7 +147,7 @@ class KroxyliciousConfigTest {
         accepted(
             load(
                 "target",
-                "tls: { protocols: { allowed: [ TLSv1.3 ], denied: null }, cipherSuites: { denied: [ a ] } }"));
+                "tls: { protocols: { allowed: [ TLSv1.3 ] }, cipherSuites: { denied: [ a ] } }"));
 
     var tls = config.virtualClusters().getFirst().upstreamTls().orElseThrow();
     assertThat(tls.protocols()).isEqualTo(new AllowDenyList(List.of("TLSv1.3"), List.of()));

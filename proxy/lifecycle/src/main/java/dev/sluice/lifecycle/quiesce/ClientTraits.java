@@ -8,24 +8,19 @@ import java.util.OptionalLong;
  *
  * @param throttleBehavior whether the client stops sending when throttled
  * @param roundTripNanos the round-trip time to the client, or 0 if unknown
- * @param shareConsumer whether the connection has been used for share groups
  * @param acksZeroProducer whether the connection has been used for {@code acks=0} requests
  * @param nextCommitAt when the next OffsetCommit request is expected, if at all, in nanoseconds
  */
 public record ClientTraits(
     ThrottleBehavior throttleBehavior,
     long roundTripNanos,
-    boolean shareConsumer,
     boolean acksZeroProducer,
     OptionalLong nextCommitAt) {
 
   /** Creates the traits of a client that is not expected to commit offsets. */
   public ClientTraits(
-      ThrottleBehavior throttleBehavior,
-      long roundTripNanos,
-      boolean shareConsumer,
-      boolean acksZeroProducer) {
-    this(throttleBehavior, roundTripNanos, shareConsumer, acksZeroProducer, OptionalLong.empty());
+      ThrottleBehavior throttleBehavior, long roundTripNanos, boolean acksZeroProducer) {
+    this(throttleBehavior, roundTripNanos, acksZeroProducer, OptionalLong.empty());
   }
 
   /** A client's reaction to {@code throttle_time_ms} (KIP-219). */
@@ -39,31 +34,22 @@ public record ClientTraits(
   }
 
   /** The traits of an unidentified client. */
-  public static final ClientTraits UNKNOWN =
-      new ClientTraits(ThrottleBehavior.UNKNOWN, 0, false, false);
+  public static final ClientTraits UNKNOWN = new ClientTraits(ThrottleBehavior.UNKNOWN, 0, false);
 
   /** Returns a copy for a client that should not be throttled. */
   public ClientTraits ignoringThrottle() {
-    return new ClientTraits(
-        ThrottleBehavior.IGNORES, roundTripNanos, shareConsumer, acksZeroProducer);
+    return new ClientTraits(ThrottleBehavior.IGNORES, roundTripNanos, acksZeroProducer);
   }
 
   /** Returns a copy that expects an OffsetCommit request at the given time, or none. */
   public ClientTraits withNextCommitAt(OptionalLong time) {
-    return new ClientTraits(
-        throttleBehavior, roundTripNanos, shareConsumer, acksZeroProducer, time);
-  }
-
-  ClientTraits asShareConsumer() {
-    return shareConsumer
-        ? this
-        : new ClientTraits(throttleBehavior, roundTripNanos, true, acksZeroProducer, nextCommitAt);
+    return new ClientTraits(throttleBehavior, roundTripNanos, acksZeroProducer, time);
   }
 
   ClientTraits asAcksZeroProducer() {
     return acksZeroProducer
         ? this
-        : new ClientTraits(throttleBehavior, roundTripNanos, shareConsumer, true, nextCommitAt);
+        : new ClientTraits(throttleBehavior, roundTripNanos, true, nextCommitAt);
   }
 
   /** Returns how long requests sent before the client saw the throttle may keep arriving. */

@@ -58,16 +58,12 @@ final class QuiesceEventApplier {
   }
 
   private static void tighten(QuiesceResultBuilder builder, QuiesceOptions options) {
-    var previousMode = builder.options.mode();
     builder.options = builder.options.tightenedBy(options);
     builder.setReason(QuiesceReason.OPTIONS_TIGHTENED);
-    if (previousMode.keepsClientConnection() && !builder.options.mode().keepsClientConnection()) {
-      if (builder.phase == QuiescePhase.AWAITING_IN_FLIGHT) {
-        builder.resumeReading();
-      }
-      if (builder.isIn(QuiescePhase.AWAITING_IN_FLIGHT, QuiescePhase.SWITCH_DEFERRED)) {
-        QuiescePhaseRules.enterInitialPhase(builder);
-      }
+    if (builder.phase == QuiescePhase.AWAITING_IN_FLIGHT
+        && !builder.options.mode().keepsClientConnection()) {
+      builder.resumeReading();
+      QuiescePhaseRules.enterInitialPhase(builder);
     }
   }
 
@@ -83,16 +79,13 @@ final class QuiesceEventApplier {
       builder.client = builder.client.ignoringThrottle();
     }
     recordRead(builder);
-    if (request.isShareGroupRequest()) {
-      builder.client = builder.client.asShareConsumer();
-    }
     if (request.kind() == Kind.OFFSET_COMMIT) {
       QuiescePhaseRules.onCommit(builder);
     }
     switch (builder.phase) {
       case HANDSHAKING, AWAITING_THROTTLE, THROTTLED -> admit(builder, request);
       case REJECTING -> admitWhileRejecting(builder, request);
-      case OPEN, AWAITING_COMMIT, SWITCHED, SWITCH_DEFERRED, AWAITING_IN_FLIGHT, SWITCHING ->
+      case OPEN, AWAITING_COMMIT, SWITCHED, AWAITING_IN_FLIGHT, SWITCHING ->
           forward(builder, request);
       case READ_SUSPENDED, HALF_CLOSED, CLOSED -> discard(builder, request);
     }

@@ -1,6 +1,7 @@
 package dev.sluice.lifecycle.quiesce;
 
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 
 /**
  * The mode and timing for quiescing a connection. All times are in nanoseconds.
@@ -14,10 +15,8 @@ public record QuiesceOptions(
 
   /** The ways to quiesce a connection, from weakest to strongest. */
   public enum QuiesceMode {
-    /** Switches generations between requests, keeping the client and upstream connections. */
-    SWITCH_KEEP_UPSTREAM,
-    /** Switches generations between requests and replaces the upstream connection. */
-    SWITCH_AND_RECONNECT,
+    /** Switches generations between requests, keeping the client connection. */
+    SWITCH,
     /** Throttles the client and closes its connection during the throttle period. */
     THROTTLE_AND_CLOSE;
 
@@ -79,16 +78,10 @@ public record QuiesceOptions(
     return new QuiesceOptions(other, throttleNanos, graceDeadline, deadline);
   }
 
-  /**
-   * Returns options for closing a connection that could not switch within the grace period. Half of
-   * the remaining time becomes its new grace period.
-   */
-  QuiesceOptions forFinalPeriod() {
-    return new QuiesceOptions(
-        QuiesceMode.THROTTLE_AND_CLOSE,
-        throttleNanos,
-        graceDeadline + (deadline - graceDeadline) / 2,
-        deadline);
+  /** Returns a copy that waits for in-flight requests as long as they take. */
+  public QuiesceOptions withoutDeadline() {
+    long never = deadline + ChronoUnit.CENTURIES.getDuration().toNanos();
+    return new QuiesceOptions(mode, throttleNanos, never, never);
   }
 
   /**

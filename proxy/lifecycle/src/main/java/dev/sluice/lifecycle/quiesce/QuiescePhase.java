@@ -24,8 +24,6 @@ public enum QuiescePhase {
    * discarded.
    */
   READ_SUSPENDED,
-  /** The switch is deferred by a pending group request or a share consumer. */
-  SWITCH_DEFERRED,
   /** Reads are suspended until in-flight requests complete and the switch can start. */
   AWAITING_IN_FLIGHT,
   /** The switch is in progress, with no requests in flight. */

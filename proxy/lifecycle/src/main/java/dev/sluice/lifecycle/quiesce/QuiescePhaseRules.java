@@ -31,11 +31,7 @@ final class QuiescePhaseRules {
 
   static void enterInitialPhase(QuiesceResultBuilder builder) {
     if (builder.options.mode().keepsClientConnection()) {
-      if (mustDeferSwitch(builder)) {
-        builder.enter(QuiescePhase.SWITCH_DEFERRED, QuiesceReason.SWITCH_DEFERRED);
-      } else {
-        builder.stopReading(QuiescePhase.AWAITING_IN_FLIGHT, QuiesceReason.AWAITING_IN_FLIGHT);
-      }
+      builder.stopReading(QuiescePhase.AWAITING_IN_FLIGHT, QuiesceReason.AWAITING_IN_FLIGHT);
     } else if (!builder.established) {
       builder.enter(QuiescePhase.HANDSHAKING, QuiesceReason.AWAITING_HANDSHAKE);
     } else if (builder.client.throttleBehavior() == ThrottleBehavior.IGNORES) {
@@ -115,49 +111,12 @@ final class QuiescePhaseRules {
     }
   }
 
-  /**
-   * Returns whether the switch must wait. A group request such as JoinGroup can wait at the broker
-   * for a whole rebalance, which is too long to stop reading. A share consumer loses its acquired
-   * records if its broker connection is replaced; if that connection is kept, it only needs to have
-   * no request in flight.
-   */
-  private static boolean mustDeferSwitch(QuiesceResultBuilder builder) {
-    boolean shareConsumer =
-        builder.client.shareConsumer()
-            && (builder.options.mode() == QuiesceMode.SWITCH_AND_RECONNECT
-                || !builder.inFlight.isEmpty());
-    return shareConsumer
-        || builder.inFlight.stream()
-            .anyMatch(
-                pending ->
-                    pending.request().kind() == Kind.GROUP_WAIT
-                        && pending.stage() == Stage.FORWARDED);
-  }
-
-  /**
-   * Returns whether to close a connection that is still waiting to switch when the grace period
-   * ends. The alternative is to answer its group request locally and then switch. That does not
-   * help a share consumer, or a client that keeps its broker connection, where later requests would
-   * queue behind the group request.
-   */
-  private static boolean mustCloseAfterGrace(QuiesceResultBuilder builder) {
-    return builder.client.shareConsumer()
-        || builder.options.mode() == QuiesceMode.SWITCH_KEEP_UPSTREAM;
-  }
-
   private static void maybeChangePhase(QuiesceResultBuilder builder) {
     boolean graceExpired = builder.isPast(builder.options.graceDeadline());
     if (builder.phase == QuiescePhase.AWAITING_COMMIT && !isCommitDue(builder)) {
       enterInitialPhase(builder);
     }
-    if (builder.phase == QuiescePhase.SWITCH_DEFERRED) {
-      if (!mustDeferSwitch(builder)) {
-        enterInitialPhase(builder);
-      } else if (graceExpired && mustCloseAfterGrace(builder)) {
-        builder.options = builder.options.forFinalPeriod();
-        enterInitialPhase(builder);
-      }
-    } else if (builder.isIn(
+    if (builder.isIn(
             QuiescePhase.HANDSHAKING, QuiescePhase.AWAITING_THROTTLE, QuiescePhase.THROTTLED)
         && graceExpired) {
       builder.enter(QuiescePhase.REJECTING, QuiesceReason.GRACE_EXPIRED);
@@ -208,13 +167,13 @@ final class QuiescePhaseRules {
     }
     return switch (head.request().kind()) {
       case FETCH ->
-          !builder.isIn(QuiescePhase.SWITCH_DEFERRED, QuiescePhase.AWAITING_COMMIT)
+          builder.phase != QuiescePhase.AWAITING_COMMIT
               && (builder.isPast(fetchDeadline(builder))
                   || head.mayWaitBeyond(fetchDeadline(builder))
                   || (head.mayWaitBeyond(longFetchDeadline(head))
                       && builder.isPast(longFetchDeadline(head))));
       case GROUP_WAIT -> builder.isPast(builder.options.graceDeadline());
-      case ORDINARY, OFFSET_COMMIT, SHARE_FETCH, SHARE_GROUP, HANDSHAKE -> false;
+      case ORDINARY, OFFSET_COMMIT, SHARE_FETCH, HANDSHAKE -> false;
     };
   }
 
@@ -326,7 +285,7 @@ final class QuiescePhaseRules {
           builder.halfClose(quiescedOutcome(builder), QuiesceReason.NOTHING_IN_FLIGHT);
         }
       }
-      case OPEN, AWAITING_COMMIT, SWITCH_DEFERRED, SWITCHING, SWITCHED, HALF_CLOSED, CLOSED -> {}
+      case OPEN, AWAITING_COMMIT, SWITCHING, SWITCHED, HALF_CLOSED, CLOSED -> {}
     }
   }
 

@@ -14,7 +14,6 @@ public enum QuiesceReason {
       "Waiting for the handshake, because a client that is disconnected before its first response may not reconnect."),
   AWAITING_COMMIT(
       "Waiting for an offset commit that is due soon, because it would fail while the client reconnects."),
-  SWITCH_DEFERRED("Switching now would disrupt a group rebalance or a share consumer."),
   AWAITING_IN_FLIGHT("Waiting for in-flight requests to complete before switching."),
   EARLY_FETCH_RESPONSE(
       "The proxy responds to the fetch early, because the broker may delay it for too long."),

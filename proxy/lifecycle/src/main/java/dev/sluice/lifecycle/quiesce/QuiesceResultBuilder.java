@@ -280,7 +280,6 @@ final class QuiesceResultBuilder {
               THROTTLED,
               REJECTING,
               READ_SUSPENDED,
-              SWITCH_DEFERRED,
               AWAITING_IN_FLIGHT,
               SWITCHING,
               HALF_CLOSED ->

@@ -26,8 +26,6 @@ public record RequestSummary(
      * ShareFetch without acknowledgements, which may get an empty local response unless forwarded.
      */
     SHARE_FETCH,
-    /** A share group request such as an acknowledgement. */
-    SHARE_GROUP,
     /** OffsetCommit, which a Java consumer does not retry if it was asynchronous. */
     OFFSET_COMMIT,
     /** JoinGroup or SyncGroup, which may wait minutes for other members. */
@@ -44,10 +42,6 @@ public record RequestSummary(
     FORWARD,
     /** Closes the connection without a response. */
     CLOSE
-  }
-
-  boolean isShareGroupRequest() {
-    return kind == Kind.SHARE_FETCH || kind == Kind.SHARE_GROUP;
   }
 
   boolean isFetch() {

@@ -43,10 +43,7 @@ class QuiesceOptionsAndReportTest {
     assertThatThrownBy(
             () ->
                 QuiesceOptions.of(
-                    QuiesceMode.SWITCH_AND_RECONNECT,
-                    Duration.ofMillis(49),
-                    0,
-                    Duration.ofSeconds(1)))
+                    QuiesceMode.SWITCH, Duration.ofMillis(49), 0, Duration.ofSeconds(1)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("Throttle time must be between");
   }

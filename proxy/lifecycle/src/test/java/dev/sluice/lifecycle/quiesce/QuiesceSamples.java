@@ -1,6 +1,6 @@
 package dev.sluice.lifecycle.quiesce;
 
-import static dev.sluice.lifecycle.quiesce.QuiesceOptions.QuiesceMode.SWITCH_AND_RECONNECT;
+import static dev.sluice.lifecycle.quiesce.QuiesceOptions.QuiesceMode.SWITCH;
 import static dev.sluice.lifecycle.quiesce.QuiesceOptions.QuiesceMode.THROTTLE_AND_CLOSE;
 import static dev.sluice.lifecycle.quiesce.QuiesceTestDriver.GRACE_MS;
 import static dev.sluice.lifecycle.quiesce.QuiesceTestDriver.NANOS_PER_MS;
@@ -66,19 +66,15 @@ final class QuiesceSamples {
             .quiesce(THROTTLE_AND_CLOSE)
             .state());
     states.put(
-        "switch deferred, joining group",
-        newDriver().withInFlight(joinGroup(1)).quiesce(SWITCH_AND_RECONNECT).state());
-    states.put(
-        "switch deferred, share consumer",
-        newDriver().asShareConsumer().quiesce(SWITCH_AND_RECONNECT).state());
+        "awaiting a group request", newDriver().withInFlight(joinGroup(1)).quiesce(SWITCH).state());
     states.put(
         "awaiting in-flight requests",
-        newDriver().withInFlight(produce(1)).quiesce(SWITCH_AND_RECONNECT).state());
-    states.put("ready to switch", newDriver().quiesce(SWITCH_AND_RECONNECT).state());
+        newDriver().withInFlight(produce(1)).quiesce(SWITCH).state());
+    states.put("ready to switch", newDriver().quiesce(SWITCH).state());
     states.put(
         "switched",
         newDriver()
-            .quiesce(SWITCH_AND_RECONNECT)
+            .quiesce(SWITCH)
             .handle(new QuiesceEvent.SwitchCompleted(NOW - NANOS_PER_MS, true))
             .state());
     var halfClosed = newDriver().idleFor(570).quiesce(THROTTLE_AND_CLOSE);
@@ -91,15 +87,12 @@ final class QuiesceSamples {
   }
 
   static List<QuiesceEvent> events() {
-    var client = new ClientTraits(ThrottleBehavior.UNKNOWN, 0, false, false);
+    var client = new ClientTraits(ThrottleBehavior.UNKNOWN, 0, false);
     return List.of(
         quiesceRequested(THROTTLE_AND_CLOSE, client),
         quiesceRequested(THROTTLE_AND_CLOSE, client.withNextCommitAt(OptionalLong.of(NOW))),
-        quiesceRequested(SWITCH_AND_RECONNECT, client),
-        quiesceRequested(
-            SWITCH_AND_RECONNECT, new ClientTraits(ThrottleBehavior.UNKNOWN, 0, true, false)),
-        quiesceRequested(
-            THROTTLE_AND_CLOSE, new ClientTraits(ThrottleBehavior.IGNORES, 0, false, false)),
+        quiesceRequested(SWITCH, client),
+        quiesceRequested(THROTTLE_AND_CLOSE, new ClientTraits(ThrottleBehavior.IGNORES, 0, false)),
         new QuiesceEvent.OptionsTightened(NOW, QuiesceTestDriver.options(THROTTLE_AND_CLOSE)),
         new QuiesceEvent.OptionsTightened(NOW, optionsFromNow(THROTTLE_AND_CLOSE)),
         new QuiesceEvent.RequestRead(NOW, produce(3)),

@@ -1,15 +1,14 @@
 package dev.sluice.lifecycle.quiesce;
 
-import static dev.sluice.lifecycle.quiesce.QuiesceOptions.QuiesceMode.SWITCH_AND_RECONNECT;
-import static dev.sluice.lifecycle.quiesce.QuiesceOptions.QuiesceMode.SWITCH_KEEP_UPSTREAM;
 import static dev.sluice.lifecycle.quiesce.QuiesceOptions.QuiesceMode.THROTTLE_AND_CLOSE;
 import static dev.sluice.lifecycle.quiesce.QuiesceTestDriver.fetch;
 import static dev.sluice.lifecycle.quiesce.QuiesceTestDriver.forwardResponse;
 import static dev.sluice.lifecycle.quiesce.QuiesceTestDriver.joinGroup;
 import static dev.sluice.lifecycle.quiesce.QuiesceTestDriver.produce;
-import static dev.sluice.lifecycle.quiesce.QuiesceTestDriver.shareFetch;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.lifecycle.quiesce.QuiesceOptions.QuiesceMode;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Tests switching an open connection to another generation. */
@@ -25,7 +24,7 @@ class QuiesceSwitchTest {
   void shouldSuspendReadsUntilSwitchCompletes() {
     driver
         .withInFlight(produce(1))
-        .quiesce(SWITCH_AND_RECONNECT)
+        .quiesce(QuiesceMode.SWITCH)
         .assertActions(STOP_READING)
         .assertPhase(QuiescePhase.AWAITING_IN_FLIGHT);
     driver
@@ -47,7 +46,7 @@ class QuiesceSwitchTest {
   @Test
   void shouldSwitchIdleConnectionImmediately() {
     driver
-        .quiesce(SWITCH_AND_RECONNECT)
+        .quiesce(QuiesceMode.SWITCH)
         .assertActions(STOP_READING, SWITCH)
         .assertPhase(QuiescePhase.SWITCHING);
   }
@@ -56,7 +55,7 @@ class QuiesceSwitchTest {
   void shouldDeferRequestsWhileAwaitingSwitch() {
     driver
         .withInFlight(produce(1))
-        .quiesce(SWITCH_AND_RECONNECT)
+        .quiesce(QuiesceMode.SWITCH)
         .readRequest(produce(2))
         .assertActions(new QuiesceAction.Defer());
     driver
@@ -66,7 +65,7 @@ class QuiesceSwitchTest {
 
   @Test
   void shouldAnswerLongFetchLocallyWithoutThrottle() {
-    driver.withInFlight(fetch(1, 500)).quiesce(SWITCH_AND_RECONNECT);
+    driver.withInFlight(fetch(1, 500)).quiesce(QuiesceMode.SWITCH);
     driver
         .assertActions(STOP_READING, new QuiesceAction.RespondLocally(1, 0))
         .queueResponse(1)
@@ -80,60 +79,47 @@ class QuiesceSwitchTest {
 
   @Test
   void shouldWaitForShortFetchUntilTimeout() {
-    driver.withInFlight(fetch(1, 40)).quiesce(SWITCH_AND_RECONNECT).assertActions(STOP_READING);
+    driver.withInFlight(fetch(1, 40)).quiesce(QuiesceMode.SWITCH).assertActions(STOP_READING);
     driver.fireTimerAt(49).assertNoActions();
     driver.fireTimerAt(50).assertActions(new QuiesceAction.RespondLocally(1, 0));
   }
 
   @Test
-  void shouldDeferSwitchUntilJoinGroupCompletes() {
+  void shouldWaitForJoinGroupWithoutDeadlineAndForwardNothing() {
+    var options = QuiesceTestDriver.options(QuiesceMode.SWITCH).withoutDeadline();
+    driver.handle(
+        new QuiesceEvent.QuiesceRequested(
+            driver.now(),
+            options,
+            ClientTraits.UNKNOWN,
+            List.of(PendingRequest.of(joinGroup(1), PendingRequest.Stage.FORWARDED, driver.now())),
+            0,
+            driver.now(),
+            true,
+            true));
+    driver.at(5).readRequest(produce(2)).assertActions(new QuiesceAction.Defer());
     driver
-        .withInFlight(joinGroup(1))
-        .quiesce(SWITCH_AND_RECONNECT)
-        .assertNoActions()
-        .assertPhase(QuiescePhase.SWITCH_DEFERRED);
-    driver.at(5).readRequest(produce(2)).assertActions(new QuiesceAction.Forward());
-    driver
-        .at(3_000)
+        .at(10 * QuiesceTestDriver.DEADLINE_MS)
         .receiveResponse(1)
-        .assertActions(forwardResponse(1), STOP_READING)
-        .assertPhase(QuiescePhase.AWAITING_IN_FLIGHT);
+        .assertActions(forwardResponse(1));
+    driver.queueResponse(1).writeResponse(1).assertActions(SWITCH);
   }
 
   @Test
   void shouldRejectJoinGroupAndSwitchWhenGraceExpires() {
     driver
         .withInFlight(joinGroup(1))
-        .quiesce(SWITCH_AND_RECONNECT)
+        .quiesce(QuiesceMode.SWITCH)
         .fireTimerAt(QuiesceTestDriver.GRACE_MS)
         .assertActions(new QuiesceAction.RespondLocally(1, 0));
-    driver.queueResponse(1).assertActions(STOP_READING).writeResponse(1).assertActions(SWITCH);
-  }
-
-  @Test
-  void shouldThrottleShareConsumerOnlyAfterGraceExpires() {
-    driver
-        .asShareConsumer()
-        .withInFlight(produce(1))
-        .quiesce(SWITCH_AND_RECONNECT)
-        .assertPhase(QuiescePhase.SWITCH_DEFERRED);
-    driver
-        .at(7_000)
-        .receiveResponse(1)
-        .assertActions(forwardResponse(1))
-        .queueResponse(1)
-        .writeResponse(1)
-        .assertNoActions();
-    driver.at(7_001).readRequest(produce(2)).assertActions(new QuiesceAction.Forward());
-    driver.fireTimerAt(QuiesceTestDriver.GRACE_MS).assertPhase(QuiescePhase.AWAITING_THROTTLE);
-    driver.at(8_001).receiveResponse(2).assertActions(QuiesceTestDriver.throttleResponse(2));
+    driver.queueResponse(1).writeResponse(1).assertActions(SWITCH);
   }
 
   @Test
   void shouldForgetOutstandingResponsesAfterReconnect() {
     driver
         .withInFlight(fetch(1, 30_000))
-        .quiesce(SWITCH_AND_RECONNECT)
+        .quiesce(QuiesceMode.SWITCH)
         .queueResponse(1)
         .writeResponse(1)
         .assertActions(SWITCH);
@@ -145,48 +131,8 @@ class QuiesceSwitchTest {
   }
 
   @Test
-  void shouldSwitchShareConsumerBetweenRequestsWhenUpstreamIsKept() {
-    driver
-        .asShareConsumer()
-        .withInFlight(shareFetch(1, 30_000))
-        .quiesce(SWITCH_KEEP_UPSTREAM)
-        .assertNoActions()
-        .assertPhase(QuiescePhase.SWITCH_DEFERRED);
-    driver
-        .at(3_000)
-        .receiveResponse(1)
-        .assertActions(forwardResponse(1))
-        .queueResponse(1)
-        .assertNoActions();
-    driver.writeResponse(1).assertActions(STOP_READING, SWITCH).assertPhase(QuiescePhase.SWITCHING);
-  }
-
-  @Test
-  void shouldFallBackToCloseWhenJoinGroupBlocksKeptUpstream() {
-    driver
-        .withInFlight(joinGroup(1))
-        .quiesce(SWITCH_KEEP_UPSTREAM)
-        .assertPhase(QuiescePhase.SWITCH_DEFERRED);
-    driver.fireTimerAt(QuiesceTestDriver.GRACE_MS).assertPhase(QuiescePhase.AWAITING_THROTTLE);
-  }
-
-  @Test
-  void shouldUpgradeModeWhenLaterSwitchRequiresReconnect() {
-    driver.asShareConsumer().withInFlight(produce(1)).quiesce(SWITCH_KEEP_UPSTREAM);
-    driver.handle(
-        new QuiesceEvent.OptionsTightened(0, QuiesceTestDriver.options(SWITCH_AND_RECONNECT)));
-    driver
-        .at(2)
-        .receiveResponse(1)
-        .queueResponse(1)
-        .writeResponse(1)
-        .assertNoActions()
-        .assertPhase(QuiescePhase.SWITCH_DEFERRED);
-  }
-
-  @Test
   void shouldAbandonPendingSwitchOnRemoval() {
-    driver.withInFlight(produce(1)).quiesce(SWITCH_AND_RECONNECT);
+    driver.withInFlight(produce(1)).quiesce(QuiesceMode.SWITCH);
     driver
         .handle(new QuiesceEvent.OptionsTightened(0, QuiesceTestDriver.options(THROTTLE_AND_CLOSE)))
         .assertActions(RESUME_READING)
@@ -195,7 +141,7 @@ class QuiesceSwitchTest {
 
   @Test
   void shouldCompleteRunningSwitchBeforeRemoval() {
-    driver.quiesce(SWITCH_AND_RECONNECT).assertPhase(QuiescePhase.SWITCHING);
+    driver.quiesce(QuiesceMode.SWITCH).assertPhase(QuiescePhase.SWITCHING);
     driver
         .handle(new QuiesceEvent.OptionsTightened(0, QuiesceTestDriver.options(THROTTLE_AND_CLOSE)))
         .assertPhase(QuiescePhase.SWITCHING);
@@ -205,7 +151,7 @@ class QuiesceSwitchTest {
 
   @Test
   void shouldFallBackToCloseWhenSwitchFails() {
-    driver.quiesce(SWITCH_AND_RECONNECT);
+    driver.quiesce(QuiesceMode.SWITCH);
     driver
         .at(10)
         .handle(new QuiesceEvent.SwitchFailed(driver.now()))
@@ -216,20 +162,20 @@ class QuiesceSwitchTest {
   @Test
   void shouldQuiesceAgainAfterSwitch() {
     driver
-        .quiesce(SWITCH_AND_RECONNECT)
+        .quiesce(QuiesceMode.SWITCH)
         .handle(new QuiesceEvent.SwitchCompleted(0, true))
         .assertPhase(QuiescePhase.SWITCHED);
     driver.readRequest(produce(1)).assertActions(new QuiesceAction.Forward());
     driver
         .withInFlight(produce(1))
-        .quiesce(SWITCH_AND_RECONNECT)
+        .quiesce(QuiesceMode.SWITCH)
         .assertActions(STOP_READING)
         .assertPhase(QuiescePhase.AWAITING_IN_FLIGHT);
   }
 
   @Test
   void shouldCloseWhenRequestsAreInFlightAtDeadline() {
-    driver.withInFlight(produce(1)).quiesce(SWITCH_AND_RECONNECT);
+    driver.withInFlight(produce(1)).quiesce(QuiesceMode.SWITCH);
     driver
         .readRequest(produce(2))
         .fireTimerAt(QuiesceTestDriver.DEADLINE_MS)

@@ -26,7 +26,7 @@ final class QuiesceTestDriver {
   static final long THROTTLE_NANOS = 100 * NANOS_PER_MS;
 
   private final List<PendingRequest> inFlight = new ArrayList<>();
-  private ClientTraits client = new ClientTraits(ThrottleBehavior.UNKNOWN, 0, false, false);
+  private ClientTraits client = new ClientTraits(ThrottleBehavior.UNKNOWN, 0, false);
   private QuiesceState state = QuiesceStateMachine.OPEN;
   private QuiesceResult lastResult =
       QuiesceResult.of(QuiesceStateMachine.OPEN, QuiesceReason.EVENT_RECORDED);
@@ -59,10 +59,6 @@ final class QuiesceTestDriver {
     return request(sequence, Kind.FETCH, maxWaitMs, LateRequestPolicy.RESPOND_LOCALLY);
   }
 
-  static RequestSummary shareFetch(long sequence, int maxWaitMs) {
-    return request(sequence, Kind.SHARE_FETCH, maxWaitMs, LateRequestPolicy.RESPOND_LOCALLY);
-  }
-
   static RequestSummary offsetCommit(long sequence) {
     return request(sequence, Kind.OFFSET_COMMIT, 0, LateRequestPolicy.FORWARD);
   }
@@ -83,20 +79,12 @@ final class QuiesceTestDriver {
   }
 
   QuiesceTestDriver withThrottleBehavior(ThrottleBehavior throttleBehavior) {
-    client =
-        new ClientTraits(throttleBehavior, client.roundTripNanos(), client.shareConsumer(), false);
+    client = new ClientTraits(throttleBehavior, client.roundTripNanos(), false);
     return this;
   }
 
   QuiesceTestDriver withRoundTripMs(int roundTripMs) {
-    client =
-        new ClientTraits(
-            client.throttleBehavior(), roundTripMs * NANOS_PER_MS, client.shareConsumer(), false);
-    return this;
-  }
-
-  QuiesceTestDriver asShareConsumer() {
-    client = new ClientTraits(client.throttleBehavior(), client.roundTripNanos(), true, false);
+    client = new ClientTraits(client.throttleBehavior(), roundTripMs * NANOS_PER_MS, false);
     return this;
   }
 

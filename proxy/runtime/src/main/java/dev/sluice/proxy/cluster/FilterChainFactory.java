@@ -1,10 +1,8 @@
 package dev.sluice.proxy.cluster;
 
 import dev.sluice.filter.FilterFactoryContext;
-import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.InitializationException;
-import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.filter.DefaultFilterKafkaClient;
 import dev.sluice.proxy.filter.FilterChain;
@@ -12,19 +10,14 @@ import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.upstream.UpstreamCluster;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Creates either all of a generation's filters or none. Runs on a separate thread, because filter
  * initialization may block.
  */
 public final class FilterChainFactory {
-
-  /** The timeout for all filters of a generation combined. */
-  public static final Duration INIT_TIMEOUT = Duration.ofSeconds(30);
 
   private final int generation;
   private final VirtualClusterConfig clusterConfig;
@@ -64,12 +57,6 @@ public final class FilterChainFactory {
     Promise<FilterChain> promise = controlExecutor.newPromise();
     var factory = new FilterChainFactory(generation, clusterConfig, upstream, network, promise);
     Thread.ofVirtual().name("filter-init").start(() -> factory.createChain(filters));
-    var timer =
-        controlExecutor.schedule(
-            () -> promise.tryFailure(timeoutFailure(filters)),
-            INIT_TIMEOUT.toMillis(),
-            TimeUnit.MILLISECONDS);
-    promise.addListener(_ -> timer.cancel(false));
     return promise;
   }
 
@@ -78,16 +65,14 @@ public final class FilterChainFactory {
     for (var config : configs) {
       try {
         entries.add(createEntry(config));
-      } catch (Exception | LinkageError e) {
+      } catch (Exception | Error e) {
         new FilterChain(entries).close();
         promise.tryFailure(initializationFailure(config, e));
         return;
       }
     }
-    var chain = new FilterChain(entries, clusterConfig.name(), network.config().workerThreads());
-    if (!promise.trySuccess(chain)) {
-      chain.close();
-    }
+    promise.setSuccess(
+        new FilterChain(entries, clusterConfig.name(), network.config().workerThreads()));
   }
 
   private FilterChain.Entry createEntry(FilterConfig config) throws Exception {
@@ -119,14 +104,5 @@ public final class FilterChainFactory {
                 config.name(),
                 config.factory().type(),
                 reason == null ? failure.getClass().getSimpleName() : reason));
-  }
-
-  private static InitializationException timeoutFailure(List<FilterConfig> configs) {
-    return new InitializationException(
-        "filter_failed",
-        "The filter chain (%s) failed to initialize within %s. Check the services that the filters depend on."
-            .formatted(
-                TruncatedListFormat.format(configs.stream().map(FilterConfig::name).toList()),
-                DurationFormat.format(INIT_TIMEOUT)));
   }
 }

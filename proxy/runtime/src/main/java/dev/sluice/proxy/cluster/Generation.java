@@ -11,6 +11,7 @@ import dev.sluice.proxy.connection.UpstreamReconnectPolicy;
 import dev.sluice.proxy.listener.GatewayEndpoints;
 import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.upstream.UpstreamCluster;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -56,6 +57,21 @@ public final class Generation {
 
   GatewayEndpoints endpoints() {
     return endpoints;
+  }
+
+  Set<ListenerKey> listenerKeys() {
+    return listenerKeys;
+  }
+
+  /** See {@link NodeAddressMapping#findReassignedPort}. */
+  Optional<String> findReassignedPort(List<NodeAddressMapping> nextGateways) {
+    var brokers = upstream().brokers().addresses().keySet();
+    return endpoints.gateways().stream()
+        .flatMap(
+            current ->
+                nextGateways.stream()
+                    .flatMap(next -> next.findReassignedPort(current, brokers).stream()))
+        .findFirst();
   }
 
   TrustPolicy trustPolicy() {

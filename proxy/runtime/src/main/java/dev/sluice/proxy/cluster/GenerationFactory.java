@@ -1,9 +1,14 @@
 package dev.sluice.proxy.cluster;
 
+import dev.sluice.proxy.config.RoutingSnapshot;
+import dev.sluice.proxy.upstream.ClusterIdRegistry;
+import dev.sluice.proxy.upstream.ClusterIdentity;
+import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.lifecycle.listener.ListenerKey;
+import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.NodeAddressMapping;
-import dev.sluice.proxy.config.RoutingSnapshot;
+import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ConnectionLimiter;
 import dev.sluice.proxy.connection.ConnectionRegistry;
@@ -22,8 +27,6 @@ import dev.sluice.proxy.metrics.VirtualClusterMetrics;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.tls.PeerVerifier;
-import dev.sluice.proxy.upstream.ClusterIdRegistry;
-import dev.sluice.proxy.upstream.ClusterIdentity;
 import dev.sluice.proxy.upstream.DiscoveryCredentials;
 import dev.sluice.proxy.upstream.UpstreamCluster;
 import io.netty.util.concurrent.Future;
@@ -34,13 +37,20 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Initializes a generation: resolves host names, loads TLS material, creates filters, binds ports
  * and discovers the brokers. Runs on the control thread.
+ *
+ * <p>All steps share one deadline. Whatever a step acquires is released if the initialization
+ * fails, even if the step completes after that.
  */
 final class GenerationFactory {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   /** How long to wait for the brokers, if the generation can serve without them. */
   private static final Duration DISCOVERY_TIMEOUT = Duration.ofSeconds(2);
@@ -62,21 +72,19 @@ final class GenerationFactory {
       LogRateLimiter<DisconnectCause> logLimiter,
       RemovedApiVersionLogger removedApiLogger,
       ReconnectBarrier reconnectBarrier,
-      ConnectionLimiter connectionLimiter,
-      ClusterIdRegistry clusterIds) {}
+      ConnectionLimiter connectionLimiter, ClusterIdRegistry clusterIds) {}
 
   private final int number;
   private final VirtualClusterConfig config;
   private final List<NodeAddressMapping> gateways;
   private final ClusterResources cluster;
-  private final Optional<Generation> serving;
-  private final Optional<RoutingSnapshot> previous;
-  private final ClusterIdentity identity;
+  private final Optional<Generation> serving; private final Optional<RoutingSnapshot> previous; private final ClusterIdentity identity;
   private final ListenerManager listenerManager;
   private final ProxyContext network;
   private final boolean dryRun;
   private final Promise<Generation> promise;
   private Stage stage = Stage.PREPARING;
+  private String step = "resolving the bootstrap servers";
   private boolean cancelled;
   private @Nullable Generation created;
 
@@ -85,11 +93,7 @@ final class GenerationFactory {
       VirtualClusterConfig config,
       List<NodeAddressMapping> gateways,
       ClusterResources cluster,
-      Optional<Generation> serving,
-      Optional<RoutingSnapshot> previous,
-      ListenerManager listenerManager,
-      ProxyContext network,
-      boolean dryRun) {
+      Optional<Generation> serving, Optional<RoutingSnapshot> previous, ListenerManager listenerManager, ProxyContext network, boolean dryRun) {
     this.number = number;
     this.config = config;
     this.gateways = gateways;
@@ -98,15 +102,52 @@ final class GenerationFactory {
     this.listenerManager = listenerManager;
     this.network = network;
     this.dryRun = dryRun;
-    this.previous = previous;
-    this.identity = cluster.clusterIds().open(config);
-    this.promise = network.controlExecutor().newPromise();
+    this.previous = previous; this.identity = cluster.clusterIds().open(config); this.promise = network.controlExecutor().newPromise();
+promise.addListener(result -> { if (result.isSuccess()) { identity.onInitialized(); } else { identity.close(); } });
+    var timer =
+        network
+            .controlExecutor()
+            .schedule(this::onTimeout, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    promise.addListener(_ -> timer.cancel(false));
+  }
+
+  private void onTimeout() {
+    fail(
+        new InitializationException(
+            "timed_out",
+            "Initialization timed out after %s while %s."
+                .formatted(DurationFormat.format(TIMEOUT), step)));
+  }
+
+  private void fail(Throwable cause) {
+    if (!promise.isDone() && stage == Stage.DISCOVERING) {
+      var _ = listenerManager.release(Objects.requireNonNull(created).listenerKeys());
+    }
+    promise.tryFailure(cause);
+  }
+
+  /** Continues with the result of a step, unless the initialization has ended meanwhile. */
+  private <T> void after(Future<T> pending, Consumer<T> next) {
+    pending.addListener(
+        _ -> {
+          try {
+            if (!pending.isSuccess()) {
+              fail(pending.cause());
+            } else if (!promise.isDone()) {
+              next.accept(pending.getNow());
+            }
+          } catch (RuntimeException | Error e) {
+            fail(e);
+          }
+        });
+  }
+
+  /** Releases a resource when the initialization fails, or now if it has failed already. */
+  private void onFailure(Runnable release) {
     promise.addListener(
         result -> {
-          if (result.isSuccess()) {
-            identity.onInitialized();
-          } else {
-            identity.close();
+          if (!result.isSuccess()) {
+            release.run();
           }
         });
   }
@@ -128,8 +169,7 @@ final class GenerationFactory {
       ProxyContext network) {
     var factory =
         new GenerationFactory(
-            number, config, gateways, cluster, serving, previous, listenerManager, network, false);
-    factory.resolveBootstrapServers();
+            number, config, gateways, cluster, serving, previous, listenerManager, network, false); factory.resolveBootstrapServers();
     return factory;
   }
 
@@ -151,14 +191,11 @@ final class GenerationFactory {
             config,
             gateways,
             cluster,
-            Optional.of(serving),
-            Optional.of(serving.routing()),
-            listenerManager,
-            network,
-            true);
-    factory.resolveBootstrapServers();
+            Optional.of(serving), Optional.of(serving.routing()), listenerManager, network, true); factory.resolveBootstrapServers();
     return factory.future();
   }
+
+
 
   /** Returns the result. A failed initialization releases what it had acquired. */
   Future<Generation> future() {
@@ -182,24 +219,16 @@ final class GenerationFactory {
   }
 
   private void resolveBootstrapServers() {
-    UpstreamCluster.resolveBootstrapServers(config, network)
-        .addListener(
-            (Future<Void> future) -> {
-              if (continueOrFail(future)) {
-                loadTlsContexts();
-              }
-            });
+    after(
+        UpstreamCluster.resolveBootstrapServers(config, network),
+        _ -> loadTlsContexts());
   }
 
   private void loadTlsContexts() {
-    TlsContextsFactory.create(
-            config, serving.map(Generation::tlsContexts), network.controlExecutor())
-        .addListener(
-            (Future<TlsContexts> future) -> {
-              if (continueOrFail(future)) {
-                loadCredentials(future.getNow());
-              }
-            });
+    step = "loading the TLS files";
+    after(
+        TlsContextsFactory.create(config, serving, network.controlExecutor()),
+        tlsContexts -> loadCredentials(tlsContexts));
   }
 
   private void loadCredentials(TlsContexts tlsContexts) {
@@ -209,97 +238,92 @@ final class GenerationFactory {
     }
     var file = config.discoveryProperties().get().path();
     Promise<DiscoveryCredentials> loaded = network.controlExecutor().newPromise();
-    loaded.addListener(
-        _ -> {
-          if (continueOrFail(loaded)) {
-            createFilters(tlsContexts, Optional.of(loaded.getNow()));
-          }
-        });
+    step = "loading the discovery credentials";
+    after(
+        loaded,
+        credentials -> createFilters(tlsContexts, Optional.of(credentials)));
     Thread.ofVirtual()
         .name("credentials-loader")
         .start(
             () -> {
               try {
                 loaded.setSuccess(DiscoveryCredentials.load(file, tlsContexts.upstreamContext()));
-              } catch (InitializationException | RuntimeException | LinkageError e) {
+              } catch (InitializationException | RuntimeException | Error e) {
                 loaded.setFailure(e);
               }
             });
   }
 
-  private void createFilters(TlsContexts tlsContexts, Optional<DiscoveryCredentials> credentials) {
+  private void createFilters(
+      TlsContexts tlsContexts,
+      Optional<DiscoveryCredentials> credentials) {
     var upstream =
         new UpstreamCluster(
-            config,
-            identity,
+            config, identity,
             dryRun ? List.of() : gateways, // Discovery would assign and log their ports.
             tlsContexts,
             credentials,
             network,
             cluster.metrics()::recordLimitReached);
+    onFailure(upstream::close);
+    step =
+        "initializing the filters "
+            + TruncatedListFormat.format(
+                config.filters().stream().map(FilterConfig::name).toList());
     // Creating a filter may have side effects, such as opening a file.
     var filters =
         dryRun
             ? network.controlExecutor().newSucceededFuture(FilterChain.empty())
             : FilterChainFactory.create(number, config, upstream, network);
     filters.addListener(
-        (Future<FilterChain> future) -> {
-          if (continueOrFail(future)) {
-            closeOnFailure(future.getNow(), upstream);
-            var context =
-                new SharedConnectionContext(
-                    number,
-                    config,
-                    gateways,
-                    tlsContexts,
-                    future.getNow(),
-                    upstream,
-                    network,
-                    cluster.metrics(),
-                    cluster.memory(),
-                    cluster.logLimiter(),
-                    cluster.removedApiLogger(),
-                    cluster.reconnectBarrier());
-            resolveEndpoints(context);
-          } else if (future.isSuccess()) {
-            future.getNow().close();
+        _ -> {
+          if (filters.isSuccess()) {
+            onFailure(filters.getNow()::close);
           }
         });
-  }
-
-  private void closeOnFailure(FilterChain filters, UpstreamCluster upstream) {
-    promise.addListener(
-        result -> {
-          if (!result.isSuccess()) {
-            filters.close();
-            upstream.close();
-          }
+    after(
+        filters,
+        chain -> {
+          var context =
+              new SharedConnectionContext(
+                  number,
+                  config,
+                  gateways,
+                  tlsContexts,
+                  chain,
+                  upstream,
+                  network,
+                  cluster.metrics(),
+                  cluster.memory(),
+                  cluster.logLimiter(),
+                  cluster.removedApiLogger(),
+                  cluster.reconnectBarrier());
+          resolveEndpoints(context);
         });
   }
 
   private void resolveEndpoints(SharedConnectionContext context) {
-    GatewayEndpoints.resolve(gateways, network.controlExecutor())
-        .addListener(
-            (Future<GatewayEndpoints> future) -> {
-              if (continueOrFail(future)) {
-                prevalidateConnections(context, future.getNow());
-              }
-            });
+    step = "resolving the bind addresses";
+    after(
+        GatewayEndpoints.resolve(gateways, network.controlExecutor()),
+        endpoints ->
+            serving
+                .flatMap(current -> current.findReassignedPort(gateways))
+                .ifPresentOrElse(
+                    problem -> fail(new InitializationException("port_reassigned", problem)),
+                    () -> prevalidateConnections(context, endpoints)));
   }
 
   /** Validating thousands of certificate chains would otherwise stall the event loops. */
-  private void prevalidateConnections(SharedConnectionContext context, GatewayEndpoints endpoints) {
+  private void prevalidateConnections(
+      SharedConnectionContext context, GatewayEndpoints endpoints) {
     if (serving.isEmpty() || context.tlsContexts().equals(TlsContexts.PLAINTEXT)) {
       bindListeners(context, endpoints);
       return;
     }
     Promise<Void> validated = network.controlExecutor().newPromise();
-    validated.addListener(
-        _ -> {
-          if (continueOrFail(validated)) {
-            bindListeners(context, endpoints);
-          }
-        });
+    step = "checking the certificates of open connections";
+    after(validated, _ -> bindListeners(context, endpoints));
     Thread.ofVirtual()
         .name("tls-validator")
         .start(
@@ -312,88 +336,70 @@ final class GenerationFactory {
             });
   }
 
-  private boolean continueOrFail(Future<?> future) {
-    if (!cancelled && !future.isSuccess()) {
-      promise.setFailure(future.cause());
-    }
-    return !cancelled && future.isSuccess();
-  }
-
-  private void bindListeners(SharedConnectionContext context, GatewayEndpoints endpoints) {
+  private void bindListeners(
+      SharedConnectionContext context, GatewayEndpoints endpoints) {
     stage = Stage.BINDING;
+    step = "binding the ports";
     listenerManager
         .acquire(dryRun ? List.of() : endpoints.all())
         .addListener(
             (Future<Set<ListenerKey>> future) -> {
-              if (future.isSuccess()) {
+              if (future.isSuccess() && promise.isDone()) {
+                var _ = listenerManager.release(future.getNow());
+              } else if (future.isSuccess()) {
                 var connections = new ConnectionRegistry(context, cluster.connectionLimiter());
                 created = new Generation(connections, endpoints, future.getNow());
-                discoverBrokers(created, future.getNow());
+                var generation = created;
+                after(future, keys -> discoverBrokers(generation, keys));
               } else if (future.cause() instanceof PortBindException bindFailure) {
                 failWithPortOwners(bindFailure);
               } else {
-                promise.setFailure(future.cause());
+                fail(future.cause());
               }
             });
   }
 
-  private void discoverBrokers(Generation generation, Set<ListenerKey> listenerKeys) {
-    stage = Stage.DISCOVERING;
-    if (cancelled) {
-      promise.setSuccess(generation);
-      return;
-    }
-    boolean newTarget = previous.filter(routing -> routing.isTargetChanged(config)).isPresent();
-    boolean login = previous.isPresent() && config.discoveryProperties().isPresent();
-    generation
-        .upstream()
-        .discover(newTarget || login ? LONG_DISCOVERY_TIMEOUT : DISCOVERY_TIMEOUT, previous)
-        .addListener(
-            _ ->
-                cluster
-                    .clusterIds()
-                    .afterEarlierTenants(identity)
-                    .thenRunAsync(
-                        () -> onDiscoveryComplete(generation, listenerKeys),
-                        network.controlExecutor()));
-  }
+private void discoverBrokers(Generation generation, Set<ListenerKey> listenerKeys) {
+  stage = Stage.DISCOVERING;
+  step = "discovering the brokers"; if (cancelled) { promise.setSuccess(generation); return; }
+  boolean newTarget = previous.filter(routing -> routing.isTargetChanged(config)).isPresent();
+  boolean login = previous.isPresent() && config.discoveryProperties().isPresent();
+  after(generation.upstream().discover(newTarget || login ? LONG_DISCOVERY_TIMEOUT : DISCOVERY_TIMEOUT, previous),
+      _ -> after(afterEarlierTenants(), _ -> onDiscoveryComplete(generation, listenerKeys)));
+}
 
-  private void onDiscoveryComplete(Generation generation, Set<ListenerKey> listenerKeys) {
-    if (promise.isDone()) {
-      return;
-    }
-    var failure = findUpstreamError(generation).or(this::claimTenant);
-    if (failure.isEmpty()) {
-      promise.trySuccess(generation);
-      return;
-    }
-    stage = Stage.BINDING; // Cancellation must wait until the ports are released.
-    listenerManager.release(listenerKeys).addListener(_ -> promise.setFailure(failure.get()));
-  }
+/** The wait is limited, so that a virtual cluster that hangs does not fail this one. */
+private Future<Void> afterEarlierTenants() {
+  Promise<Void> done = network.controlExecutor().newPromise();
+  var _ = cluster.clusterIds().afterEarlierTenants(identity).toCompletableFuture()
+      .orTimeout(LONG_DISCOVERY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+      .whenComplete((_, _) -> done.setSuccess(null));
+  return done;
+}
 
-  /**
-   * A TLS error or rejected credentials count only if another generation or process is serving, so
-   * that a bad configuration does not replace a working one. Otherwise they are only logged.
-   */
-  private Optional<InitializationException> findUpstreamError(Generation generation) {
-    var upstream = generation.upstream();
-    // Keeping the serving generation would keep trusting a broker that the new CRLs revoke.
-    var tls = generation.tlsContexts().upstreamContext();
-    if (tls != null && PeerVerifier.of(tls).hasRejectedRevokedCertificate()) {
-      return Optional.empty();
-    }
-    boolean wasAnonymous =
-        serving.filter(current -> current.upstream().allowsAnonymousClients()).isPresent();
-    return tlsFailure(upstream)
-        .or(() -> rejection(upstream))
-        .filter(_ -> previous.isPresent())
-        .or(() -> upstream.findTargetError(previous, wasAnonymous));
-  }
+private void onDiscoveryComplete(Generation generation, Set<ListenerKey> listenerKeys) {
+  var failure = findUpstreamError(generation).or(this::claimTenant);
+  if (failure.isEmpty()) { promise.trySuccess(generation); return; }
+  stage = Stage.BINDING; // Cancellation must wait until the ports are released.
+  listenerManager.release(listenerKeys).addListener(_ -> fail(failure.get()));
+}
 
-  private Optional<InitializationException> claimTenant() {
-    return (dryRun ? identity.findOverlap() : identity.claim())
-        .map(overlap -> new InitializationException("tenant_overlap", "The " + overlap + "."));
-  }
+/**
+ * A TLS error or rejected credentials count only if another generation or process is serving, so
+ * that a bad configuration does not replace a working one. Otherwise they are only logged.
+ */
+private Optional<InitializationException> findUpstreamError(Generation generation) {
+  var upstream = generation.upstream();
+  // Keeping the serving generation would keep trusting a broker that the new CRLs revoke.
+  var tls = generation.tlsContexts().upstreamContext();
+  if (tls != null && PeerVerifier.of(tls).hasRejectedRevokedCertificate()) { return Optional.empty(); }
+  boolean wasAnonymous = serving.filter(current -> current.upstream().allowsAnonymousClients()).isPresent();
+  return tlsFailure(upstream).or(() -> rejection(upstream)).filter(_ -> previous.isPresent()).or(() -> upstream.findTargetError(previous, wasAnonymous));
+}
+
+private Optional<InitializationException> claimTenant() {
+  return (dryRun ? identity.findOverlap() : identity.claim()).map(overlap -> new InitializationException("tenant_overlap", "The " + overlap + "."));
+}
 
   private static Optional<InitializationException> tlsFailure(UpstreamCluster upstream) {
     return upstream
@@ -427,6 +433,6 @@ final class GenerationFactory {
   private void failWithPortOwners(PortBindException bindFailure) {
     listenerManager
         .findPortOwners(bindFailure.portsInUse())
-        .thenAccept(owners -> promise.setFailure(bindFailure.toInitializationException(owners)));
+        .thenAccept(owners -> fail(bindFailure.toInitializationException(owners)));
   }
 }

@@ -71,6 +71,9 @@ public final class GenerationManager {
 
   private final NavigableMap<Integer, Generation> active = new ConcurrentSkipListMap<>();
 
+  /** The active generations that remain only for connections that wait for their switch. */
+  private final Set<Integer> retired = new TreeSet<>();
+
   /** The gateways whose addresses clients last learned. Kept while the cluster is stopped. */
   private List<NodeAddressMapping> admittedGateways = List.of();
 
@@ -236,7 +239,8 @@ public final class GenerationManager {
   /** Cancels an initialization and releases its resources, including any it acquires later. */
   void cancel(int generation) {
     cancelInitialization(generation);
-    release(generation);
+    configs.remove(generation);
+    releaseResources(generation);
   }
 
   private void cancelInitialization(int generation) {
@@ -267,12 +271,31 @@ public final class GenerationManager {
     return released;
   }
 
-  void release(int generation) {
+  /**
+   * Releases a generation that has finished serving, and any earlier one that remains.
+   *
+   * @param awaitSwitches whether to keep each until its connections have left
+   */
+  void retire(int generation, boolean awaitSwitches) {
     configs.remove(generation);
-    releaseResources(generation);
+    retired.add(generation);
+    if (awaitSwitches) {
+      releaseSwitched();
+    } else {
+      List.copyOf(retired).forEach(this::releaseResources);
+    }
+  }
+
+  /** Releases the retired generations whose last connection has left. */
+  void releaseSwitched() {
+    retired.stream()
+        .filter(generation -> get(generation).connections().isEmpty())
+        .toList()
+        .forEach(this::releaseResources);
   }
 
   private void releaseResources(int generation) {
+    retired.remove(generation);
     var released = active.remove(generation);
     if (released != null) {
       var _ = listenerManager.release(released.release());

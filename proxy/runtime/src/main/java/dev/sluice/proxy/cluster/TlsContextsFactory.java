@@ -35,11 +35,11 @@ final class TlsContextsFactory {
   /**
    * Starts loading.
    *
-   * @param serving the contexts of the generation that is serving, if any
+   * @param serving the generation that is serving, if any
    * @return a future on the control thread that may fail with {@link InitializationException}
    */
   static Future<TlsContexts> create(
-      VirtualClusterConfig config, Optional<TlsContexts> serving, EventExecutor controlExecutor) {
+      VirtualClusterConfig config, Optional<Generation> serving, EventExecutor controlExecutor) {
     boolean plaintext =
         config.upstreamTls().isEmpty()
             && config.gateways().stream().allMatch(gateway -> gateway.tls().isEmpty());
@@ -52,7 +52,7 @@ final class TlsContextsFactory {
   }
 
   private static void load(
-      VirtualClusterConfig config, Optional<TlsContexts> serving, Promise<TlsContexts> promise) {
+      VirtualClusterConfig config, Optional<Generation> serving, Promise<TlsContexts> promise) {
     var location = "targetCluster";
     try {
       @Nullable SslContext upstreamContext = null;
@@ -60,8 +60,13 @@ final class TlsContextsFactory {
         upstreamContext =
             SslContextLoader.forBrokers(
                 config.upstreamTls().get(), jdkEngineLogger(config, location));
-        warnIfCrlIsOlder(
-            config, location, upstreamContext, serving.map(TlsContexts::upstreamContext));
+        var previous = serving.map(Generation::tlsContexts).map(TlsContexts::upstreamContext);
+        if (previous.isPresent()) {
+          var previousConfig = serving.orElseThrow().config().upstreamTls().orElseThrow();
+          PeerVerifier.of(upstreamContext)
+              .checkReplaces(
+                  config.upstreamTls().get(), PeerVerifier.of(previous.get()), previousConfig);
+        }
       }
       var gatewayContexts = new HashMap<String, ServerTlsContext>();
       for (var gateway : config.gateways()) {
@@ -69,22 +74,23 @@ final class TlsContextsFactory {
         if (gateway.tls().isPresent()) {
           var context =
               SslContextLoader.forGateway(gateway.tls().get(), jdkEngineLogger(config, location));
-          var rejection = serving.flatMap(current -> checkReplacement(gateway, context, current));
+          var rejection =
+              serving.flatMap(current -> checkReplacement(gateway, context, current.tlsContexts()));
           if (rejection.isPresent()) {
             promise.setFailure(
                 new InitializationException(ERROR_CODE, location + ": " + rejection.get()));
             return;
           }
-          var previous = serving.map(tls -> tls.gatewayContexts().get(gateway.name()));
-          warnIfCrlIsOlder(
-              config, location, context.context(), previous.map(ServerTlsContext::context));
+          if (serving.isPresent()) {
+            checkCrls(gateway, context.context(), serving.get());
+          }
           gatewayContexts.put(gateway.name(), context);
         }
       }
       promise.setSuccess(new TlsContexts(gatewayContexts, upstreamContext));
     } catch (TlsMaterialException e) {
       promise.setFailure(new InitializationException(ERROR_CODE, location + ": " + e.message()));
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       promise.setFailure(e);
     }
   }
@@ -115,17 +121,19 @@ final class TlsContextsFactory {
             .log("{}: Using the JDK's TLS engine, because {}", location, reason);
   }
 
-  /**
-   * An older CRL is not rejected, so that an operator can withdraw one that was issued in error.
-   */
-  private static void warnIfCrlIsOlder(
-      VirtualClusterConfig config,
-      String location,
-      SslContext next,
-      Optional<SslContext> previous) {
-    if (previous.isPresent()) {
-      for (var warning : PeerVerifier.of(next).findOlderCrls(PeerVerifier.of(previous.get()))) {
-        LOG.atWarn().addKeyValue("virtualCluster", config.name()).log("{}: {}", location, warning);
+  /** Compares a gateway with its predecessor or, since a new one may be renamed, with all. */
+  private static void checkCrls(GatewayConfig gateway, SslContext next, Generation serving)
+      throws TlsMaterialException {
+    var contexts = serving.tlsContexts().gatewayContexts();
+    for (var previous : serving.config().gateways()) {
+      var context = contexts.get(previous.name());
+      if (context != null
+          && (previous.name().equals(gateway.name()) || !contexts.containsKey(gateway.name()))) {
+        PeerVerifier.of(next)
+            .checkReplaces(
+                gateway.tls().orElseThrow(),
+                PeerVerifier.of(context.context()),
+                previous.tls().orElseThrow());
       }
     }
   }

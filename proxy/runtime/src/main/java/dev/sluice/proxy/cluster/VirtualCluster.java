@@ -20,6 +20,7 @@ import dev.sluice.proxy.connection.ConnectionInfo;
 import dev.sluice.proxy.drain.CloseOperation;
 import dev.sluice.proxy.drain.DrainManager;
 import dev.sluice.proxy.drain.DrainOperation;
+import dev.sluice.proxy.drain.DrainReport;
 import dev.sluice.proxy.listener.ListenerManager;
 import dev.sluice.proxy.listener.ListenerRegistries;
 import dev.sluice.proxy.memory.MemoryBudget;
@@ -41,6 +42,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
@@ -171,8 +173,9 @@ public final class VirtualCluster {
     return generations.connections().map(ClientConnection::info).toList();
   }
 
-  /** Starts to close the selected connections gracefully, and returns their number. */
-  public int closeConnections(Predicate<ConnectionInfo> selector, String description) {
+  /** Starts to close the selected connections gracefully. */
+  public CloseOperation.Started closeConnections(
+      Predicate<ConnectionInfo> selector, String description) {
     var selected =
         generations.connections().filter(connection -> selector.test(connection.info())).toList();
     if (!selected.isEmpty()) {
@@ -183,9 +186,8 @@ public final class VirtualCluster {
               "Closing {} with {} at an operator's request",
               selected.size() == 1 ? "the connection" : selected.size() + " connections",
               description);
-      CloseOperation.start(selected, config().drain(), network.controlExecutor());
     }
-    return selected.size();
+    return CloseOperation.start(selected, config().drain(), network.controlExecutor());
   }
 
   private LimitsConfig limits() {
@@ -219,6 +221,7 @@ public final class VirtualCluster {
    */
   public void runPeriodicChecks() {
     generations.checkTimeouts();
+    generations.releaseSwitched();
     healthMonitor.poll();
     updatePortMetrics();
     maybeLogBackpressure();
@@ -322,6 +325,33 @@ public final class VirtualCluster {
     return stateWaiters.await(condition, lifecycle());
   }
 
+  /** Returns the future report of the active drain or switch, or an empty one if there is none. */
+  CompletionStage<Optional<DrainReport>> activeDrainReport() {
+    return drainManager.activeReport();
+  }
+
+  /** Waits for the end of the operation that a command has just started or joined. */
+  public CompletionStage<CommandOutcome> awaitOutcome(TransitionResult result) {
+    if (result instanceof TransitionResult.Rejected) {
+      return CompletableFuture.completedFuture(
+          new CommandOutcome(result, status(), Optional.empty()));
+    }
+    var report = activeDrainReport();
+    return awaitState(
+            lifecycle ->
+                !(lifecycle.state() instanceof Initializing
+                    || lifecycle.state() instanceof VirtualClusterState.Draining
+                    || lifecycle.state().isReloading()))
+        .thenApply(_ -> status())
+        .thenCombine(report, (status, drain) -> new CommandOutcome(result, status, drain))
+        .thenCompose(
+            outcome -> {
+              var released = new CompletableFuture<CommandOutcome>();
+              whenReleased().addListener(_ -> released.complete(outcome));
+              return released;
+            });
+  }
+
   /**
    * Returns a future that completes once released ports are closed and drain reports are published.
    */
@@ -361,8 +391,9 @@ public final class VirtualCluster {
           drainManager.forceClose(generations.connectionsUpTo(generation));
       case LifecycleAction.AbortSetup(int generation) -> generations.cancel(generation);
       case LifecycleAction.ReleaseGeneration(int generation) -> {
+        boolean awaitSwitches = drainManager.outlivesDeadline();
         drainManager.complete();
-        generations.release(generation);
+        generations.retire(generation, awaitSwitches);
       }
       case LifecycleAction.ReleaseAll _ -> releaseAll();
       case LifecycleAction.ScheduleRetry(Instant retryAt) ->
@@ -404,17 +435,23 @@ public final class VirtualCluster {
     generations.admit(next);
     certificateMetrics.update(next.tlsContexts().certificateExpiries());
     healthMonitor.start(next.upstream());
+    Runnable onRetired = () -> handle(new LifecycleEvent.Quiesced(takeOver.from()));
     drainManager.start(
         new DrainOperation.Scope(
             takeOver.mode(),
-            List.of(generations.get(takeOver.from()).connections()),
+            generations.connectionsUpTo(takeOver.from()),
             takeOver.mode() == SwitchMode.IN_PLACE
                 ? new DrainOperation.SwitchTarget(next.connections(), next.reconnectPolicy())
                 : null),
         takeOver.deadline(),
-        () -> handle(new LifecycleEvent.Quiesced(takeOver.from())));
+        onRetired);
     drainManager.trackReconnectsTo(next.connections());
-    scheduleDeadline(takeOver.deadline());
+    if (drainManager.outlivesDeadline()) {
+      // The remaining connections switch later, so that they cannot hold up other operations.
+      timers.schedule(VirtualClusterTimers.Type.DEADLINE, takeOver.deadline(), onRetired);
+    } else {
+      scheduleDeadline(takeOver.deadline());
+    }
   }
 
   private void quiesce(LifecycleAction.Quiesce quiesce) {

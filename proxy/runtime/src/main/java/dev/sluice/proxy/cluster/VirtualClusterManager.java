@@ -19,6 +19,7 @@ import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.drain.DrainReport;
 import dev.sluice.proxy.listener.ListenerRegistries;
 import dev.sluice.proxy.net.ControlExecutor;
 import dev.sluice.proxy.net.ProxyContext;
@@ -349,7 +350,7 @@ public final class VirtualClusterManager {
               + after.name()
               + " has failed, which stops the proxy because proxy.onVirtualClusterFailure.serve is 'none' (use 'remaining' to keep it running): ";
       requestShutdown(
-          new ShutdownResult(true, reason + decision.cause()), config.shutdown().delay());
+          new ShutdownResult(true, reason + decision.cause(), 0), config.shutdown().delay());
     }
     maybeCompleteStartupOrShutdown();
   }
@@ -423,8 +424,13 @@ public final class VirtualClusterManager {
     for (var cluster : clusters.values()) {
       var timeout = min(cluster.config().drainTimeout(), config.network().shutdownTimeout());
       cluster.handle(new LifecycleEvent.ShutdownRequested(now.plus(timeout)));
+      var _ = cluster.activeDrainReport().thenAccept(report -> report.ifPresent(this::onDrained));
     }
     maybeCompleteStartupOrShutdown();
+  }
+
+  private void onDrained(DrainReport report) {
+    shutdownResult = shutdownResult().orElseThrow().plusForced(report.forcedConnections());
   }
 
   private static Duration min(Duration first, Duration second) {

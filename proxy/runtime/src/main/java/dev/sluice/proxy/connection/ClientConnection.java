@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,6 +56,7 @@ public final class ClientConnection {
   private final long connectedAtMs;
   private final Events events = new Events();
   private final InFlightRequests inFlight = new InFlightRequests();
+  private final CompletableFuture<Boolean> forceClosed = new CompletableFuture<>();
   private final GatewayEndpoint endpoint;
   private final ConnectionState state;
   private final ClientInfo clientInfo;
@@ -281,6 +283,11 @@ public final class ClientConnection {
     return state.clientChannel().closeFuture();
   }
 
+  /** Completes when the connection ends, with whether a deadline force-closed it. Thread-safe. */
+  public CompletionStage<Boolean> wasForceClosed() {
+    return forceClosed;
+  }
+
   /** Counts the connection toward the limits, and returns false if it was closed instead. */
   boolean acquirePermit() {
     return permit.acquire();
@@ -345,9 +352,9 @@ public final class ClientConnection {
    * <p>A new upstream connection is opened first if needed. Reads are then suspended until nothing
    * is in flight, the generation is replaced, and reads resume.
    *
-   * <p>The switch is impossible if the gateway was removed, or if the upstream settings changed and
-   * the client has authenticated or no broker is reachable. The connection is then drained instead.
-   * A closing connection is not switched, and a newer switch replaces a pending one.
+   * <p>The connection is drained instead if {@link GenerationSwitch#findReasonToClose} finds a
+   * reason, or if it needs a new upstream connection and no broker is reachable. A closing
+   * connection is not switched, and a newer switch replaces a pending one.
    *
    * @param options the deadlines; the mode is ignored
    */
@@ -378,9 +385,10 @@ public final class ClientConnection {
 
   /** Predicts the result of {@link #switchTo}, assuming that the brokers respond in time. */
   public ConnectionImpact previewSwitch(SharedConnectionContext next) {
-    return generationSwitch.losesSaslSession(next)
-        ? ConnectionImpact.reconnect("the SASL session cannot move to a new broker connection")
-        : ConnectionImpact.KEPT;
+    return generationSwitch
+        .findReasonToClose(next)
+        .map(ConnectionImpact::reconnect)
+        .orElse(ConnectionImpact.KEPT);
   }
 
   /**
@@ -641,6 +649,7 @@ public final class ClientConnection {
         responseHandler.discardBuffered();
       }
       quiescer.onClosing();
+      forceClosed.complete(false);
     }
 
     @Override
@@ -663,6 +672,7 @@ public final class ClientConnection {
       } else {
         registry.onQuiesced(report);
       }
+      forceClosed.complete(report.count(QuiesceOutcome.FORCED) > 0);
     }
 
     @Override

@@ -152,7 +152,7 @@ final class ClientInfo {
     // A commit could queue behind a long poll. Java consumers commit on a separate connection.
     var nextCommitAt = fetches ? OptionalLong.empty() : commits.nextCommitAt();
     return new ClientTraits(
-        throttleSupport, roundTripNanos(channel), shareConsumer, acksZeroProducer, nextCommitAt);
+        throttleSupport, roundTripNanos(channel), acksZeroProducer, nextCommitAt);
   }
 
   /** Returns the kernel's round-trip estimate, or 0 if it is unavailable. */

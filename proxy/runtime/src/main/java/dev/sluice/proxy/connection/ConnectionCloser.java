@@ -374,7 +374,8 @@ final class ConnectionCloser {
         requestHandler.hasBufferedChunks(),
         isForwarding(),
         broker.isOutputComplete(),
-        state.interceptor().isQuiescing(),
+        // A broker waits for the rest of an abandoned request until it receives the EOF.
+        state.interceptor().isQuiescing() && !requestHandler.isWithinFrame(),
         state.isClosing(),
         inFlightCount());
   }

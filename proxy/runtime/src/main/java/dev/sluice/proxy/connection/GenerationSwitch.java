@@ -2,10 +2,11 @@ package dev.sluice.proxy.connection;
 
 import dev.sluice.lifecycle.quiesce.QuiesceOptions;
 import dev.sluice.lifecycle.quiesce.QuiesceOptions.QuiesceMode;
-import dev.sluice.proxy.config.NodeAddressMapping;
 import io.netty.channel.Channel;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.util.concurrent.Future;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -14,6 +15,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Moves a connection to another generation without disconnecting the client. Opens a new broker
  * connection if needed, quiesces the connection, and then replaces its context.
+ *
+ * <p>A quiescing connection starts no further request, so waiting for the switch gains a client
+ * nothing.
  *
  * <p>Not thread-safe; use only on the connection's event loop.
  */
@@ -42,43 +46,6 @@ final class GenerationSwitch {
       UpstreamReconnectPolicy reconnectPolicy,
       Runnable onSwitched) {}
 
-  /**
-   * A generation switch that is performed once the connection has no requests in flight.
-   *
-   * @param gateway the client's gateway in the next generation
-   * @param reconnects whether the upstream connection is replaced
-   * @param newUpstream the replacement channel, or null if none is needed or connected
-   */
-  private record PlannedSwitch(
-      Target next,
-      NodeAddressMapping gateway,
-      boolean reconnects,
-      @Nullable SocketChannel newUpstream) {
-
-    PlannedSwitch withUpstream(SocketChannel channel) {
-      return new PlannedSwitch(next, gateway, reconnects, channel);
-    }
-
-    PlannedSwitch withoutReconnect() {
-      return new PlannedSwitch(next, gateway, false, null);
-    }
-
-    QuiesceMode mode() {
-      return reconnects ? QuiesceMode.SWITCH_AND_RECONNECT : QuiesceMode.SWITCH_KEEP_UPSTREAM;
-    }
-
-    boolean isPossible() {
-      return !reconnects
-          || (newUpstream != null && newUpstream.isActive() && !newUpstream.isInputShutdown());
-    }
-
-    void cancel() {
-      if (newUpstream != null) {
-        newUpstream.close();
-      }
-    }
-  }
-
   private final ConnectionState state;
   private final InFlightRequests inFlight;
   private final ClientInfo clientInfo;
@@ -87,13 +54,14 @@ final class GenerationSwitch {
   private final ConnectionQuiescer quiescer;
   private final Listener listener;
 
-  /** The latest switch, which waits for in-flight requests to complete. */
-  private @Nullable PlannedSwitch plan;
+  /** The destination of the pending switch, if there is one. */
+  private @Nullable Target target;
 
-  /** A switch whose new upstream connection is still being opened. */
-  private @Nullable PlannedSwitch connectingPlan;
+  /** The attempt to replace the broker connection, if the pending switch makes one. */
+  private @Nullable Future<Channel> newUpstream;
 
-  private @Nullable QuiesceOptions connectingOptions;
+  /** The deadlines for quiescing, which starts when that attempt has completed. */
+  private @Nullable QuiesceOptions optionsAfterConnect;
 
   GenerationSwitch(
       ConnectionState state,
@@ -112,45 +80,115 @@ final class GenerationSwitch {
     this.listener = listener;
   }
 
-  /** Moves the deadline earlier without changing whether the connection is closed or switched. */
-  void tightenDeadline(QuiesceOptions options) {
-    if (connectingPlan != null) {
-      connectingOptions = options;
-    } else if (plan != null) {
-      quiescer.quiesce(options.withMode(plan.mode()));
-    } else if (quiescer.isQuiescing()) {
-      quiescer.quiesce(options);
+  /**
+   * Returns why the connection must be closed instead of switched, if it must. The client may have
+   * nothing after a switch that it could not get on a new connection.
+   */
+  Optional<String> findReasonToClose(SharedConnectionContext next) {
+    if (next.matchingGateway(state.gateway()) == null) {
+      return Optional.of(state.gateway() + " is removed");
     }
+    if (clientInfo.hasAuthenticated() && next.hasNewLoginFilter(state.context())) {
+      return Optional.of("a new filter has not seen the SASL login");
+    }
+    if (hasBrokerSession() && mustReplaceUpstream(next)) {
+      return Optional.of(
+          "the %s session cannot move to a new broker connection"
+              .formatted(clientInfo.hasAuthenticated() ? "SASL" : "share"));
+    }
+    return Optional.empty();
+  }
+
+  private boolean mustReplaceUpstream(SharedConnectionContext next) {
+    return broker.isConnected() && !next.hasSameUpstreamSettings(state.context());
+  }
+
+  /** Returns whether the broker holds a login or acquired records for its connection. */
+  private boolean hasBrokerSession() {
+    return clientInfo.hasAuthenticated() || clientInfo.isShareConsumer();
+  }
+
+  private boolean wantsNewUpstream(Target next) {
+    return mustReplaceUpstream(next.context())
+        || (broker.isConnected()
+            && !hasBrokerSession()
+            && (next.reconnectPolicy() == UpstreamReconnectPolicy.WHEN_POSSIBLE
+                || hasLongFetch(inFlight)));
   }
 
   /** See {@link ClientConnection#switchTo}. */
+  @SuppressWarnings("ReferenceEquality") // A generation has one context.
   void switchTo(Target next, QuiesceOptions options) {
-    if (state.isClosing() || isQuiescingToClose()) {
+    if (state.isClosing() || isQuiescingToClose() || next.context() == state.context()) {
       return;
     }
-    var gateway = next.context().matchingGateway(state.gateway());
-    if (gateway == null || losesSaslSession(next.context())) {
+    var earlier = target;
+    target = next;
+    if (findReasonToClose(next.context()).isPresent()
+        || (earlier != null && !earlier.context().hasSameUpstreamSettings(next.context()))) {
       fallBackToDrain(options);
-      return;
-    }
-    boolean reconnects = requiresReconnect(next);
-    var newPlan = new PlannedSwitch(next, gateway, reconnects, null);
-    if (reconnects) {
-      connect(newPlan, options);
+    } else if (earlier != null) {
+      tightenDeadline(options);
+    } else if (wantsNewUpstream(next)) {
+      // Connects before quiescing, so that the client does not wait for the new connection.
+      var attempt = next.context().upstream().connect(state.nodeId(), state.eventLoop());
+      newUpstream = attempt;
+      optionsAfterConnect = options;
+      attempt.addListener(_ -> onConnectComplete(attempt));
     } else {
-      quiesceForSwitch(newPlan, options);
+      quiescer.quiesce(options.withMode(QuiesceMode.SWITCH));
     }
   }
 
-  /** Returns whether a switch would replace the broker connection on which the client logged in. */
-  boolean losesSaslSession(SharedConnectionContext next) {
-    return clientInfo.hasAuthenticated()
-        && canReconnect()
-        && !next.hasSameUpstreamSettings(state.context());
+  private void onConnectComplete(Future<Channel> attempt) {
+    var next = target;
+    var options = optionsAfterConnect;
+    if (!attempt.equals(newUpstream) || next == null || options == null) {
+      return;
+    }
+    optionsAfterConnect = null;
+    if (!attempt.isSuccess()) {
+      LOG.atDebug()
+          .addKeyValue("virtualCluster", state.context().name())
+          .addKeyValue("client", state.remoteAddress())
+          .setCause(attempt.cause())
+          .log("Cannot connect to a broker with the new configuration");
+    }
+    if (hasBrokerSession()) {
+      discardNewUpstream(); // The client has started the session meanwhile.
+    }
+    if (canSwitchTo(next)) {
+      quiescer.quiesce(options.withMode(QuiesceMode.SWITCH));
+    } else {
+      fallBackToDrain(options);
+    }
+  }
+
+  private boolean canSwitchTo(Target next) {
+    return findReasonToClose(next.context()).isEmpty()
+        && (usableNewUpstream() != null || !mustReplaceUpstream(next.context()));
+  }
+
+  private @Nullable SocketChannel usableNewUpstream() {
+    return newUpstream != null
+            && newUpstream.getNow() instanceof SocketChannel channel
+            && channel.isActive()
+            && !channel.isInputShutdown()
+        ? channel
+        : null;
+  }
+
+  /** Moves the deadline earlier without changing whether the connection is closed or switched. */
+  void tightenDeadline(QuiesceOptions options) {
+    if (optionsAfterConnect != null) {
+      optionsAfterConnect = options;
+    } else if (quiescer.isQuiescing()) {
+      quiescer.quiesce(target == null ? options : options.withMode(QuiesceMode.SWITCH));
+    }
   }
 
   boolean isQuiescingToClose() {
-    return plan == null && quiescer.isQuiescing();
+    return target == null && quiescer.isQuiescing();
   }
 
   /** Closes the connection instead of switching it, in drain order if a drain is active. */
@@ -159,75 +197,25 @@ final class GenerationSwitch {
     listener.onSwitchImpossible(options);
   }
 
-  /** Connects before quiescing, so that the client does not wait for the new connection. */
-  private void connect(PlannedSwitch newPlan, QuiesceOptions options) {
-    cancelSwitch();
-    connectingPlan = newPlan;
-    connectingOptions = options;
-    newPlan
-        .next()
-        .context()
-        .upstream()
-        .connect(state.nodeId(), state.eventLoop())
-        .addListener((Future<Channel> future) -> onConnectComplete(future, newPlan));
-  }
-
-  private void onConnectComplete(Future<Channel> future, PlannedSwitch newPlan) {
-    var options = connectingOptions;
-    if (!newPlan.equals(connectingPlan) || options == null || state.isClosing()) {
-      BrokerConnection.discard(future);
-    } else if (!requiresReconnect(newPlan.next())) {
-      // For example, the client has started SASL or a share session meanwhile.
-      BrokerConnection.discard(future);
-      quiesceForSwitch(newPlan.withoutReconnect(), options);
-    } else if (clientInfo.hasAuthenticated()) {
-      BrokerConnection.discard(future);
-      fallBackToDrain(options);
-    } else if (future.isSuccess()) {
-      quiesceForSwitch(newPlan.withUpstream((SocketChannel) future.getNow()), options);
-    } else {
-      onConnectFailed(newPlan, options, future.cause());
-    }
-  }
-
-  /** Keeps the current upstream connection if the upstream settings are unchanged. */
-  private void onConnectFailed(PlannedSwitch newPlan, QuiesceOptions options, Throwable cause) {
-    boolean keepUpstream = newPlan.next().context().hasSameUpstreamSettings(state.context());
-    LOG.atDebug()
-        .addKeyValue("virtualCluster", state.context().name())
-        .addKeyValue("client", state.remoteAddress())
-        .setCause(cause)
-        .log(
-            "Cannot connect to a broker with the new configuration; {}",
-            keepUpstream
-                ? "keeping the existing broker connection"
-                : "draining the client connection");
-    if (keepUpstream) {
-      quiesceForSwitch(newPlan.withoutReconnect(), options);
-    } else {
-      fallBackToDrain(options);
-    }
-  }
-
-  private void quiesceForSwitch(PlannedSwitch newPlan, QuiesceOptions options) {
-    cancelSwitch();
-    plan = newPlan;
-    quiescer.quiesce(options.withMode(newPlan.mode()));
-  }
-
   void cancelSwitch() {
-    connectingPlan = null;
-    if (plan != null) {
-      plan.cancel();
-      plan = null;
+    target = null;
+    optionsAfterConnect = null;
+    discardNewUpstream();
+  }
+
+  private void discardNewUpstream() {
+    var attempt = newUpstream;
+    newUpstream = null;
+    if (attempt != null) {
+      attempt.addListener(_ -> BrokerConnection.discard(attempt));
     }
   }
 
   /**
-   * Performs the planned switch and reports the result to the quiescer. Nothing may be in flight.
+   * Performs the pending switch and reports the result to the quiescer. Nothing may be in flight.
    */
   void onReadyToSwitch() {
-    if (plan != null && plan.reconnects() && plan.isPossible()) {
+    if (usableNewUpstream() != null) {
       broker.awaitRequestsProcessed(() -> completeSwitch(true));
     } else {
       completeSwitch(false);
@@ -238,12 +226,18 @@ final class GenerationSwitch {
     if (!quiescer.isQuiescing()) {
       return;
     }
-    var current = plan;
-    if (current != null && current.isPossible()) {
-      plan = null;
-      state.switchContext(current.next().context(), current.gateway());
-      current.next().onSwitched().run();
-      broker.onContextSwitched(current.newUpstream());
+    var next = target;
+    var channel = usableNewUpstream();
+    // Decided again, because the connection has been in use since the switch began.
+    if (next != null && canSwitchTo(next) && reconnects == (channel != null)) {
+      if (reconnects) {
+        newUpstream = null;
+      }
+      cancelSwitch();
+      var gateway = Objects.requireNonNull(next.context().matchingGateway(state.gateway()));
+      state.switchContext(next.context(), gateway);
+      next.onSwitched().run();
+      broker.onContextSwitched(channel);
       quiescer.onSwitchCompleted(reconnects);
       return;
     }
@@ -252,28 +246,6 @@ final class GenerationSwitch {
     if (reconnects && broker.isOutputComplete()) {
       closer.onUpstreamInputClosed(); // Its output was shut down for the switch.
     }
-  }
-
-  /**
-   * Returns whether there is an upstream connection that may be replaced. A share consumer always
-   * keeps its connection, because the broker would otherwise release its acquired records. This is
-   * safe because the Kafka cluster is the same.
-   */
-  private boolean canReconnect() {
-    return broker.isConnected() && !clientInfo.isShareConsumer();
-  }
-
-  /** Returns whether the switch needs a new upstream connection. */
-  private boolean requiresReconnect(Target next) {
-    if (!canReconnect()) {
-      return false;
-    }
-    if (!next.context().hasSameUpstreamSettings(state.context())) {
-      return true;
-    }
-    return !clientInfo.hasAuthenticated()
-        && (next.reconnectPolicy() == UpstreamReconnectPolicy.WHEN_POSSIBLE
-            || hasLongFetch(inFlight));
   }
 
   private static boolean hasLongFetch(InFlightRequests inFlight) {

@@ -24,7 +24,6 @@ public final class QuiesceRequestClassifier {
   private static final short SASL_HANDSHAKE = 17;
   private static final short API_VERSIONS = 18;
   private static final short SASL_AUTHENTICATE = 36;
-  private static final short SHARE_GROUP_HEARTBEAT = 76;
   private static final short SHARE_ACKNOWLEDGE = 79;
 
   private QuiesceRequestClassifier() {}
@@ -67,10 +66,7 @@ public final class QuiesceRequestClassifier {
     return switch (apiKey) {
       case FETCH -> maxWaitMs < 0 ? Kind.ORDINARY : Kind.FETCH;
       case SHARE_FETCH ->
-          trait == RequestTrait.ACKNOWLEDGING || maxWaitMs < 0
-              ? Kind.SHARE_GROUP
-              : Kind.SHARE_FETCH;
-      case SHARE_ACKNOWLEDGE, SHARE_GROUP_HEARTBEAT -> Kind.SHARE_GROUP;
+          trait == RequestTrait.ACKNOWLEDGING || maxWaitMs < 0 ? Kind.ORDINARY : Kind.SHARE_FETCH;
       case OFFSET_COMMIT -> Kind.OFFSET_COMMIT;
       case JOIN_GROUP, SYNC_GROUP -> Kind.GROUP_WAIT;
       case API_VERSIONS, SASL_HANDSHAKE, SASL_AUTHENTICATE -> Kind.HANDSHAKE;

@@ -72,7 +72,25 @@ public record SharedConnectionContext(
   boolean hasSameUpstreamSettings(SharedConnectionContext other) {
     return config.bootstrapServers().equals(other.config.bootstrapServers())
         && ConfigFingerprinter.upstreamTlsSettings(config)
-            .equals(ConfigFingerprinter.upstreamTlsSettings(other.config));
+            .equals(ConfigFingerprinter.upstreamTlsSettings(other.config))
+        && tlsContexts.upstreamPrincipal().equals(other.tlsContexts.upstreamPrincipal());
+  }
+
+  /** Returns whether a filter that an earlier generation lacks could reject a SASL login. */
+  boolean hasNewLoginFilter(SharedConnectionContext earlier) {
+    return !earlier.config.filters().containsAll(filters.interceptingLogins());
+  }
+
+  /**
+   * Returns whether this generation may deny a request that an earlier one has admitted. What a
+   * filter or another listener denies is unknown, so any new one counts.
+   */
+  public boolean mayRestrict(SharedConnectionContext earlier) {
+    var keptFilters = earlier.config.filters().stream().filter(config.filters()::contains);
+    return !keptFilters.toList().equals(config.filters())
+        || !hasSameUpstreamSettings(earlier)
+        || limits().maxFrameSize() < earlier.limits().maxFrameSize()
+        || earlier.gateways.stream().anyMatch(gateway -> matchingGateway(gateway) == null);
   }
 
   NodeEndpointsRewriter newEndpointsRewriter(

@@ -5,6 +5,8 @@ import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.connection.ClientConnection;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /**
  * Closes the connections that an operator has selected, while the virtual cluster keeps serving.
@@ -15,10 +17,18 @@ import java.util.List;
  */
 public final class CloseOperation {
 
+  /**
+   * The progress of the operation.
+   *
+   * @param connections the number of selected connections, including those already closing
+   * @param forced completes when all have ended, with the number that were force-closed
+   */
+  public record Started(int connections, CompletionStage<Integer> forced) {}
+
   private CloseOperation() {}
 
   /** Starts closing the connections that are not closing yet. Call on the control thread. */
-  public static void start(
+  public static Started start(
       List<ClientConnection> connections, DrainConfig config, EventExecutor controlExecutor) {
     var options =
         QuiesceOptions.of(
@@ -39,5 +49,13 @@ public final class CloseOperation {
           .addListener(
               _ -> controlExecutor.execute(() -> scheduler.onConnectionClosed(connection)));
     }
+    var ends =
+        connections.stream()
+            .map(connection -> connection.wasForceClosed().toCompletableFuture())
+            .toList();
+    return new Started(
+        ends.size(),
+        CompletableFuture.allOf(ends.toArray(CompletableFuture<?>[]::new))
+            .thenApply(_ -> (int) ends.stream().filter(CompletableFuture::resultNow).count()));
   }
 }

@@ -2,7 +2,6 @@ package dev.sluice.proxy.drain;
 
 import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
-import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.connection.UndrainedConnectionInfo;
@@ -17,6 +16,8 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -58,6 +59,20 @@ public final class DrainManager {
   /** Returns the report of the last completed drain, if any. Thread-safe. */
   public Optional<DrainReport> lastReport() {
     return Optional.ofNullable(lastReport);
+  }
+
+  /** Returns the future report of the active drain, or an empty one if none is active. */
+  public CompletionStage<Optional<DrainReport>> activeReport() {
+    var drain = activeDrain;
+    return drain == null
+        ? CompletableFuture.completedFuture(Optional.empty())
+        : drain.publishedReport().thenApply(Optional::of);
+  }
+
+  /** See {@link DrainOperation.Scope#outlivesDeadline}. False if no drain is active. */
+  public boolean outlivesDeadline() {
+    var drain = activeDrain;
+    return drain != null && drain.outlivesDeadline();
   }
 
   /**
@@ -152,13 +167,14 @@ public final class DrainManager {
                       var report = drain.report(endedAt);
                       maybeLogForced(report, drain.progress().deadline());
                       publishReport(report);
+                      drain.publishedReport().complete(report);
                       published.setSuccess(null);
                     }));
     reportFuture = published;
   }
 
   private void maybeLogForced(DrainReport report, Instant deadline) {
-    int forced = report.totals().count(QuiesceOutcome.FORCED);
+    int forced = report.forcedConnections();
     if (forced == 0) {
       return;
     }
@@ -187,6 +203,7 @@ public final class DrainManager {
         .addKeyValue("durationMs", report.duration().toMillis())
         .addKeyValue("connections", totals.outcomes())
         .addKeyValue("lateConnections", report.lateConnections())
+        .addKeyValue("waitingConnections", report.waitingConnections())
         .addKeyValue("throttledResponses", totals.throttledResponses())
         .addKeyValue("earlyResponses", totals.earlyResponses())
         .addKeyValue("brokerResponsesDiscarded", totals.brokerResponsesDiscarded())

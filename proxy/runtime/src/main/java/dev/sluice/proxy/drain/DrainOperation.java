@@ -14,6 +14,7 @@ import io.netty.util.concurrent.Future;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -38,6 +39,7 @@ public final class DrainOperation
   private final DrainScheduler scheduler;
   private final SlowDrainMonitor slowDrainMonitor;
 
+  private final CompletableFuture<DrainReport> publishedReport = new CompletableFuture<>();
   private boolean completed;
   private volatile @Nullable LateConnections lateConnections;
   private final AtomicInteger lateConnectionCount = new AtomicInteger();
@@ -66,11 +68,17 @@ public final class DrainOperation
     if (next == null) {
       start(connections);
     } else {
-      connections.forEach(
-          connection -> connection.switchTo(next.registry(), next.reconnectPolicy(), options));
+      connections.forEach(connection -> switchTo(next, connection));
     }
     // Deferred so that the caller can finish its transition first.
     controlExecutor.execute(this::maybeNotifyDrained);
+  }
+
+  private void switchTo(SwitchTarget next, ClientConnection connection) {
+    connection.switchTo(
+        next.registry(),
+        next.reconnectPolicy(),
+        scope.outlivesDeadline() ? options.withoutDeadline() : options);
   }
 
   private void start(List<ClientConnection> connections) {
@@ -91,6 +99,15 @@ public final class DrainOperation
       SwitchMode mode, List<ConnectionRegistry> registries, @Nullable SwitchTarget switchTarget) {
     public Scope {
       registries = List.copyOf(registries);
+    }
+
+    /**
+     * Returns whether connections keep waiting for their switch after the deadline. Only a change
+     * that restricts access justifies closing them.
+     */
+    public boolean outlivesDeadline() {
+      return switchTarget != null
+          && !switchTarget.registry().context().mayRestrict(registries.getLast().context());
     }
   }
 
@@ -205,7 +222,7 @@ public final class DrainOperation
     }
     var next = scope.switchTarget();
     if (next != null) {
-      connection.switchTo(next.registry(), next.reconnectPolicy(), options);
+      switchTo(next, connection);
     } else if (config.strategy() == DrainStrategy.QUIESCE || acceptsLateConnections()) {
       controlExecutor.execute(() -> schedule(connection));
     } else {
@@ -288,6 +305,15 @@ public final class DrainOperation
         Duration.between(startedAt, now),
         initialConnections,
         lateConnectionCount.get(),
+        outlivesDeadline() ? remainingConnections() : 0,
         totals.plusReconnectWaitsExpired(scheduler.reconnectWaitsExpired()));
+  }
+
+  boolean outlivesDeadline() {
+    return scope.outlivesDeadline();
+  }
+
+  CompletableFuture<DrainReport> publishedReport() {
+    return publishedReport;
   }
 }

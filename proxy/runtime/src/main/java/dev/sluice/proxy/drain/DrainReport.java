@@ -1,6 +1,7 @@
 package dev.sluice.proxy.drain;
 
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.lifecycle.quiesce.QuiesceReport;
 import java.time.Duration;
 import java.time.Instant;
@@ -12,6 +13,8 @@ import java.time.Instant;
  * @param generation the drained generation
  * @param connections the number of connections at the start
  * @param lateConnections the number of connections accepted during the drain
+ * @param waitingConnections the number of connections that will be switched when their requests
+ *     have completed
  * @param totals the results of all connections, including force-closed ones
  */
 public record DrainReport(
@@ -21,4 +24,11 @@ public record DrainReport(
     Duration duration,
     int connections,
     int lateConnections,
-    QuiesceReport totals) {}
+    int waitingConnections,
+    QuiesceReport totals) {
+
+  /** Returns the number of connections that were force-closed. */
+  public int forcedConnections() {
+    return totals.count(QuiesceOutcome.FORCED);
+  }
+}

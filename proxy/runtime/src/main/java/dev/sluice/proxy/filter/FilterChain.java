@@ -135,6 +135,25 @@ public final class FilterChain {
     return selector.matchesResponse(apiKey, version);
   }
 
+  /** Returns the filters that select any SASL request or response. */
+  public List<FilterConfig> interceptingLogins() {
+    return entries.stream()
+        .filter(
+            entry ->
+                selects(entry.selector(), ApiKeys.SASL_HANDSHAKE)
+                    || selects(entry.selector(), ApiKeys.SASL_AUTHENTICATE))
+        .map(Entry::config)
+        .toList();
+  }
+
+  private static boolean selects(ApiSelector selector, ApiKeys api) {
+    return api.allVersions().stream()
+        .anyMatch(
+            version ->
+                selector.matchesRequest(api.id, version)
+                    || selector.matchesResponse(api.id, version));
+  }
+
   /** Returns whether the API's requests or responses consist mostly of records. */
   public static boolean carriesRecords(short apiKey) {
     return apiKey == ApiKeys.PRODUCE.id

@@ -3,13 +3,16 @@ package dev.sluice.proxy.net;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.tls.ServerTlsContext;
+import dev.sluice.proxy.tls.SslContextLoader;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import java.time.Instant;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +29,11 @@ public record TlsContexts(
 
   public TlsContexts {
     gatewayContexts = Map.copyOf(gatewayContexts);
+  }
+
+  /** Returns the name under which brokers know the proxy, if it presents a certificate. */
+  public Optional<X500Principal> upstreamPrincipal() {
+    return Optional.ofNullable(upstreamContext).flatMap(SslContextLoader::clientSubjectOf);
   }
 
   /** Returns the certificate expiry times by gateway name. */

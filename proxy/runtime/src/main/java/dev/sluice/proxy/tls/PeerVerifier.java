@@ -90,12 +90,31 @@ public final class PeerVerifier {
         && manager.hasRejectedRevokedCertificate();
   }
 
-  /** Returns a warning for each CA whose CRL is older than in the verifier that this replaces. */
-  public List<String> findOlderCrls(PeerVerifier previous) {
-    return trustManager instanceof CrlTrustManager manager
-            && previous.trustManager instanceof CrlTrustManager previousManager
-        ? manager.lists().findOlderThan(previousManager.lists())
-        : List.of();
+  /**
+   * Fails if this verifier would undo a revocation of the one that it replaces.
+   *
+   * @param config the configuration of this verifier
+   */
+  public void checkReplaces(TlsConfig config, PeerVerifier previous, TlsConfig previousConfig)
+      throws TlsMaterialException {
+    if (!(previous.trustManager instanceof CrlTrustManager previousManager)) {
+      return;
+    }
+    var lists = previousManager.lists();
+    if (trustManager instanceof CrlTrustManager manager) {
+      var problem = manager.lists().findOlderThan(lists);
+      if (problem.isPresent()) {
+        throw TlsMaterialException.of("tls.trust", problem.get());
+      }
+    } else if (config.trust() instanceof TrustConfig.Store trust
+        && previousConfig.trust() instanceof TrustConfig.Store previousTrust
+        && trust.store().file().path().equals(previousTrust.store().file().path())
+        && previousTrust.crlFile().isEmpty()) {
+      throw TlsMaterialException.of(
+          "tls.trust",
+          "The trust store no longer has the CRL of '%s'. Restore it, or name another storeFile to stop checking revocations."
+              .formatted(lists.crls().getFirst().getIssuerX500Principal().getName()));
+    }
   }
 
   /** Returns why the session's protocol or cipher suite is not allowed, if it is not. */

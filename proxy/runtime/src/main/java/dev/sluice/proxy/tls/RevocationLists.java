@@ -2,6 +2,7 @@ package dev.sluice.proxy.tls;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,6 +12,7 @@ import java.security.cert.CRLException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509CRL;
+import java.security.cert.X509CRLEntry;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
@@ -19,6 +21,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.security.auth.x500.X500Principal;
 
 /**
@@ -170,19 +174,29 @@ final class RevocationLists {
         .findFirst();
   }
 
-  /** Describes each issuer whose latest CRL is older than its latest in the previous lists. */
-  List<String> findOlderThan(RevocationLists previous) {
-    var problems = new ArrayList<String>();
+  /** Describes a CRL that is older than its issuer's latest in the previous lists, if any. */
+  Optional<String> findOlderThan(RevocationLists previous) {
     for (var issuer : crls.stream().map(X509CRL::getIssuerX500Principal).distinct().toList()) {
       var issued = latestIssueTime(issuer);
       var previouslyIssued = previous.latestIssueTime(issuer);
-      if (issued.isBefore(previouslyIssued)) {
-        problems.add(
-            "The CRL of '%s' issued at %s replaces a newer one issued at %s. Certificates that were revoked in between will be trusted again. Install the latest CRL."
+      // The times have a resolution of one second.
+      if (issued.isBefore(previouslyIssued)
+          || (issued.equals(previouslyIssued)
+              && !revokedBy(issuer).containsAll(previous.revokedBy(issuer)))) {
+        return Optional.of(
+            "The CRL of '%s' issued at %s is older than the one in use, issued at %s, and could undo a revocation. Install the latest CRL, or issue a new one."
                 .formatted(issuer.getName(), issued, previouslyIssued));
       }
     }
-    return problems;
+    return Optional.empty();
+  }
+
+  private Set<BigInteger> revokedBy(X500Principal issuer) {
+    return issuedBy(issuer).stream()
+        .flatMap(crl -> Stream.ofNullable(crl.getRevokedCertificates()))
+        .flatMap(Set::stream)
+        .map(X509CRLEntry::getSerialNumber)
+        .collect(Collectors.toSet());
   }
 
   private Instant latestIssueTime(X500Principal issuer) {

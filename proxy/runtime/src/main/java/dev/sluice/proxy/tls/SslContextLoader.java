@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -31,6 +32,7 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
+import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +53,9 @@ public final class SslContextLoader {
 
   private static final AttributeKey<JdkSslContext> JDK_CONTEXT =
       AttributeKey.valueOf(SslContextLoader.class, "jdkContext");
+
+  private static final AttributeKey<X500Principal> CLIENT_SUBJECT =
+      AttributeKey.valueOf(SslContextLoader.class, "clientSubject");
 
   private final TlsConfig config;
   private final SSLContext jdkDefault;
@@ -144,13 +149,22 @@ public final class SslContextLoader {
   private SslContext buildClientContext() throws TlsMaterialException {
     var builder = SslContextBuilder.forClient();
     PrivateKey key = null;
+    X500Principal subject = null;
     if (config.key().isPresent()) {
       var keyAndChain = loadKeyAndChain(config.key().get());
+      subject = keyAndChain.chain().getFirst().getSubjectX500Principal();
       key = keyAndChain.key();
       builder.keyManager(key, keyAndChain.chain());
     }
     builder.endpointIdentificationAlgorithm(config.verifiesPeer() ? "HTTPS" : null);
-    return build(builder, key, config.verifiesPeer());
+    var context = build(builder, key, config.verifiesPeer());
+    context.attributes().attr(CLIENT_SUBJECT).set(subject);
+    return context;
+  }
+
+  /** Returns the subject of the certificate that a client context presents, if any. */
+  public static Optional<X500Principal> clientSubjectOf(SslContext context) {
+    return Optional.ofNullable(context.attributes().attr(CLIENT_SUBJECT).get());
   }
 
   private SslContext build(

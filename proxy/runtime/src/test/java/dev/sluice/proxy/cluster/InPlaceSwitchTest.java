@@ -247,20 +247,17 @@ class InPlaceSwitchTest {
   }
 
   @Test
-  void shouldKeepShareConsumerOnOldBroker() throws Exception {
+  void shouldCloseShareConsumerWhenUpstreamChanges() throws Exception {
     try (var oldBroker = new StubBroker(InPlaceSwitchTest::serveShareConsumer);
         var newBroker = StubBroker.echo();
         var proxy = ProxyFixture.serving(oldBroker);
         var client = proxy.connect()) {
       sendShareAcknowledge(client);
-      switchTo(proxy, newBroker);
-      assertRoundTrip(client, 2);
-      assertThat(oldBroker.connectionCount()).isEqualTo(1);
+
+      ProxyOperations.switchTo(proxy, configWithUpstream(proxy, newBroker), SwitchMode.IN_PLACE);
+
+      assertThat(client.readToEnd()).isEmpty();
       assertThat(newBroker.connectionCount()).isZero();
-      var report = ProxyOperations.awaitDrainReport(proxy);
-      assertThat(report.totals().count(QuiesceOutcome.SWITCHED)).isEqualTo(1);
-      assertThat(proxy.status().connections()).isEqualTo(1);
-      client.disconnect();
     }
   }
 
@@ -278,7 +275,7 @@ class InPlaceSwitchTest {
   }
 
   @Test
-  void shouldDeferSwitchUntilJoinGroupCompletes() throws Exception {
+  void shouldSwitchWhenJoinGroupCompletes() throws Exception {
     var join = KafkaFrames.request(ApiKeys.JOIN_GROUP, 5, 2, new JoinGroupRequestData());
     var mayRespond = new CountDownLatch(1);
     try (var oldBroker =

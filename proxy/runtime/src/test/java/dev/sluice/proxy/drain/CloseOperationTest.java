@@ -220,6 +220,7 @@ class CloseOperationTest {
 
   private static int close(ProxyFixture proxy, long id) {
     return ProxyOperations.awaitResult(
-        proxy.proxy().closeConnections(NAME, connection -> connection.id() == id, "ID " + id));
+            proxy.proxy().closeConnections(NAME, connection -> connection.id() == id, "ID " + id))
+        .connections();
   }
 }

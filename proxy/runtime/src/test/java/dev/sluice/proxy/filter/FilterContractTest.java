@@ -20,7 +20,6 @@ import dev.sluice.proxy.ScriptedFilter;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
-import dev.sluice.proxy.cluster.FilterChainFactory;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import java.io.IOException;
 import java.time.Duration;
@@ -255,11 +254,11 @@ class FilterContractTest {
                             ProxyFixture.NAME, broker.endpoint(), FreePorts.allocateRange(3)),
                         hanging)))) {
       await()
-          .atMost(FilterChainFactory.INIT_TIMEOUT.multipliedBy(4))
+          .atMost(Duration.ofMinutes(2))
           .pollInterval(Duration.ofMillis(200))
           .until(() -> proxy.status().lifecycle().state(), Failed.class::isInstance);
       assertThat(((Failed) proxy.status().lifecycle().state()).failure().cause())
-          .contains("f0", "to initialize within 30s");
+          .contains("f0", "timed out after 30s");
       mayContinue.countDown();
       await().untilAsserted(() -> assertThat(hanging.closeCount).hasValue(1));
     } finally {

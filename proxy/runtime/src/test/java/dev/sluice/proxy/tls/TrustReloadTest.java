@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import ch.qos.logback.classic.Level;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
@@ -41,7 +40,6 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -115,23 +113,33 @@ class TrustReloadTest {
   }
 
   @ParameterizedTest
-  @EnumSource(SwitchMode.class)
-  void shouldWarnOnlyWhenCrlIsReplacedByOlderOne(SwitchMode mode) throws Exception {
+  @ValueSource(strings = {"older", "same second", "cut off", "renamed gateway"})
+  void shouldRefuseToUndoRevocation(String change) throws Exception {
     var newer = Instant.now().truncatedTo(ChronoUnit.SECONDS);
     var older = newer.minusSeconds(60);
     try (var proxy = start(cluster(trusting(withCrlIssuedAt(older))))) {
-      reload(proxy, cluster(trusting(withCrlIssuedAt(newer, bob))));
-      assertThat(proxy.log().atLeast(Level.WARN)).noneMatch(line -> line.contains("CRL"));
+      var revoking = trusting(withCrlIssuedAt(newer, bob));
+      reload(proxy, cluster(revoking));
 
-      ProxyOperations.switchTo(proxy, cluster(trusting(withCrlIssuedAt(older))), mode);
-      ProxyOperations.awaitReloadComplete(proxy);
+      var next =
+          switch (change) {
+            case "older" -> cluster(trusting(withCrlIssuedAt(older)));
+            case "same second" -> cluster(trusting(withCrlIssuedAt(newer)));
+            case "cut off" -> {
+              var file = Files.writeString(revoking.files().getLast().path(), root.root().toPem());
+              yield cluster(trusting(pemStore(file)));
+            }
+            default -> cluster(gateway("renamed", port, trusting(withCrlIssuedAt(older))));
+          };
+      var report = tryReload(proxy, next);
 
-      var issuer = ((X509Certificate) bob.chain().getFirst()).getIssuerX500Principal().getName();
-      assertThat(proxy.log().atLeast(Level.WARN))
-          .filteredOn(line -> line.contains("CRL"))
-          .singleElement()
-          .asString()
-          .contains("gateway local", issuer, older.toString(), newer.toString());
+      assertThat(report.outcome()).isEqualTo(Outcome.FAILED);
+      assertThat(report.clusters().getFirst().outcome().orElseThrow().message())
+          .contains("CRL", "CN=test");
+      try (var revoked = connect(bob)) {
+        assertClosed(revoked);
+      }
+      reload(proxy, cluster(trusting(withCrlIssuedAt(newer.plusSeconds(1)))));
     }
   }
 
@@ -526,12 +534,19 @@ class TrustReloadTest {
   }
 
   private static KeyStoreConfig pemStore(String pem) throws IOException {
-    var file = Files.writeString(Files.createTempFile(dir, "trust", ".pem"), pem);
+    return pemStore(Files.writeString(Files.createTempFile(dir, "trust", ".pem"), pem));
+  }
+
+  private static KeyStoreConfig pemStore(Path file) {
     return new KeyStoreConfig(FileReference.read(file), KeyStoreConfig.Type.PEM, Optional.empty());
   }
 
   private static TlsConfig trusting(String pem) throws IOException {
-    var trust = new TrustConfig.Store(pemStore(pem), ClientAuth.REQUIRED);
+    return trusting(pemStore(pem));
+  }
+
+  private static TlsConfig trusting(KeyStoreConfig store) {
+    var trust = new TrustConfig.Store(store, ClientAuth.REQUIRED);
     return new TlsConfig(serverKey, trust, AllowDenyList.DEFAULT, AllowDenyList.DEFAULT);
   }
 

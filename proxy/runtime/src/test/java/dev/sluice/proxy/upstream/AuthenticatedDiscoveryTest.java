@@ -7,12 +7,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
+import dev.sluice.filter.ApiSelector;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
+import dev.sluice.proxy.ProxyOperations;
+import dev.sluice.proxy.ScriptedFilter;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
@@ -39,6 +42,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
@@ -191,6 +195,37 @@ class AuthenticatedDiscoveryTest {
       proxy.awaitServing(NAME);
       assertThat(reload(proxy, config(oauth("second"))).outcome()).isEqualTo(Outcome.APPLIED);
       await().until(() -> tokenRefreshThreads() == 1);
+    }
+    await().until(() -> tokenRefreshThreads() == 0);
+  }
+
+  @Test
+  void shouldStopTokenRefreshThreadWhenFilterFailsToInitialize() throws Exception {
+    acceptedPassword = "";
+    var filter = new ScriptedFilter(ApiSelector.NONE);
+    filter.onInitialize(
+        () -> {
+          var client = filter.factoryContext().kafkaClient();
+          var response = client.sendTo(1, new MetadataRequestData(), (short) 12);
+          ProxyOperations.awaitResult(response);
+          throw new IllegalStateException("cannot start");
+        });
+    try (var proxy = start(config(oauth("first")))) {
+      proxy.awaitServing(NAME);
+      var next = config(oauth("second"));
+      var withFilter =
+          new VirtualClusterConfig(
+              NAME,
+              next.drain(),
+              next.bootstrapServers(),
+              next.gateways(),
+              next.limits(),
+              ScriptedFilter.addTo(next, filter).filters(),
+              next.upstreamTls(),
+              next.discoveryProperties(),
+              next.source());
+
+      assertThat(reload(proxy, withFilter).toString()).contains("cannot start");
     }
     await().until(() -> tokenRefreshThreads() == 0);
   }

@@ -54,7 +54,9 @@ class ClientImpactIT {
 
       for (int round = 0; round < 2; round++) {
         assertKept(harness.reloadInPlace(), audit);
-        assertKept(harness.rotateBootstrapServers(), audit);
+        if (!clients.equals("java")) { // Its share consumer would have to reconnect.
+          assertKept(harness.rotateBootstrapServers(), audit);
+        }
         assertKept(harness.restart(RestartMode.KEEP_CONNECTIONS), audit);
       }
 

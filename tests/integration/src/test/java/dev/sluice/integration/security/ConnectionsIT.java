@@ -71,7 +71,7 @@ class ConnectionsIT {
               });
 
       assertThat(proxy.command("connections", "orders", "--close-principal", app, "--yes"))
-          .startsWith("Closing ");
+          .startsWith("Closed ");
 
       await()
           .atMost(JavaClients.TIMEOUT)

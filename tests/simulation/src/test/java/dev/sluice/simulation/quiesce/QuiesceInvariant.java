@@ -45,8 +45,8 @@ public enum QuiesceInvariant {
   NO_RESPONSE_DURING_READ,
   /** The switch happens with no requests in flight. */
   NOTHING_IN_FLIGHT_AT_SWITCH,
-  /** A switch never replaces a share consumer's upstream connection. */
-  SHARE_CONSUMERS_KEEP_UPSTREAM,
+  /** A connection that waits for its switch starts no request under the old configuration. */
+  NO_FORWARDING_WHILE_SWITCHING,
   /** Reads continue for a client known to honor the throttle, as long as it can be served. */
   COMPLIANT_CLIENTS_ARE_READ,
   /** A pipelining client's backlog is not forwarded faster than a drain can complete it. */

@@ -1,5 +1,6 @@
 package dev.sluice.simulation.quiesce;
 
+import dev.sluice.lifecycle.quiesce.PendingRequest;
 import dev.sluice.lifecycle.quiesce.ClientTraits.ThrottleBehavior;
 import dev.sluice.lifecycle.quiesce.QuiesceAction;
 import dev.sluice.lifecycle.quiesce.QuiesceOptions;
@@ -68,6 +69,18 @@ final class QuiesceInvariantChecker {
 
   void onTransition(QuiesceState before, QuiesceResult result) {
     for (var action : result.actions()) {
+      QuiesceInvariant.NO_FORWARDING_WHILE_SWITCHING.require(
+          !(action instanceof QuiesceAction.Forward
+              && before instanceof QuiesceState.Quiescing quiescing
+              && quiescing.options().mode() == QuiesceMode.SWITCH),
+          () -> "forwarded in phase " + before.phase());
+      if (action instanceof QuiesceAction.Hold(long sequence)
+          && result.state() instanceof QuiesceState.Quiescing after) {
+        rejected |=
+            after.inFlight().stream()
+                .map(PendingRequest::request)
+                .anyMatch(held -> held.sequence() == sequence && held.kind() == Kind.ORDINARY);
+      }
       if (action instanceof QuiesceAction.StopReading) {
         onStopReading(result);
       }
@@ -87,10 +100,6 @@ final class QuiesceInvariantChecker {
     }
     if (before.phase() != QuiescePhase.SWITCHED
         && result.state().phase() == QuiescePhase.SWITCHED) {
-      QuiesceInvariant.SHARE_CONSUMERS_KEEP_UPSTREAM.require(
-          !simulation.connection().isShareConsumer()
-              || simulation.scenario().mode() == QuiesceMode.SWITCH_KEEP_UPSTREAM,
-          () -> "a share consumer is switched");
       reset();
     }
   }

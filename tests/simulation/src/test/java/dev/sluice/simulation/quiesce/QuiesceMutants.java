@@ -161,18 +161,10 @@ final class QuiesceMutants {
                     event instanceof QuiesceRequested
                         ? switchImmediately(original(state, event))
                         : original(state, event)),
-        mutateQuiesceRequest(
-            "share consumers are treated like other clients",
-            QuiesceInvariant.SHARE_CONSUMERS_KEEP_UPSTREAM,
-            requested ->
-                copyWith(
-                    requested,
-                    requested.options(),
-                    new ClientTraits(
-                        requested.client().throttleBehavior(),
-                        requested.client().roundTripNanos(),
-                        false,
-                        false))),
+        mutateActions(
+            "requests are forwarded while the switch waits",
+            QuiesceInvariant.NO_FORWARDING_WHILE_SWITCHING,
+            action -> action instanceof QuiesceAction.Defer ? new QuiesceAction.Forward() : action),
         mutateQuiesceRequest(
             "the time of the next commit is ignored",
             QuiesceInvariant.PERIODIC_COMMITS_SUCCEED,
@@ -226,10 +218,7 @@ final class QuiesceMutants {
                     requested,
                     requested.options(),
                     new ClientTraits(
-                        ThrottleBehavior.IGNORES,
-                        requested.client().roundTripNanos(),
-                        false,
-                        false))));
+                        ThrottleBehavior.IGNORES, requested.client().roundTripNanos(), false))));
   }
 
   private interface Mutation extends QuiesceUnderTest {

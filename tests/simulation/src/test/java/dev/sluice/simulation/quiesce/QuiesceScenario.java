@@ -63,12 +63,16 @@ record QuiesceScenario(
   private static final RequestType JOIN_GROUP =
       RequestType.of("join", Kind.GROUP_WAIT, 0, LateRequestPolicy.RESPOND_LOCALLY);
   private static final RequestType SHARE_ACKNOWLEDGE =
-      RequestType.of("share fetch", Kind.SHARE_GROUP, 0, LateRequestPolicy.FORWARD);
+      RequestType.of("share fetch", Kind.ORDINARY, 0, LateRequestPolicy.FORWARD);
   private static final RequestType SHARE_FETCH =
       RequestType.of("share fetch", Kind.SHARE_FETCH, 500, LateRequestPolicy.RESPOND_LOCALLY);
 
   private static final RequestType OFFSET_COMMIT =
       RequestType.of("commit", Kind.OFFSET_COMMIT, 0, LateRequestPolicy.FORWARD);
+
+  /** A switch counts twice, because it may keep or replace the broker connection. */
+  private static final List<QuiesceMode> MODES =
+      List.of(QuiesceMode.SWITCH, QuiesceMode.SWITCH, QuiesceMode.THROTTLE_AND_CLOSE);
 
   /** Workloads without group or share group requests. */
   private static final List<List<RequestType>> FAULT_FREE_WORKLOADS =
@@ -145,7 +149,7 @@ record QuiesceScenario(
         false,
         false,
         false,
-        random.oneOf(List.of(QuiesceMode.values())),
+        random.oneOf(MODES),
         random.durationMs(50, 200),
         Duration.ofSeconds(10),
         random.durationMs(100, 2_000),
@@ -172,7 +176,7 @@ record QuiesceScenario(
         false,
         false,
         false,
-        random.oneOf(List.of(QuiesceMode.values())),
+        random.oneOf(MODES),
         random.durationMs(50, 200),
         random.durationMs(5_000, 12_000),
         random.durationMs(100, 900),
@@ -198,7 +202,7 @@ record QuiesceScenario(
         random.oneIn(8),
         random.oneIn(10),
         random.oneIn(6),
-        random.oneOf(List.of(QuiesceMode.values())),
+        random.oneOf(MODES),
         random.durationMs(50, 200),
         random.oneIn(10) ? Duration.ZERO : random.durationMs(10, 8_000),
         random.durationMs(0, 900),
@@ -206,11 +210,8 @@ record QuiesceScenario(
   }
 
   /** Returns the proxy's view of the client, with a slightly overestimated round-trip time. */
-  ClientTraits clientTraits(boolean shareConsumer, boolean acksZeroProducer) {
+  ClientTraits clientTraits(boolean acksZeroProducer) {
     return new ClientTraits(
-        assumedBehavior,
-        latency.multipliedBy(2).plusMillis(3).toNanos(),
-        shareConsumer,
-        acksZeroProducer);
+        assumedBehavior, latency.multipliedBy(2).plusMillis(3).toNanos(), acksZeroProducer);
   }
 }

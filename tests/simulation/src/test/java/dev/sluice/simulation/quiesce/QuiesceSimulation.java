@@ -3,12 +3,10 @@ package dev.sluice.simulation.quiesce;
 import dev.sluice.lifecycle.quiesce.QuiesceOptions;
 import dev.sluice.lifecycle.quiesce.QuiesceOptions.QuiesceMode;
 import dev.sluice.lifecycle.quiesce.QuiescePhase;
-import dev.sluice.lifecycle.quiesce.RequestSummary.Kind;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.Simulation;
 import dev.sluice.simulation.Trace;
 import dev.sluice.simulation.VirtualTime;
-import dev.sluice.simulation.quiesce.QuiesceScenario.RequestType;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.function.Supplier;
@@ -110,10 +108,6 @@ public final class QuiesceSimulation implements Simulation {
 
   private Instant toInstant(long nanos) {
     return time.now().plusNanos(nanos - connection.now());
-  }
-
-  boolean isShareGroupRequest(RequestType requestType) {
-    return requestType.kind() == Kind.SHARE_GROUP || requestType.kind() == Kind.SHARE_FETCH;
   }
 
   @Override

@@ -70,7 +70,7 @@ final class SimBroker {
       case FETCH, SHARE_FETCH ->
           random.oneIn(3) ? work : request.requestType().maxWait().plus(work);
       case GROUP_WAIT -> random.durationMs(1, 120_000);
-      case ORDINARY, OFFSET_COMMIT, SHARE_GROUP, HANDSHAKE -> work;
+      case ORDINARY, OFFSET_COMMIT, HANDSHAKE -> work;
     };
   }
 
@@ -82,6 +82,6 @@ final class SimBroker {
   }
 
   static boolean supportsThrottle(Kind kind, QuiesceScenario scenario) {
-    return scenario.supportsThrottle() && kind != Kind.SHARE_GROUP && kind != Kind.SHARE_FETCH;
+    return scenario.supportsThrottle() && kind != Kind.SHARE_FETCH;
   }
 }

@@ -92,7 +92,7 @@ final class SimConnection {
   private boolean requestDeferred;
   private boolean closed;
   private boolean established;
-  private boolean shareConsumer;
+
   private boolean acksZeroProducer;
   private CommitHistory commits = CommitHistory.EMPTY;
   private int acksZeroCount;
@@ -134,10 +134,6 @@ final class SimConnection {
     return requestDeferred;
   }
 
-  boolean isShareConsumer() {
-    return shareConsumer;
-  }
-
   /** Returns the time of the last client read or write. */
   Instant lastActivityAt() {
     return lastActivityAt;
@@ -171,7 +167,7 @@ final class SimConnection {
             options,
             simulation
                 .scenario()
-                .clientTraits(shareConsumer, acksZeroProducer)
+                .clientTraits(acksZeroProducer)
                 .withNextCommitAt(commits.nextCommitAt()),
             inFlight,
             acksZeroCount,
@@ -294,8 +290,7 @@ final class SimConnection {
     if (simulation.scenario().switchFails()) {
       handle(new QuiesceEvent.SwitchFailed(now()));
     } else {
-      boolean reconnected =
-          simulation.scenario().mode() == QuiesceOptions.QuiesceMode.SWITCH_AND_RECONNECT;
+      boolean reconnected = simulation.random().oneIn(2);
       if (reconnected) {
         simulation.broker().reconnect();
       }
@@ -402,7 +397,7 @@ final class SimConnection {
       var request = new TrackedRequest(header.id(), requestType, requests.size(), time.now());
       requests.add(request);
       current = Optional.of(request);
-      shareConsumer |= simulation.isShareGroupRequest(requestType);
+
       if (requestType.kind() == Kind.OFFSET_COMMIT) {
         commits = commits.withCommitAt(now());
       }

@@ -1,0 +1,159 @@
+package dev.sluice.app.proxy.reload;
+
+import dev.sluice.app.proxy.config.ProxyServerConfig;
+import dev.sluice.filter.Settings;
+import dev.sluice.proxy.config.FilterConfig;
+import dev.sluice.proxy.config.GatewayConfig;
+import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.tls.AllowDenyList;
+import dev.sluice.proxy.tls.TlsConfig;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Finds the protection that a new configuration drops. A file that has lost its end, or a line, is
+ * often still valid, so such a change is applied only when an operator asks for it.
+ */
+final class ProtectionChecker {
+
+  private ProtectionChecker() {}
+
+  /** Returns a sentence for each protection that the next configuration lacks. */
+  static List<String> findDropped(ProxyServerConfig current, ProxyServerConfig next) {
+    var dropped = new ArrayList<String>();
+    checkTls(current.management().tls(), next.management().tls())
+        .forEach(what -> dropped.add("The management API would lose " + what + "."));
+    for (var before : current.proxy().virtualClusters()) {
+      for (var after : next.proxy().virtualClusters()) {
+        if (before.name().equals(after.name()) || sharesAddress(before, after)) {
+          checkCluster(before, after)
+              .forEach(
+                  what ->
+                      dropped.add("Virtual cluster " + after.name() + " would lose " + what + "."));
+        }
+      }
+    }
+    return dropped;
+  }
+
+  /** Recognizes a renamed virtual cluster. */
+  private static boolean sharesAddress(VirtualClusterConfig before, VirtualClusterConfig after) {
+    return before.gateways().stream()
+        .anyMatch(old -> after.gateways().stream().anyMatch(next -> sharesAddress(old, next)));
+  }
+
+  private static boolean sharesAddress(GatewayConfig before, GatewayConfig after) {
+    return before.bootstrapAddress().equals(after.bootstrapAddress())
+        && before.bindAddress().equals(after.bindAddress());
+  }
+
+  private static List<String> checkCluster(
+      VirtualClusterConfig before, VirtualClusterConfig after) {
+    var lost = new ArrayList<String>();
+    for (var filter : before.filters()) {
+      var candidates =
+          after.filters().stream()
+              .filter(next -> next.factory().type().equals(filter.factory().type()))
+              .toList();
+      if (candidates.stream().noneMatch(next -> keepsSettings(filter, next))
+          || candidates.size() < countOfType(before, filter)) {
+        lost.add("filter " + filter.name() + " or a part of its settings");
+      }
+    }
+    checkTls(before.upstreamTls(), after.upstreamTls())
+        .forEach(what -> lost.add(what + " for its target cluster"));
+    for (var gateway : after.gateways()) {
+      checkGateway(before.gateways(), gateway)
+          .forEach(what -> lost.add(what + " on gateway " + gateway.name()));
+    }
+    return lost;
+  }
+
+  private static long countOfType(VirtualClusterConfig cluster, FilterConfig filter) {
+    return cluster.filters().stream()
+        .filter(other -> other.factory().type().equals(filter.factory().type()))
+        .count();
+  }
+
+  /** What a setting means is unknown, so this only recognizes one that is missing or cut short. */
+  private static boolean keepsSettings(FilterConfig before, FilterConfig after) {
+    for (var setting : before.factory().settings()) {
+      Object old = before.settings().get(setting);
+      Object next = after.settings().get(setting);
+      boolean reset =
+          !setting.isRequired()
+              && next.equals(Settings.of(List.of(setting), Map.of()).get(setting));
+      boolean shortened =
+          (old instanceof String text && text.startsWith(next.toString()))
+              || (old instanceof List<?> list && !((List<?>) next).containsAll(list));
+      if (!old.equals(next) && (reset || shortened)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** A gateway without a predecessor drops protection only if it is weaker than all others. */
+  private static List<String> checkGateway(List<GatewayConfig> before, GatewayConfig after) {
+    var predecessors =
+        before.stream()
+            .filter(old -> old.name().equals(after.name()) || sharesAddress(old, after))
+            .toList();
+    if (!predecessors.isEmpty()) {
+      return predecessors.stream().flatMap(old -> checkGateway(old, after).stream()).toList();
+    }
+    return before.stream()
+        .map(old -> checkTls(old.tls(), after.tls()))
+        .min(Comparator.comparingInt(List::size))
+        .orElse(List.of());
+  }
+
+  private static List<String> checkGateway(GatewayConfig before, GatewayConfig after) {
+    var lost = new ArrayList<>(checkTls(before.tls(), after.tls()));
+    if (before.proxyProtocol() == ProxyProtocol.REQUIRED
+        && after.proxyProtocol() != ProxyProtocol.REQUIRED) {
+      lost.add("the required PROXY protocol header");
+    }
+    if (before.bindAddress().isPresent()
+        && after.bindAddress().isEmpty()
+        && !after.isLoopbackOnly()) {
+      lost.add("bindAddress");
+    }
+    return lost;
+  }
+
+  private static List<String> checkTls(Optional<TlsConfig> current, Optional<TlsConfig> next) {
+    if (current.isEmpty() || next.isEmpty()) {
+      return current.isPresent() ? List.of("TLS") : List.of();
+    }
+    var before = current.get();
+    var after = next.get();
+    var lost = new ArrayList<String>();
+    if (before.key().isPresent() && after.key().isEmpty()) {
+      lost.add("tls.key");
+    }
+    if ((before.verifiesPeer() && !after.verifiesPeer())
+        || after.clientAuth().compareTo(before.clientAuth()) < 0) {
+      lost.add("certificate verification");
+    }
+    if (before.crlFile().isPresent() && after.crlFile().isEmpty()) {
+      lost.add("tls.trust.crlFile");
+    }
+    if (isWidened(before.protocols(), after.protocols())) {
+      lost.add("a restriction of tls.protocols");
+    }
+    if (isWidened(before.cipherSuites(), after.cipherSuites())) {
+      lost.add("a restriction of tls.cipherSuites");
+    }
+    return lost;
+  }
+
+  private static boolean isWidened(AllowDenyList before, AllowDenyList after) {
+    return after.allow().isEmpty()
+        && (!before.allow().isEmpty() || !after.deny().containsAll(before.deny()));
+  }
+}

@@ -1,0 +1,159 @@
+package dev.sluice.proxy.cluster;
+
+import static dev.sluice.proxy.ProxyFixture.NAME;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.filter.ApiSelector;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
+import dev.sluice.lifecycle.reload.ReloadPolicy;
+import dev.sluice.localcluster.FreePorts;
+import dev.sluice.proxy.ConfigOverrides;
+import dev.sluice.proxy.KafkaFrames;
+import dev.sluice.proxy.ProxyFixture;
+import dev.sluice.proxy.ProxyOperations;
+import dev.sluice.proxy.ScriptedFilter;
+import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
+import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.reload.ReloadReport.Outcome;
+import dev.sluice.proxy.reload.ReloadRequest;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests connections whose requests are still in flight when a switch reaches its timeout. */
+class SlowSwitchTest {
+
+  private final CountDownLatch mayRespond = new CountDownLatch(1);
+  private final ScriptedFilter filter = newFilter();
+  private final StubBroker broker =
+      new StubBroker(
+          client -> {
+            mayRespond.await();
+            StubBroker.echo(client);
+          });
+  private final VirtualClusterConfig config =
+      ScriptedFilter.addTo(
+          ProxyFixture.clusterConfig(
+              NAME,
+              List.of(broker.endpoint()),
+              FreePorts.allocateRange(ProxyFixture.NODES + 1),
+              LimitsConfig.DEFAULT,
+              Duration.ofMillis(100)),
+          filter);
+
+  @AfterEach
+  void tearDown() throws IOException {
+    mayRespond.countDown();
+    broker.close();
+  }
+
+  @ParameterizedTest
+  @EnumSource(
+      value = ApiKeys.class,
+      names = {"HEARTBEAT", "JOIN_GROUP"})
+  void shouldKeepWaitingUnlessChangeRestrictsAccess(ApiKeys api) throws Exception {
+    var request = KafkaFrames.request(api, 4, 1, api.messageType.newRequest());
+    try (var proxy = start();
+        var client = proxy.connect()) {
+      client.write(request);
+      await().until(() -> broker.connectionCount() == 1);
+
+      restart(proxy);
+      client.write(KafkaFrames.heartbeat(2));
+      restart(proxy);
+      reload(proxy, ConfigOverrides.withFilters(config, List.of()));
+      mayRespond.countDown();
+
+      assertThat(client.readFrame()).isEqualTo(KafkaFrames.echoResponse(request));
+      assertThat(client.readFrame()).isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(2)));
+      await().untilAsserted(() -> assertThat(filter.closeCount).hasValue(3));
+      assertThat(proxy.status().connections()).isEqualTo(1);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"in place", "handover", "drain", "stop"})
+  void shouldCloseWaitingConnectionWhenLaterChangeRestrictsAccess(String mode) throws Exception {
+    try (var proxy = start();
+        var client = proxy.connect()) {
+      client.write(KafkaFrames.heartbeat(1));
+      await().until(() -> broker.connectionCount() == 1);
+      restart(proxy);
+      assertThat(proxy.status().connections()).isEqualTo(1);
+
+      var moved = ProxyFixture.gatewayConfig("127.0.0.1", FreePorts.allocateRange(3));
+      switch (mode) {
+        case "in place" -> reload(proxy, ScriptedFilter.addTo(config, filter, newFilter()));
+        case "handover" -> reload(proxy, config.withGateways(List.of(moved)));
+        case "drain" -> reload(proxy, ScriptedFilter.addTo(config, newFilter().rewritingNames()));
+        default -> ProxyOperations.awaitResult(proxy.proxy().drain(NAME));
+      }
+
+      assertThat(client.tryReadFrame()).isEmpty();
+      await()
+          .until(
+              () ->
+                  proxy.status().lastDrain().orElseThrow().totals().count(QuiesceOutcome.FORCED)
+                      == 1);
+      await().until(() -> filter.closeCount.get() >= 2);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void shouldNotWaitForRequestThatClientHasAbandoned(int acks) throws Exception {
+    try (var echo =
+            new StubBroker(
+                socket -> {
+                  socket.socket().setSoTimeout(0);
+                  StubBroker.echo(socket);
+                });
+        var proxy = ProxyFixture.serving(echo);
+        var client = proxy.connect()) {
+      InPlaceSwitchTest.assertRoundTrip(client, 1);
+      var request = KafkaFrames.produce(2, acks, 1_000);
+      client.write(request, 0, request.length - 1);
+      proxy.awaitRequestsInFlight(1);
+      ProxyOperations.awaitResult(proxy.proxy().drain(NAME));
+      proxy.awaitQuiescing();
+
+      client.disconnect();
+
+      proxy.awaitState(NAME, VirtualClusterState.Stopped.class);
+    }
+  }
+
+  private static ScriptedFilter newFilter() {
+    return new ScriptedFilter(ApiSelector.NONE.withRequests(ApiKeys.CREATE_TOPICS));
+  }
+
+  private ProxyFixture start() {
+    var proxy =
+        ProxyFixture.start(
+            TestLimits.NETWORK, VirtualClusterFailurePolicy.DEFAULT, List.of(config));
+    proxy.awaitServing(NAME);
+    return proxy;
+  }
+
+  private static void restart(ProxyFixture proxy) {
+    ProxyOperations.awaitResult(proxy.proxy().restart(NAME, RestartMode.KEEP_CONNECTIONS));
+    ProxyOperations.awaitReloadComplete(proxy);
+  }
+
+  private static void reload(ProxyFixture proxy, VirtualClusterConfig next) {
+    var request = new ReloadRequest(List.of(next), ReloadPolicy.DEFAULT);
+    assertThat(ProxyOperations.awaitResult(proxy.proxy().reload(request)).outcome())
+        .isEqualTo(Outcome.APPLIED);
+  }
+}
