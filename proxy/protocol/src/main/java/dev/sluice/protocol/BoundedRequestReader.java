@@ -3,10 +3,10 @@ package dev.sluice.protocol;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Set;
+import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.types.RawTaggedField;
 import org.apache.kafka.common.utils.internals.ImplicitLinkedHashCollection;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * generated classes call {@link #remaining()} between reading an array's length and allocating the
  * array, which is where this class counts. Other callers must use {@code buffer().remaining()}.
  */
-public final class BoundedRequestReader extends ByteBufferAccessor {
+public final class BoundedRequestReader extends MeteredReader {
 
   /** Thrown before the elements that exceed the limit are read. */
   static final class LimitExceededException extends RuntimeException {
@@ -42,6 +42,10 @@ public final class BoundedRequestReader extends ByteBufferAccessor {
   private static final int HASHED_LIMIT_DIVISOR = 20;
 
   private static final long CPU_NANOS_PER_ELEMENT = 2000;
+
+  /** A string of this length can take as much heap as an array element. */
+  static final int STRING_BYTES_PER_ELEMENT = 48;
+
   private static final StackWalker STACK =
       StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
 
@@ -52,9 +56,15 @@ public final class BoundedRequestReader extends ByteBufferAccessor {
   private long elementsLeft;
   private long probesLeft;
   private int lastLength;
+  private int stringElements;
 
   public BoundedRequestReader(ByteBuffer buffer, short apiKey, short version, int maxElements) {
-    super(buffer);
+    this(buffer, apiKey, version, maxElements, UNMETERED);
+  }
+
+  BoundedRequestReader(
+      ByteBuffer buffer, short apiKey, short version, int maxElements, LongConsumer memory) {
+    super(buffer, memory);
     long maxHashed = maxElements / HASHED_LIMIT_DIVISOR;
     this.elementsLeft = maxElements;
     this.version = version;
@@ -65,6 +75,17 @@ public final class BoundedRequestReader extends ByteBufferAccessor {
 
   int elementsLeft() {
     return (int) elementsLeft;
+  }
+
+  /** Returns the size of the strings, in array elements. They do not count toward the limit. */
+  int stringElements() {
+    return stringElements;
+  }
+
+  @Override
+  public String readString(int length) {
+    stringElements += length / STRING_BYTES_PER_ELEMENT;
+    return super.readString(length);
   }
 
   @Override
@@ -108,10 +129,12 @@ public final class BoundedRequestReader extends ByteBufferAccessor {
     int position = buffer().position();
     long elements = elementsLeft;
     long probes = probesLeft;
+    int strings = stringElements;
     collisionCheck.check(this, version, elementType, length);
     buffer().position(position);
     elementsLeft = elements;
     probesLeft = probes;
+    stringElements = strings;
   }
 
   private void count(long elements) {

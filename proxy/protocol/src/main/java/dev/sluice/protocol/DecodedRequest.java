@@ -2,6 +2,7 @@ package dev.sluice.protocol;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import java.util.function.LongConsumer;
 import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -11,7 +12,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
  *
  * @param header the request header
  * @param body the request body; its records share memory with the source frame
- * @param elements the number of array elements and tagged fields that were decoded
+ * @param elements the number of array elements and tagged fields that were decoded, in which a long
+ *     string counts as several
  */
 public record DecodedRequest(RequestHeaderData header, ApiMessage body, int elements) {
 
@@ -33,13 +35,19 @@ public record DecodedRequest(RequestHeaderData header, ApiMessage body, int elem
    * @throws MalformedFrameException if the frame is invalid or exceeds the decoding limits
    */
   public static DecodedRequest decode(ByteBuf frame) throws MalformedFrameException {
+    return decode(frame, MeteredReader.UNMETERED);
+  }
+
+  /** Also reports the heap that it takes to {@code memory}, which throws an error to refuse it. */
+  public static DecodedRequest decode(ByteBuf frame, LongConsumer memory)
+      throws MalformedFrameException {
     var content = MessageCodec.stripLength(frame);
     short key = content.getShort(content.readerIndex());
     short version = content.getShort(content.readerIndex() + Short.BYTES);
     var header = new RequestHeaderData();
     var body = ApiMessageType.fromApiKey(key).newRequest();
     int remaining;
-    var in = new BoundedRequestReader(content.nioBuffer(), key, version, MAX_ELEMENTS);
+    var in = new BoundedRequestReader(content.nioBuffer(), key, version, MAX_ELEMENTS, memory);
     try {
       remaining =
           MessageCodec.decode(
@@ -54,7 +62,7 @@ public record DecodedRequest(RequestHeaderData header, ApiMessage body, int elem
     if (remaining > 0 && ApiRegistry.isAuthentication(key)) {
       throw MalformedFrameException.forRequest(key, version, remaining + " trailing bytes", null);
     }
-    return new DecodedRequest(header, body, MAX_ELEMENTS - in.elementsLeft());
+    return new DecodedRequest(header, body, MAX_ELEMENTS - in.elementsLeft() + in.stringElements());
   }
 
   /**

@@ -2,6 +2,7 @@ package dev.sluice.protocol;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import java.util.function.LongConsumer;
 import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -22,10 +23,17 @@ public record DecodedResponse(ResponseHeaderData header, ApiMessage body) {
    */
   public static DecodedResponse decode(short key, short version, ByteBuf frame)
       throws MalformedFrameException {
+    return decode(key, version, frame, MeteredReader.UNMETERED);
+  }
+
+  /** Also reports the heap that it takes to {@code memory}, which throws an error to refuse it. */
+  public static DecodedResponse decode(short key, short version, ByteBuf frame, LongConsumer memory)
+      throws MalformedFrameException {
     var body = ApiMessageType.fromApiKey(key).newResponse();
     var headerVersion = ApiRegistry.responseHeaderVersion(key, version);
     var header =
-        MessageCodec.decodeResponse(MessageCodec.stripLength(frame), headerVersion, body, version);
+        MessageCodec.decodeResponse(
+            MessageCodec.stripLength(frame), headerVersion, body, version, memory);
     return new DecodedResponse(header, body);
   }
 

@@ -2,6 +2,7 @@ package dev.sluice.protocol;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import java.util.function.LongConsumer;
 import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
@@ -21,12 +22,20 @@ public final class MessageCodec {
   public static ResponseHeaderData decodeResponse(
       ByteBuf frame, short headerVersion, ApiMessage body, short version)
       throws MalformedFrameException {
+    return decodeResponse(frame, headerVersion, body, version, MeteredReader.UNMETERED);
+  }
+
+  /** Also reports the heap that it takes to {@code memory}, which throws an error to refuse it. */
+  public static ResponseHeaderData decodeResponse(
+      ByteBuf frame, short headerVersion, ApiMessage body, short version, LongConsumer memory)
+      throws MalformedFrameException {
     var key = body.apiKey();
     var header = new ResponseHeaderData();
     int remaining;
     try {
       remaining =
-          decode(new ByteBufferAccessor(frame.nioBuffer()), header, headerVersion, body, version);
+          decode(
+              new MeteredReader(frame.nioBuffer(), memory), header, headerVersion, body, version);
     } catch (RuntimeException e) {
       throw new MalformedFrameException(
           key, version, "cannot parse " + frame.readableBytes() + " bytes", e);

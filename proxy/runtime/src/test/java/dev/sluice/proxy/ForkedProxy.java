@@ -121,6 +121,10 @@ public final class ForkedProxy implements AutoCloseable {
     return TestSocket.connect(bootstrap);
   }
 
+  public List<String> output() {
+    return List.copyOf(output);
+  }
+
   public void awaitLine(String text) {
     await()
         .untilAsserted(() -> assertThat(List.copyOf(output)).anyMatch(line -> line.contains(text)));

@@ -2,6 +2,7 @@ package dev.sluice.proxy;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import dev.sluice.filter.ApiSelector;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.DrainConfig;
@@ -14,12 +15,14 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.slf4j.LoggerFactory;
 
 /**
  * The entry point of a forked proxy. Takes the broker's port and its own bootstrap port as
  * arguments, prints every lifecycle transition, and exits at EOF on standard input. The system
- * property {@code maxMemory} sets the memory budget.
+ * property {@code maxMemory} sets the memory budget, and {@code filtered} names an API whose
+ * responses a filter selects.
  */
 final class ForkedProxyMain {
 
@@ -43,6 +46,11 @@ final class ForkedProxyMain {
             Integer.parseInt(arguments[1]),
             LIMITS,
             DrainConfig.DEFAULT_TIMEOUT);
+    var filtered = System.getProperty("filtered");
+    if (filtered != null) {
+      var selector = ApiSelector.NONE.withResponses(ApiKeys.valueOf(filtered));
+      cluster = ScriptedFilter.addTo(cluster, new ScriptedFilter(selector));
+    }
     var network = TestLimits.idleTimeouts(Duration.ofHours(1), Duration.ofHours(1)).network();
     var proxy =
         Proxy.start(

@@ -14,7 +14,6 @@ import io.netty.buffer.ByteBufAllocator;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.FetchRequest;
@@ -93,10 +92,8 @@ public final class RejectionResponses {
       return null;
     }
     try {
-      var header =
-          new RequestHeaderData(
-              new ByteBufferAccessor(buffer), ApiRegistry.requestHeaderVersion(key, version));
       var in = new BoundedRequestReader(buffer, key, version, MAX_ELEMENTS);
+      var header = new RequestHeaderData(in, ApiRegistry.requestHeaderVersion(key, version));
       var parsedRequest = AbstractRequest.parseRequest(ApiKeys.forId(key), version, in).request;
       return buffer.hasRemaining()
           ? null

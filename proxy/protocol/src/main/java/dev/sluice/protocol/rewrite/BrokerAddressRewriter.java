@@ -9,6 +9,7 @@ import dev.sluice.protocol.MetadataProbeCodec;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.HashMap;
+import java.util.function.LongConsumer;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.MetadataResponseData;
@@ -46,6 +47,7 @@ public final class BrokerAddressRewriter {
 
   private final AdvertisedAddresses addresses;
   private final BrokerAddressListener addressListener;
+  private final LongConsumer memory;
 
   /**
    * Creates a rewriter.
@@ -55,6 +57,16 @@ public final class BrokerAddressRewriter {
    */
   public BrokerAddressRewriter(
       AdvertisedAddresses addresses, BrokerAddressListener addressListener) {
+    this(addresses, addressListener, _ -> {});
+  }
+
+  /**
+   * Creates a rewriter that reports the heap for decoding to {@code memory}, which throws an error
+   * to refuse it. A client decides how many coordinators a response has.
+   */
+  public BrokerAddressRewriter(
+      AdvertisedAddresses addresses, BrokerAddressListener addressListener, LongConsumer memory) {
+    this.memory = memory;
     this.addresses = addresses;
     this.addressListener = addressListener;
   }
@@ -92,7 +104,7 @@ public final class BrokerAddressRewriter {
     };
   }
 
-  private static ByteBuf rewrite(
+  private ByteBuf rewrite(
       short version,
       ByteBuf body,
       ApiMessage message,
@@ -100,7 +112,7 @@ public final class BrokerAddressRewriter {
       ByteBufAllocator allocator)
       throws MalformedFrameException {
     var headerVersion = ApiRegistry.responseHeaderVersion(message.apiKey(), version);
-    var header = MessageCodec.decodeResponse(body, headerVersion, message, version);
+    var header = MessageCodec.decodeResponse(body, headerVersion, message, version, memory);
     mutation.run();
     return MessageCodec.encodeResponse(header, headerVersion, message, version, allocator);
   }

@@ -14,7 +14,7 @@ public enum LimitType {
   MAX_MEMORY("maxMemory"),
   /** The time without activity. */
   IDLE_TIMEOUT("idleTimeout"),
-  /** The time to authenticate and to complete the first request. */
+  /** The time to log in with SASL. */
   AUTHENTICATION_TIMEOUT("authenticationTimeout"),
   /** The time that a partial frame makes no progress. */
   PARTIAL_FRAME_TIMEOUT("partialFrameTimeout"),

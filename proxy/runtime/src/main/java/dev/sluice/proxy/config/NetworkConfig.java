@@ -8,8 +8,8 @@ import java.time.Duration;
  * @param workerThreads the number of event loops, from 1 to 256
  * @param shutdownTimeout the maximum duration of a graceful shutdown
  * @param idleTimeout how long a connection may be inactive
- * @param authenticationTimeout how long a connection may stay open without completing a request or,
- *     if the target cluster requires SASL, without authenticating; starts after the TLS handshake
+ * @param authenticationTimeout how long a connection may stay open without authenticating, if the
+ *     target cluster requires SASL; starts after the TLS handshake
  * @param partialFrameTimeout how long a partial frame may make no progress; also limits the wait
  *     for a response after the client's EOF
  * @param connectTimeout the timeout for connecting to one upstream address; for a health check,

@@ -34,6 +34,9 @@ final class BackpressureHandler extends ChannelDuplexHandler {
   /** The TLS decoder's buffer holds a read and a partial record, and grows in powers of two. */
   private static final int MAX_TLS_READ_BYTES = 192 * 1024;
 
+  /** Enough for an ordinary request header that spans two reads. */
+  private static final int ALWAYS_ALLOWED_BYTES = 1024;
+
   private static final int WRITABILITY_INDEX = 1;
 
   private final ConnectionState state;
@@ -90,6 +93,26 @@ final class BackpressureHandler extends ChannelDuplexHandler {
       // The decoder keeps its whole buffer if the input ends in a partial record.
       undecrypted.set(tlsInput.refCnt() > 0 && !ctx.isRemoved() ? tlsInputCapacity : 0);
       tlsInput = null;
+    }
+    checkProcessLimit();
+  }
+
+  @Override
+  public void channelReadComplete(ChannelHandlerContext ctx) {
+    ctx.fireChannelReadComplete();
+    checkProcessLimit();
+  }
+
+  /**
+   * Small reads do not bound the sum over many connections, and an unfinished header or TLS record
+   * has to be read to its end. Before the JVM fails an allocation of any connection, this fails one
+   * that is responsible.
+   */
+  private void checkProcessLimit() {
+    if (state.streamedBytes() > ALWAYS_ALLOWED_BYTES
+        && state.context().memory().isEndangeringProcess()) {
+      throw new OutOfMemoryError(
+          "the virtual cluster's connections hold too many bytes that cannot be forwarded yet");
     }
   }
 

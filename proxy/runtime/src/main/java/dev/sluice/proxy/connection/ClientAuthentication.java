@@ -128,7 +128,8 @@ final class ClientAuthentication {
                     Optional.ofNullable(ClientIdentityParser.softwareVersion(frame, index, end))));
       } else if (apiKey == ApiKeys.SASL_HANDSHAKE.id) {
         requestedMechanism =
-            ((SaslHandshakeRequestData) DecodedRequest.decode(frame).body()).mechanism();
+            SaslExchange.checkName(
+                ((SaslHandshakeRequestData) DecodedRequest.decode(frame).body()).mechanism());
       } else if (apiKey == ApiKeys.SASL_AUTHENTICATE.id && exchange != null) {
         exchange.onToken(
             ((SaslAuthenticateRequestData) DecodedRequest.decode(frame).body()).authBytes());

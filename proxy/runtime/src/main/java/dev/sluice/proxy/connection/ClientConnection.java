@@ -654,7 +654,7 @@ public final class ClientConnection {
 
     @Override
     public void onClosed(DisconnectCause cause) {
-      permit.release();
+      permit.onClosed();
       memory.onClosed();
       registry.onClosed(ClientConnection.this, cause);
     }

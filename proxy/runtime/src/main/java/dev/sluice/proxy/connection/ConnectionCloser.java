@@ -432,13 +432,6 @@ final class ConnectionCloser {
                 + DurationFormat.format(networkConfig.authenticationTimeout())
                 + "; check its security.protocol, and whether the broker or the proxy is overloaded");
       }
-      case NEVER_SERVED -> {
-        state.metrics().recordLimitReached(LimitType.AUTHENTICATION_TIMEOUT);
-        close(
-            DisconnectCause.IDLE,
-            "no request completed within authenticationTimeout of "
-                + DurationFormat.format(networkConfig.authenticationTimeout()));
-      }
     }
   }
 

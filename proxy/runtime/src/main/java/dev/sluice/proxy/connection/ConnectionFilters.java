@@ -11,6 +11,7 @@ import dev.sluice.proxy.filter.FilterChain;
 import dev.sluice.proxy.filter.FilterChainInvocation;
 import dev.sluice.proxy.filter.FilterException;
 import dev.sluice.proxy.filter.InlineBudget;
+import dev.sluice.proxy.memory.DecodePool;
 import dev.sluice.proxy.memory.MemoryReservation;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import io.netty.buffer.ByteBuf;
@@ -46,7 +47,7 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
   private static final long NONE = -1;
 
   /** Attachments of smaller requests are not counted, since a JoinGroup can wait for minutes. */
-  private static final int MIN_COUNTED_ELEMENTS = 16;
+  private static final int MIN_COUNTED_BYTES = 16 * FrameMemory.BYTES_PER_ELEMENT;
 
   interface Listener extends ConnectionErrorListener {
     /** Called when a filter sends a request of its own to this connection's broker. */
@@ -212,9 +213,9 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
       invocations = new HashMap<>();
     }
     invocations.put(position, invocation);
-    return elements >= MIN_COUNTED_ELEMENTS && invocation.hasAttachments()
-        ? (long) elements * FrameMemory.BYTES_PER_ELEMENT
-        : 0;
+    long bytes = invocation.hasAttachments() ? (long) elements * FrameMemory.BYTES_PER_ELEMENT : 0;
+    bytes = Math.max(bytes, invocation.clientIdBytes());
+    return bytes >= MIN_COUNTED_BYTES ? bytes : 0;
   }
 
   private FilterChainInvocation takeInvocation(long position) {
@@ -248,10 +249,11 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
     requestTask =
         submit(
             frame,
+            memory.requests(),
             DisconnectCause.BAD_REQUEST,
-            bytes ->
+            (bytes, account) ->
                 runRequestFilters(
-                    chain, DecodedRequest.decode(bytes), position, acksZero, callback));
+                    chain, DecodedRequest.decode(bytes, account), position, acksZero, callback));
   }
 
   private CompletionStage<?> runRequestFilters(
@@ -330,9 +332,10 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
     responseTask =
         submit(
             frame,
+            memory.responses(),
             DisconnectCause.BAD_RESPONSE,
-            bytes -> {
-              var response = DecodedResponse.decode(apiKey, version, bytes);
+            (bytes, account) -> {
+              var response = DecodedResponse.decode(apiKey, version, bytes, account);
               return invocation
                   .filterResponse(response.body())
                   .thenAccept(
@@ -349,8 +352,9 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
   }
 
   /** Releases a frame and returns its bytes in memory that the garbage collector owns. */
-  private static ByteBuf toUnpooled(ByteBuf frame) {
+  private static ByteBuf toUnpooled(ByteBuf frame, DecodePool.Account account) {
     try {
+      account.accept(frame.readableBytes());
       return frame.hasArray() && frame.alloc() instanceof UnpooledByteBufAllocator
           ? Unpooled.wrappedBuffer(
               frame.array(), frame.arrayOffset() + frame.readerIndex(), frame.readableBytes())
@@ -362,11 +366,13 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
 
   @FunctionalInterface
   private interface FrameFilter {
-    CompletionStage<?> decodeAndFilter(ByteBuf bytes) throws MalformedFrameException;
+    CompletionStage<?> decodeAndFilter(ByteBuf bytes, DecodePool.Account account)
+        throws MalformedFrameException;
   }
 
-  private DecodeTask submit(ByteBuf frame, DisconnectCause ifMalformed, FrameFilter filter) {
-    var task = new DecodeTask(frame, ifMalformed, filter);
+  private DecodeTask submit(
+      ByteBuf frame, FrameMemory frameMemory, DisconnectCause ifMalformed, FrameFilter filter) {
+    var task = new DecodeTask(frame, frameMemory.openDecodeAccount(), ifMalformed, filter);
     chain().executor().execute(task);
     return task;
   }
@@ -375,9 +381,15 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
   private final class DecodeTask implements Runnable {
     private final DisconnectCause ifMalformed;
     private final FrameFilter filter;
+    private final DecodePool.Account account;
     private final AtomicReference<@Nullable ByteBuf> frame;
 
-    DecodeTask(ByteBuf frame, DisconnectCause ifMalformed, FrameFilter filter) {
+    DecodeTask(
+        ByteBuf frame,
+        DecodePool.Account account,
+        DisconnectCause ifMalformed,
+        FrameFilter filter) {
+      this.account = account;
       this.frame = new AtomicReference<>(frame);
       this.ifMalformed = ifMalformed;
       this.filter = filter;
@@ -391,21 +403,25 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
       }
       try {
         filter
-            .decodeAndFilter(toUnpooled(owned))
+            .decodeAndFilter(toUnpooled(owned, account), account)
             .whenComplete(
                 (_, failure) -> {
+                  account.close();
                   if (failure != null) {
                     fail(failure);
                   }
                 });
       } catch (MalformedFrameException e) {
+        account.close();
         runOnEventLoop(() -> listener.onCloseRequired(ifMalformed, e.getMessage()), () -> {});
       } catch (Throwable t) {
+        account.close();
         fail(t);
       }
     }
 
     void cancel() {
+      account.close();
       var owned = frame.getAndSet(null);
       if (owned != null) {
         owned.release();

@@ -1,13 +1,9 @@
 package dev.sluice.proxy.connection;
 
+import dev.sluice.proxy.memory.EvictionOrder;
 import java.net.InetAddress;
-import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.Map;
-import java.util.NavigableSet;
-import java.util.SequencedSet;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +22,7 @@ public final class ConnectionLimiter {
   static final class Slot {
     private final Runnable onEvicted;
     private InetAddress address;
-    private long sequence;
+
     private boolean open;
     private boolean authenticated;
     private boolean countedForAddress;
@@ -39,17 +35,10 @@ public final class ConnectionLimiter {
   }
 
   private final Map<InetAddress, Integer> countByAddress = new HashMap<>();
-  private final Map<InetAddress, SequencedSet<Slot>> unauthenticated = new HashMap<>();
-
-  /** The values of {@link #unauthenticated}. A set is removed from here while it changes. */
-  private final NavigableSet<SequencedSet<Slot>> evictionOrder =
-      new TreeSet<>(
-          Comparator.<SequencedSet<Slot>>comparingInt(slots -> -slots.size())
-              .thenComparingLong(slots -> slots.getFirst().sequence));
+  private final EvictionOrder<Slot> unauthenticated = new EvictionOrder<>();
 
   private int openCount;
   private int authenticatedCount;
-  private long nextSequence;
 
   /** Adds an unauthenticated connection, unless authenticated ones fill the limit. */
   synchronized boolean tryOpen(Slot slot, int maxConnections) {
@@ -57,9 +46,8 @@ public final class ConnectionLimiter {
       return false;
     }
     slot.open = true;
-    slot.sequence = nextSequence++;
     openCount++;
-    addUnauthenticated(slot);
+    unauthenticated.put(slot, slot.address, 1);
     return true;
   }
 
@@ -72,10 +60,10 @@ public final class ConnectionLimiter {
   }
 
   private synchronized @Nullable Slot releaseExcess(int maxConnections) {
-    if (openCount - UNAUTHENTICATED_HEADROOM <= maxConnections || evictionOrder.isEmpty()) {
+    if (openCount - UNAUTHENTICATED_HEADROOM <= maxConnections || unauthenticated.isEmpty()) {
       return null;
     }
-    var oldest = evictionOrder.first().getFirst();
+    var oldest = unauthenticated.first();
     release(oldest);
     return oldest;
   }
@@ -90,12 +78,9 @@ public final class ConnectionLimiter {
     }
     countByAddress.merge(address, 1, Integer::sum);
     slot.countedForAddress = true;
-    if (slot.authenticated) {
-      slot.address = address;
-    } else {
-      removeUnauthenticated(slot);
-      slot.address = address;
-      addUnauthenticated(slot);
+    slot.address = address;
+    if (!slot.authenticated) {
+      unauthenticated.put(slot, slot.address, 1);
     }
     return true;
   }
@@ -103,7 +88,7 @@ public final class ConnectionLimiter {
   /** Counts a connection as authenticated, unless it was evicted or is too many. Idempotent. */
   synchronized boolean tryAuthenticate(Slot slot, int maxConnections) {
     if (slot.open && !slot.authenticated && authenticatedCount < maxConnections) {
-      removeUnauthenticated(slot);
+      unauthenticated.remove(slot);
       slot.authenticated = true;
       authenticatedCount++;
     }
@@ -120,38 +105,10 @@ public final class ConnectionLimiter {
     if (slot.authenticated) {
       authenticatedCount--;
     } else {
-      removeUnauthenticated(slot);
+      unauthenticated.remove(slot);
     }
     if (slot.countedForAddress) {
       countByAddress.computeIfPresent(slot.address, (_, count) -> count == 1 ? null : count - 1);
-    }
-  }
-
-  private void addUnauthenticated(Slot slot) {
-    var slots = takeUnauthenticated(slot.address);
-    slots.add(slot);
-    putUnauthenticated(slot.address, slots);
-  }
-
-  private void removeUnauthenticated(Slot slot) {
-    var slots = takeUnauthenticated(slot.address);
-    slots.remove(slot);
-    putUnauthenticated(slot.address, slots);
-  }
-
-  private SequencedSet<Slot> takeUnauthenticated(InetAddress address) {
-    var slots = unauthenticated.remove(address);
-    if (slots == null) {
-      return new LinkedHashSet<>();
-    }
-    evictionOrder.remove(slots);
-    return slots;
-  }
-
-  private void putUnauthenticated(InetAddress address, SequencedSet<Slot> slots) {
-    if (!slots.isEmpty()) {
-      unauthenticated.put(address, slots);
-      evictionOrder.add(slots);
     }
   }
 }

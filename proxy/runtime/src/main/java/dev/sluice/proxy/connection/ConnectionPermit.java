@@ -3,12 +3,14 @@ package dev.sluice.proxy.connection;
 import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.metrics.DisconnectCause;
+import dev.sluice.proxy.net.SetupMemoryHandler;
 import dev.sluice.proxy.net.SocketChannels;
 import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the {@link ConnectionLimiter} to one connection, and closes the connection when it
- * exceeds a limit.
+ * Applies the {@link ConnectionLimiter} and the {@link SetupMemoryHandler} to one connection, and
+ * closes the connection when it exceeds a limit.
  *
  * <p>Not thread-safe; use only on the connection's event loop.
  */
@@ -18,6 +20,9 @@ final class ConnectionPermit {
   private final ConnectionLimiter limiter;
   private final ConnectionLimiter.Slot slot;
   private final ConnectionErrorListener listener;
+
+  /** Null once the client has authenticated. */
+  private @Nullable SetupMemoryHandler setup;
 
   ConnectionPermit(
       ConnectionState state, ConnectionLimiter limiter, ConnectionErrorListener listener) {
@@ -31,6 +36,7 @@ final class ConnectionPermit {
 
   /** Counts the new connection, and returns false if it was closed instead. */
   boolean acquire() {
+    chargeSetup();
     int maxConnections = state.limits().maxConnections();
     var gateway = state.gateway();
     if (!limiter.tryOpen(slot, maxConnections)) {
@@ -39,13 +45,30 @@ final class ConnectionPermit {
         || gateway.sniHosts().isPresent()) {
       onAddressKnown();
       if (!requiresAuthentication()) {
-        onAuthenticated();
+        countAsAuthenticated();
       }
     }
     if (!state.isClosing()) {
       limiter.evictExcess(maxConnections);
     }
     return !state.isClosing();
+  }
+
+  private void chargeSetup() {
+    setup = SetupMemoryHandler.of(state.clientChannel());
+    if (setup != null) {
+      int clientTls = state.gateway().config().tls().isPresent() ? 1 : 0;
+      int brokerTls = state.context().tlsContexts().upstreamContext() != null ? 1 : 0;
+      setup.transferTo(state.context().memory());
+      setup.onStage(clientTls + brokerTls, this::onSetupEvicted);
+    }
+  }
+
+  private void onSetupEvicted() {
+    if (!state.isClosing()) {
+      release();
+      listener.onCloseRequired(DisconnectCause.TOO_MANY_CONNECTIONS, SetupMemoryHandler.EVICTED);
+    }
   }
 
   private boolean requiresAuthentication() {
@@ -56,21 +79,45 @@ final class ConnectionPermit {
 
   /** Called once no PROXY protocol header can change the client's address. Idempotent. */
   void onAddressKnown() {
+    if (setup != null) {
+      setup.setAddress(state.remoteAddress().getAddress());
+    }
     int max = state.limits().maxConnectionsPerAddress();
     if (!limiter.trySetAddress(slot, state.remoteAddress().getAddress(), max)) {
       reject(LimitType.MAX_CONNECTIONS_PER_ADDRESS, "the client's address", max);
     }
   }
 
-  /** Called when the client has authenticated, or does not have to. Idempotent. */
+  /**
+   * Called when the client has authenticated, or has sent a request and does not have to.
+   * Idempotent.
+   */
   void onAuthenticated() {
+    countAsAuthenticated();
+    if (setup != null && !state.isClosing()) {
+      if (setup.tryComplete()) {
+        setup = null;
+      } else {
+        onSetupEvicted();
+      }
+    }
+  }
+
+  private void countAsAuthenticated() {
     int max = state.limits().maxConnections();
     if (!state.isClosing() && !limiter.tryAuthenticate(slot, max)) {
       reject(LimitType.MAX_CONNECTIONS, "the virtual cluster", max);
     }
   }
 
-  void release() {
+  void onClosed() {
+    release();
+    if (setup != null) {
+      setup.release();
+    }
+  }
+
+  private void release() {
     limiter.release(slot);
   }
 

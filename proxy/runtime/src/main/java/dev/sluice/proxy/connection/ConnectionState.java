@@ -34,6 +34,7 @@ final class ConnectionState {
   private boolean deregistered;
   private long requestBytes;
   private long responseBytes;
+  private long streamedBytes;
 
   ConnectionState(
       SharedConnectionContext context, GatewayEndpoint endpoint, AcceptedConnection accepted) {
@@ -170,6 +171,15 @@ final class ConnectionState {
 
   void addResponseBytes(long bytes) {
     responseBytes += bytes;
+  }
+
+  /** Returns the sum of the connection's {@link StreamedBytes}. */
+  long streamedBytes() {
+    return streamedBytes;
+  }
+
+  void addStreamedBytes(long delta) {
+    streamedBytes += delta;
   }
 
   /** Returns whether the connection has left its registry and must no longer update metrics. */

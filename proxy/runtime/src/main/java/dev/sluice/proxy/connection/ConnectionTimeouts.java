@@ -86,12 +86,10 @@ final class ConnectionTimeouts {
         && !state.context().upstream().allowsAnonymousClients()) {
       return IdleStatus.UNAUTHENTICATED;
     }
-    return IdleStatus.of(
-        state.wasServed(),
-        awaitingResponse,
-        nowNanos - authenticationStartNanos,
-        nowNanos - lastActivityNanos,
-        networkConfig);
+    // While a response is outstanding, timeouts are left to the client and the broker.
+    return !awaitingResponse && isInactiveFor(nowNanos, networkConfig.idleTimeout())
+        ? IdleStatus.IDLE
+        : IdleStatus.ACTIVE;
   }
 
   boolean isInactiveFor(long nowNanos, Duration timeout) {

@@ -2,6 +2,7 @@ package dev.sluice.proxy.connection;
 
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.filter.FilterChain;
+import dev.sluice.proxy.memory.DecodePool;
 import dev.sluice.proxy.memory.MemoryPurpose;
 import dev.sluice.proxy.memory.MemoryReservation;
 import io.netty.buffer.ByteBuf;
@@ -27,7 +28,7 @@ final class FrameMemory {
   /** The approximate heap size of a decoded array element. */
   static final int BYTES_PER_ELEMENT = 96;
 
-  /** Corresponds to the most elements that a request may have. */
+  /** A message that needs more borrows it from the {@link DecodePool}, if it can. */
   private static final long MAX_DECODED_BYTES = 24 << 20;
 
   /**
@@ -69,7 +70,7 @@ final class FrameMemory {
     this.onGranted = onGranted;
   }
 
-  /** Estimates the memory for a frame together with its decoded form. */
+  /** Returns what to reserve for a frame together with its decoded form. */
   static long decodedSize(short apiKey, long frameBytes) {
     return FilterChain.carriesRecords(apiKey)
         ? opaqueDecodedSize(frameBytes)
@@ -136,6 +137,11 @@ final class FrameMemory {
     } catch (RejectedExecutionException _) {
       granted.release(); // The proxy has shut down.
     }
+  }
+
+  /** Opens the account that limits the heap for decoding the current frame. */
+  DecodePool.Account openDecodeAccount() {
+    return state.context().memory().openDecodeAccount(current);
   }
 
   /** Returns whether a frame is waiting for memory. */

@@ -253,8 +253,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
 
   private boolean onUnparsedHeader(RequestHeaderParser.Result outcome, ByteBuf chunk) {
     if (outcome == RequestHeaderParser.Result.INCOMPLETE) {
-      partialHeader =
-          chunk.alloc().buffer(Math.max(frameReader.bytesNeeded(), chunk.readableBytes()));
+      partialHeader = chunk.alloc().buffer(chunk.readableBytes());
       partialHeader.writeBytes(chunk);
       return true;
     }
@@ -267,7 +266,13 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     headerNeedsMoreBytes = false;
     var outcome = frameReader.parseHeader(header, header.readerIndex());
     while (outcome == RequestHeaderParser.Result.INCOMPLETE) {
-      int missingBytes = Math.max(1, frameReader.bytesNeeded() - header.readableBytes());
+      int received = header.readableBytes();
+      int missingBytes = Math.max(1, frameReader.bytesNeeded() - received);
+      if (received > FrameValidator.LENGTH_BYTES + FrameValidator.MIN_REQUEST_BYTES) {
+        // Parsing again after each of thousands of tagged fields would take quadratic time.
+        int restOfFrame = frameReader.frameBytes() - (received - FrameValidator.LENGTH_BYTES);
+        missingBytes = Math.max(missingBytes, Math.min(received, restOfFrame));
+      }
       if (!chunk.isReadable()) {
         headerNeedsMoreBytes = true;
         return false;

@@ -322,7 +322,7 @@ final class ResponseFrameReader {
     var rewritten =
         state
             .context()
-            .newAddressRewriter(state.gateway())
+            .newAddressRewriter(state.gateway(), _ -> {}) // It decodes only the broker list.
             .rewriteLargeMetadata(
                 version, MessageCodec.stripLength(start), (int) remainingBytes, start.alloc());
     buffer = null;
@@ -454,8 +454,10 @@ final class ResponseFrameReader {
       return decodeMode == DecodeMode.SCANNED ? endpointsRewriter().takeTail() : null;
     }
     buffer = null;
-    try {
-      return state.context().rewriteResponse(state.gateway(), clientInfo, apiKey, version, frame);
+    try (var account = memory.openDecodeAccount()) {
+      return state
+          .context()
+          .rewriteResponse(state.gateway(), clientInfo, apiKey, version, frame, account);
     } finally {
       frame.release();
     }

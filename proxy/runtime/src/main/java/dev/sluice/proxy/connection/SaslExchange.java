@@ -21,6 +21,9 @@ final class SaslExchange {
   /** Separates the fields of an OAUTHBEARER message (RFC 7628). */
   private static final String KEY_VALUE_SEPARATOR = "\u0001";
 
+  /** Limits what a connection keeps of a login. */
+  private static final int MAX_NAME_LENGTH = 1024;
+
   private final String mechanism;
   private int tokenCount;
   private Optional<String> name = Optional.empty();
@@ -34,19 +37,35 @@ final class SaslExchange {
    * Records a token that is sent to the broker.
    *
    * @throws IllegalArgumentException if it repeats a field, so that the broker could read another
-   *     name from it; the message contains nothing from the token
+   *     name from it, or if the name is too long; the message contains nothing from the token
    */
   void onToken(byte[] token) {
     tokenCount++;
     if (mechanism.equals("PLAIN")) {
       var fields = new String(token, UTF_8).split("\0", 3);
-      name = fields.length == 3 ? Optional.of(fields[1]) : Optional.empty();
+      name = fields.length == 3 ? Optional.of(checkName(fields[1])) : Optional.empty();
     } else if (mechanism.equals("OAUTHBEARER")) {
       // After an error challenge, Kafka accepts another token instead of the acknowledgement.
-      name = bearerToken(new String(token, UTF_8)).flatMap(JwtSubjectParser::parse);
+      name =
+          bearerToken(new String(token, UTF_8))
+              .flatMap(JwtSubjectParser::parse)
+              .map(SaslExchange::checkName);
     } else if (isScram() && tokenCount == 1) {
       readScramClientFirst(new String(token, UTF_8));
     }
+  }
+
+  /**
+   * Returns a name that is short enough to keep.
+   *
+   * @throws IllegalArgumentException otherwise
+   */
+  static String checkName(String name) {
+    if (name.length() > MAX_NAME_LENGTH) {
+      throw new IllegalArgumentException(
+          "the SASL user name or mechanism is longer than " + MAX_NAME_LENGTH + " characters");
+    }
+    return name;
   }
 
   /**
@@ -86,7 +105,8 @@ final class SaslExchange {
     var attributes = message.split(",", -1);
     var claimed =
         valueOf("n", Arrays.stream(attributes).skip(2).limit(2))
-            .map(escaped -> escaped.replace("=2C", ",").replace("=3D", "="));
+            .map(escaped -> escaped.replace("=2C", ",").replace("=3D", "="))
+            .map(SaslExchange::checkName);
     if (valueOf("tokenauth", Arrays.stream(attributes)).filter(Boolean::parseBoolean).isPresent()) {
       delegationTokenId = claimed;
     } else {

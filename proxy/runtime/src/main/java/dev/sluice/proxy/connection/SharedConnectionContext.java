@@ -22,6 +22,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -106,7 +107,12 @@ public record SharedConnectionContext(
    * @param frame the frame with its length prefix; the caller keeps ownership
    */
   ByteBuf rewriteResponse(
-      NodeAddressMapping gateway, ClientInfo client, short apiKey, short version, ByteBuf frame)
+      NodeAddressMapping gateway,
+      ClientInfo client,
+      short apiKey,
+      short version,
+      ByteBuf frame,
+      LongConsumer decodeMemory)
       throws MalformedFrameException {
     var body =
         frame.slice(
@@ -119,10 +125,11 @@ public record SharedConnectionContext(
             key -> filters.filterRequiringDecoding(key).isPresent(),
             client.isLibrdkafka(),
             frame.alloc())
-        : newAddressRewriter(gateway).rewrite(apiKey, version, body, frame.alloc());
+        : newAddressRewriter(gateway, decodeMemory).rewrite(apiKey, version, body, frame.alloc());
   }
 
-  BrokerAddressRewriter newAddressRewriter(NodeAddressMapping gateway) {
-    return new BrokerAddressRewriter(gateway::advertisedAddress, upstream.addressListener());
+  BrokerAddressRewriter newAddressRewriter(NodeAddressMapping gateway, LongConsumer decodeMemory) {
+    return new BrokerAddressRewriter(
+        gateway::advertisedAddress, upstream.addressListener(), decodeMemory);
   }
 }

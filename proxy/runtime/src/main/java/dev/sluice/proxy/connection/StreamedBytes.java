@@ -3,6 +3,7 @@ package dev.sluice.proxy.connection;
 import dev.sluice.proxy.memory.MemoryBudget;
 import io.netty.buffer.ByteBuf;
 import java.util.Collection;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,14 +21,17 @@ final class StreamedBytes {
   private static final int ALWAYS_ALLOWED_BYTES = 64 * 1024;
 
   private final MemoryBudget budget;
+  private final LongConsumer onChanged;
   private long bytes;
 
   StreamedBytes(ConnectionState state) {
-    this(state.context().memory());
+    this.budget = state.context().memory();
+    this.onChanged = state::addStreamedBytes;
   }
 
   StreamedBytes(MemoryBudget budget) {
     this.budget = budget;
+    this.onChanged = _ -> {};
   }
 
   /** Returns the buffer whose memory a slice keeps allocated. */
@@ -42,6 +46,7 @@ final class StreamedBytes {
   void set(long newBytes) {
     if (newBytes != bytes) {
       budget.addStreamed(newBytes - bytes);
+      onChanged.accept(newBytes - bytes);
       bytes = newBytes;
     }
   }

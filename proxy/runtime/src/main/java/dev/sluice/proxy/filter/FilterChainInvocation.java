@@ -125,6 +125,12 @@ public final class FilterChainInvocation {
     return contexts.stream().anyMatch(context -> context.attachment(Object.class) != null);
   }
 
+  /** Returns the most heap that the client ID takes, which is kept for the response too. */
+  public long clientIdBytes() {
+    var clientId = header.clientId();
+    return clientId == null ? 0 : (long) clientId.length() * Character.BYTES;
+  }
+
   public CompletionStage<Result> filterRequest(ApiMessage body) {
     return filterRequestFrom(firstFilter, body);
   }

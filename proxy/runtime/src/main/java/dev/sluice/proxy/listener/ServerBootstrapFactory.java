@@ -2,6 +2,7 @@ package dev.sluice.proxy.listener;
 
 import dev.sluice.proxy.net.LimitedRecvByteBufAllocator;
 import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.proxy.net.SetupMemoryHandler;
 import dev.sluice.proxy.net.SocketDefaults;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.ChannelInitializer;
@@ -56,6 +57,7 @@ final class ServerBootstrapFactory {
               @Override
               protected void initChannel(SocketChannel client) {
                 client.config().setRecvByteBufAllocator(new LimitedRecvByteBufAllocator());
+                SetupMemoryHandler.install(client, network.memoryManager().setupPool());
                 childInitializer.accept(client);
               }
             });

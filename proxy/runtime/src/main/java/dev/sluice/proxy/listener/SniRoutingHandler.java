@@ -7,6 +7,7 @@ import dev.sluice.proxy.metrics.LogRateLimiter;
 import dev.sluice.proxy.metrics.SniRejectReason;
 import dev.sluice.proxy.net.AcceptedConnection;
 import dev.sluice.proxy.net.ProxyProtocolHeaderReader;
+import dev.sluice.proxy.net.SetupMemoryHandler;
 import dev.sluice.proxy.net.SocketChannels;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -49,7 +50,7 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
   private boolean decided;
 
   private SniRoutingHandler(SocketChannel client, SniPort port) {
-    super(0);
+    super(SetupMemoryHandler.TLS_BYTES, 0); // Netty allocates the declared size at once.
     this.client = client;
     this.port = port;
     this.handoffPromise = client.eventLoop().newPromise();
@@ -60,6 +61,10 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
   static void install(
       SocketChannel client, List<GatewayConfig> gateways, SniPort port, Duration timeout) {
     var handler = new SniRoutingHandler(client, port);
+    var setup = SetupMemoryHandler.of(client);
+    if (setup != null) {
+      setup.onStage(1, handler::onEvicted);
+    }
     ProxyProtocolHeaderReader.maybeInstall(
         client,
         gateways,
@@ -81,6 +86,10 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
   private void onAddressKnown(InetSocketAddress clientAddress) {
     remoteAddress = clientAddress;
     var address = clientAddress.getAddress();
+    var setup = SetupMemoryHandler.of(client);
+    if (setup != null) {
+      setup.setAddress(address);
+    }
     boolean allowed = port.addUnrouted(address);
     Promise<Void> finished = client.eventLoop().newPromise();
     finished.addListener(_ -> port.removeUnrouted(address));
@@ -92,6 +101,13 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
           SniRejectReason.TOO_MANY_CONNECTIONS,
           "the client's address has reached limits.maxConnectionsPerAddress");
       client.close();
+    }
+  }
+
+  private void onEvicted() {
+    if (!decided) {
+      decided = true;
+      recordRejection(SniRejectReason.TOO_MANY_CONNECTIONS, SetupMemoryHandler.EVICTED);
     }
   }
 

@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The memory that the connections of one virtual cluster may use, across its generations.
@@ -24,15 +25,15 @@ public final class MemoryBudget {
   private static final long KERNEL_UNSENT_BYTES = 4 << 20;
 
   private final Map<MemoryPurpose, MemoryPool> pools = newPools(false);
-  private final Map<MemoryPurpose, MemoryPool> overflowPools;
+  private final MemoryManager manager;
   private final AtomicLong streamedBytes = new AtomicLong();
   private final AtomicLong reservedBytes = new AtomicLong();
   private final AtomicInteger sockets = new AtomicInteger();
 
   private volatile long limit;
 
-  MemoryBudget(Map<MemoryPurpose, MemoryPool> overflowPools) {
-    this.overflowPools = overflowPools;
+  MemoryBudget(MemoryManager manager) {
+    this.manager = manager;
   }
 
   static Map<MemoryPurpose, MemoryPool> newPools(boolean shared) {
@@ -67,11 +68,17 @@ public final class MemoryBudget {
   public MemoryReservation reserve(MemoryPurpose purpose, long bytes) {
     var pool = Objects.requireNonNull(pools.get(purpose));
     if (bytes > pool.capacity()) {
-      pool = Objects.requireNonNull(overflowPools.get(purpose));
+      pool = manager.overflowPool(purpose);
     }
     var reservation = new MemoryReservation(this, pool, bytes);
     pool.enqueue(reservation);
     return reservation;
+  }
+
+  /** Opens the account for decoding a message, which may have a reservation to draw on first. */
+  public DecodePool.Account openDecodeAccount(@Nullable MemoryReservation reservation) {
+    return manager.decodePool()
+    .new Account(this, reservation == null ? 0 : reservation.backedBytes());
   }
 
   void addReserved(long delta) {
@@ -81,6 +88,7 @@ public final class MemoryBudget {
   /** Records a change in the streamed bytes that a connection holds. */
   public void addStreamed(long delta) {
     streamedBytes.addAndGet(delta);
+    manager.addStreamed(delta);
   }
 
   /** Records a change in the number of open client and broker sockets. */
@@ -110,5 +118,10 @@ public final class MemoryBudget {
   /** Returns whether backpressure has failed to contain the streamed bytes. */
   public boolean isStreamingOverrun() {
     return streamedBytes.get() > Math.max(limit / 2, MIN_OVERRUN_BYTES);
+  }
+
+  /** Returns whether this budget is overrun, and the process cannot afford that any longer. */
+  public boolean isEndangeringProcess() {
+    return streamedBytes.get() > limit / 2 && manager.isStreamingOverrun();
   }
 }

@@ -3,7 +3,9 @@ package dev.sluice.proxy.memory;
 import io.netty.util.internal.PlatformDependent;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -12,7 +14,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Half of it is for their budgets: those without {@code limits.maxMemory} get equal parts of
  * what the others leave. Each {@link MemoryPurpose} also has an overflow pool, as large as its
- * share of that half, for messages that are too large for their cluster's budget. Thread-safe.
+ * share of that half, for messages that are too large for their cluster's budget. The {@link
+ * SetupPool} and the {@link DecodePool} are shared too. Thread-safe.
  */
 public final class MemoryManager {
 
@@ -22,11 +25,18 @@ public final class MemoryManager {
   private final Map<MemoryPurpose, MemoryPool> overflowPools = MemoryBudget.newPools(true);
   private final Map<MemoryBudget, OptionalLong> configuredLimits = new HashMap<>();
 
+  private final SetupPool setupPool;
+  private final DecodePool decodePool;
+  private final LongAdder streamedBytes = new LongAdder();
+  private final long maxStreamedBytes;
   private boolean overcommitted;
 
   /** Creates a manager for a process that has the given number of bytes. */
   public MemoryManager(long memoryBytes) {
     this.budgetBytes = memoryBytes / 2;
+    this.setupPool = new SetupPool(memoryBytes / 4);
+    this.decodePool = new DecodePool(memoryBytes / 2);
+    this.maxStreamedBytes = memoryBytes * 3 / 8;
     overflowPools.forEach((purpose, pool) -> pool.setCapacity(purpose.shareOf(budgetBytes)));
   }
 
@@ -36,13 +46,33 @@ public final class MemoryManager {
         Math.min(Runtime.getRuntime().maxMemory(), PlatformDependent.maxDirectMemory()));
   }
 
+  public SetupPool setupPool() {
+    return setupPool;
+  }
+
+  DecodePool decodePool() {
+    return decodePool;
+  }
+
+  MemoryPool overflowPool(MemoryPurpose purpose) {
+    return Objects.requireNonNull(overflowPools.get(purpose));
+  }
+
+  void addStreamed(long delta) {
+    streamedBytes.add(delta);
+  }
+
+  boolean isStreamingOverrun() {
+    return streamedBytes.sum() > maxStreamedBytes;
+  }
+
   /**
    * Creates the budget of a virtual cluster.
    *
    * @param maxMemory the configured size in bytes, or empty for the default
    */
   public synchronized MemoryBudget register(OptionalLong maxMemory) {
-    var budget = new MemoryBudget(overflowPools);
+    var budget = new MemoryBudget(this);
     configuredLimits.put(budget, maxMemory);
     updateLimits();
     return budget;

@@ -35,6 +35,11 @@ public final class MemoryReservation {
     return chargedBytes;
   }
 
+  /** Returns the bytes held, without those by which an oversized message exceeds its whole pool. */
+  long backedBytes() {
+    return Math.min(chargedBytes, pool.capacity());
+  }
+
   /** Returns whether the memory was granted and has not been released. */
   public boolean isHeld() {
     return chargedBytes > 0;

@@ -14,7 +14,7 @@ public enum SniRejectReason {
   BAD_HANDSHAKE,
   /** The PROXY protocol header was missing, malformed or not from a trusted sender. */
   BAD_PROXY_HEADER,
-  /** The client's address has too many connections that have not sent a ClientHello. */
+  /** There are too many connections that have not sent a ClientHello. */
   TOO_MANY_CONNECTIONS,
   /** The ClientHello did not arrive in time. */
   HANDSHAKE_TIMEOUT;

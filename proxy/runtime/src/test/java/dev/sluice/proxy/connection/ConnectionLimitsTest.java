@@ -290,23 +290,22 @@ class ConnectionLimitsTest {
   }
 
   @Test
-  void shouldCloseConnectionThatSendsNoRequest() throws Exception {
+  void shouldServeLateFirstRequestIfBrokerNeedsNoSasl() throws Exception {
+    var network =
+        TestLimits.network(
+            Map.of(
+                LimitType.AUTHENTICATION_TIMEOUT, Duration.ofMillis(100),
+                LimitType.PARTIAL_FRAME_TIMEOUT, Duration.ofMillis(500)));
     try (var broker = StubBroker.echo();
         var proxy =
-            ProxyFixture.serving(
-                broker, TestLimits.idleTimeouts(TestLimits.NEVER, Duration.ofMillis(500)));
-        var activeClient = connectUntilServed(proxy)) {
-      int before = proxy.log().connectionWarnings().size();
-      try (var silentClient = proxy.connect();
-          var stalledClient = proxy.connect()) {
-        stalledClient.write(new byte[] {0, 0, 0});
-        assertThat(silentClient.readToEnd()).isEmpty();
-        assertThat(stalledClient.readToEnd()).isEmpty();
-      }
-      assertRoundTrip(activeClient, 2);
-      assertThat(proxy.log().connectionWarnings())
-          .hasSize(before + 2)
-          .allMatch(line -> line.contains("authenticationTimeout"));
+            ProxyFixture.serving(broker, ProxyFixture.Options.DEFAULT.withNetwork(network));
+        var silentClient = proxy.connect();
+        var stalledClient = proxy.connect()) {
+      // The stalled client shows that the authentication timeout has elapsed.
+      assertThat(stalledClient.write(new byte[] {0, 0, 0}).readToEnd()).isEmpty();
+      proxy.awaitPendingTasks();
+
+      assertRoundTrip(silentClient, 1);
     }
   }
 
@@ -314,15 +313,14 @@ class ConnectionLimitsTest {
   void shouldCloseConnectionThatTricklesFirstRequest() throws Exception {
     try (var broker = StubBroker.echo();
         var proxy =
-            ProxyFixture.serving(
-                broker, TestLimits.idleTimeouts(TestLimits.NEVER, Duration.ofMillis(600)));
+            ProxyFixture.serving(broker, TestLimits.partialFrameTimeout(Duration.ofMillis(600)));
         var client = proxy.connect()) {
       var trickle =
           Thread.ofVirtual()
               .start(
                   () -> {
                     try {
-                      for (byte b : KafkaFrames.heartbeat(1, 200)) {
+                      for (byte b : KafkaFrames.produce(1, 1, 2_000)) {
                         client.write(new byte[] {b});
                         LockSupport.parkNanos(TRICKLE_INTERVAL.toNanos());
                       }
@@ -330,11 +328,11 @@ class ConnectionLimitsTest {
                       return; // Expected: the proxy closed the connection.
                     }
                   });
-      assertThat(client.readToEnd()).isEmpty();
 
+      assertThat(client.readToEnd()).isEmpty();
       client.disconnect();
       trickle.join();
-      proxy.awaitDisconnect(DisconnectCause.IDLE);
+      proxy.awaitDisconnect(DisconnectCause.STALLED);
     }
   }
 

@@ -297,7 +297,7 @@ class ProxyTlsTest {
             Map.of(
                 LimitType.TLS_HANDSHAKE_TIMEOUT, Duration.ofHours(1),
                 LimitType.AUTHENTICATION_TIMEOUT, Duration.ofMillis(200)));
-    try (var broker = StubBroker.echo();
+    try (var broker = new StubBroker(StubBroker::echo, _ -> {});
         var proxy = startWithGatewayTls(broker, tls.serverConfig(firstCertificate), network);
         var slow = new Socket(proxy.bootstrap().host(), proxy.bootstrap().port())) {
       // A later client times out, which shows that the slow one is older than the timeout.
