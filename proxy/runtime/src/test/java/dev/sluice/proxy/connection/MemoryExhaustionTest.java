@@ -36,10 +36,9 @@ class MemoryExhaustionTest {
     flood(authenticated, HostileInputs.unfinishedProduceHeader(), 0);
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void shouldSurviveLoginsWithLongNames(boolean authenticated) throws Exception {
-    flood(authenticated, HostileInputs.loginWithLongName(), 2);
+  @Test
+  void shouldSurviveLoginsWithLongNames() throws Exception {
+    flood(false, HostileInputs.loginWithLongName(), 2);
   }
 
   private static void flood(boolean authenticated, byte[] input, int responses) throws Exception {

@@ -80,6 +80,18 @@ class SaslExchangeTest {
   }
 
   @Test
+  void shouldRejectNameThatIsTooLongToKeep() {
+    var name = "a".repeat(1025);
+
+    assertThatThrownBy(() -> exchange("PLAIN", "\0" + name + "\0secret"))
+        .isInstanceOf(IllegalArgumentException.class);
+    assertThatThrownBy(() -> exchange("SCRAM-SHA-256", "n,,n=" + name + ",r=x"))
+        .isInstanceOf(IllegalArgumentException.class);
+    assertThatThrownBy(() -> exchange("OAUTHBEARER", bearer("{\"sub\":\"" + name + "\"}")))
+        .isInstanceOf(IllegalArgumentException.class);
+  }
+
+  @Test
   void shouldRejectTokenWithRepeatedField() {
     assertThatThrownBy(() -> exchange("OAUTHBEARER", "n,,\1auth=Bearer a\1auth=Bearer b\1\1"))
         .hasMessage("the SASL token repeats the field 'auth'");
