@@ -1,13 +1,11 @@
 package dev.sluice.proxy.cluster;
 
-import dev.sluice.proxy.config.RoutingSnapshot;
-import dev.sluice.proxy.upstream.ClusterIdRegistry;
-import dev.sluice.proxy.upstream.ClusterIdentity;
 import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.lifecycle.listener.ListenerKey;
 import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.NodeAddressMapping;
+import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ConnectionLimiter;
@@ -27,6 +25,8 @@ import dev.sluice.proxy.metrics.VirtualClusterMetrics;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.tls.PeerVerifier;
+import dev.sluice.proxy.upstream.ClusterIdRegistry;
+import dev.sluice.proxy.upstream.ClusterIdentity;
 import dev.sluice.proxy.upstream.DiscoveryCredentials;
 import dev.sluice.proxy.upstream.UpstreamCluster;
 import io.netty.util.concurrent.Future;
@@ -72,13 +72,16 @@ final class GenerationFactory {
       LogRateLimiter<DisconnectCause> logLimiter,
       RemovedApiVersionLogger removedApiLogger,
       ReconnectBarrier reconnectBarrier,
-      ConnectionLimiter connectionLimiter, ClusterIdRegistry clusterIds) {}
+      ConnectionLimiter connectionLimiter,
+      ClusterIdRegistry clusterIds) {}
 
   private final int number;
   private final VirtualClusterConfig config;
   private final List<NodeAddressMapping> gateways;
   private final ClusterResources cluster;
-  private final Optional<Generation> serving; private final Optional<RoutingSnapshot> previous; private final ClusterIdentity identity;
+  private final Optional<Generation> serving;
+  private final Optional<RoutingSnapshot> previous;
+  private final ClusterIdentity identity;
   private final ListenerManager listenerManager;
   private final ProxyContext network;
   private final boolean dryRun;
@@ -93,7 +96,11 @@ final class GenerationFactory {
       VirtualClusterConfig config,
       List<NodeAddressMapping> gateways,
       ClusterResources cluster,
-      Optional<Generation> serving, Optional<RoutingSnapshot> previous, ListenerManager listenerManager, ProxyContext network, boolean dryRun) {
+      Optional<Generation> serving,
+      Optional<RoutingSnapshot> previous,
+      ListenerManager listenerManager,
+      ProxyContext network,
+      boolean dryRun) {
     this.number = number;
     this.config = config;
     this.gateways = gateways;
@@ -102,8 +109,17 @@ final class GenerationFactory {
     this.listenerManager = listenerManager;
     this.network = network;
     this.dryRun = dryRun;
-    this.previous = previous; this.identity = cluster.clusterIds().open(config); this.promise = network.controlExecutor().newPromise();
-promise.addListener(result -> { if (result.isSuccess()) { identity.onInitialized(); } else { identity.close(); } });
+    this.previous = previous;
+    this.identity = cluster.clusterIds().open(config);
+    this.promise = network.controlExecutor().newPromise();
+    promise.addListener(
+        result -> {
+          if (result.isSuccess()) {
+            identity.onInitialized();
+          } else {
+            identity.close();
+          }
+        });
     var timer =
         network
             .controlExecutor()
@@ -169,7 +185,8 @@ promise.addListener(result -> { if (result.isSuccess()) { identity.onInitialized
       ProxyContext network) {
     var factory =
         new GenerationFactory(
-            number, config, gateways, cluster, serving, previous, listenerManager, network, false); factory.resolveBootstrapServers();
+            number, config, gateways, cluster, serving, previous, listenerManager, network, false);
+    factory.resolveBootstrapServers();
     return factory;
   }
 
@@ -191,11 +208,14 @@ promise.addListener(result -> { if (result.isSuccess()) { identity.onInitialized
             config,
             gateways,
             cluster,
-            Optional.of(serving), Optional.of(serving.routing()), listenerManager, network, true); factory.resolveBootstrapServers();
+            Optional.of(serving),
+            Optional.of(serving.routing()),
+            listenerManager,
+            network,
+            true);
+    factory.resolveBootstrapServers();
     return factory.future();
   }
-
-
 
   /** Returns the result. A failed initialization releases what it had acquired. */
   Future<Generation> future() {
@@ -219,9 +239,7 @@ promise.addListener(result -> { if (result.isSuccess()) { identity.onInitialized
   }
 
   private void resolveBootstrapServers() {
-    after(
-        UpstreamCluster.resolveBootstrapServers(config, network),
-        _ -> loadTlsContexts());
+    after(UpstreamCluster.resolveBootstrapServers(config, network), _ -> loadTlsContexts());
   }
 
   private void loadTlsContexts() {
@@ -239,9 +257,7 @@ promise.addListener(result -> { if (result.isSuccess()) { identity.onInitialized
     var file = config.discoveryProperties().get().path();
     Promise<DiscoveryCredentials> loaded = network.controlExecutor().newPromise();
     step = "loading the discovery credentials";
-    after(
-        loaded,
-        credentials -> createFilters(tlsContexts, Optional.of(credentials)));
+    after(loaded, credentials -> createFilters(tlsContexts, Optional.of(credentials)));
     Thread.ofVirtual()
         .name("credentials-loader")
         .start(
@@ -254,12 +270,11 @@ promise.addListener(result -> { if (result.isSuccess()) { identity.onInitialized
             });
   }
 
-  private void createFilters(
-      TlsContexts tlsContexts,
-      Optional<DiscoveryCredentials> credentials) {
+  private void createFilters(TlsContexts tlsContexts, Optional<DiscoveryCredentials> credentials) {
     var upstream =
         new UpstreamCluster(
-            config, identity,
+            config,
+            identity,
             dryRun ? List.of() : gateways, // Discovery would assign and log their ports.
             tlsContexts,
             credentials,
@@ -315,8 +330,7 @@ promise.addListener(result -> { if (result.isSuccess()) { identity.onInitialized
   }
 
   /** Validating thousands of certificate chains would otherwise stall the event loops. */
-  private void prevalidateConnections(
-      SharedConnectionContext context, GatewayEndpoints endpoints) {
+  private void prevalidateConnections(SharedConnectionContext context, GatewayEndpoints endpoints) {
     if (serving.isEmpty() || context.tlsContexts().equals(TlsContexts.PLAINTEXT)) {
       bindListeners(context, endpoints);
       return;
@@ -336,8 +350,7 @@ promise.addListener(result -> { if (result.isSuccess()) { identity.onInitialized
             });
   }
 
-  private void bindListeners(
-      SharedConnectionContext context, GatewayEndpoints endpoints) {
+  private void bindListeners(SharedConnectionContext context, GatewayEndpoints endpoints) {
     stage = Stage.BINDING;
     step = "binding the ports";
     listenerManager
@@ -359,47 +372,68 @@ promise.addListener(result -> { if (result.isSuccess()) { identity.onInitialized
             });
   }
 
-private void discoverBrokers(Generation generation, Set<ListenerKey> listenerKeys) {
-  stage = Stage.DISCOVERING;
-  step = "discovering the brokers"; if (cancelled) { promise.setSuccess(generation); return; }
-  boolean newTarget = previous.filter(routing -> routing.isTargetChanged(config)).isPresent();
-  boolean login = previous.isPresent() && config.discoveryProperties().isPresent();
-  after(generation.upstream().discover(newTarget || login ? LONG_DISCOVERY_TIMEOUT : DISCOVERY_TIMEOUT, previous),
-      _ -> after(afterEarlierTenants(), _ -> onDiscoveryComplete(generation, listenerKeys)));
-}
+  private void discoverBrokers(Generation generation, Set<ListenerKey> listenerKeys) {
+    stage = Stage.DISCOVERING;
+    step = "discovering the brokers";
+    if (cancelled) {
+      promise.setSuccess(generation);
+      return;
+    }
+    boolean newTarget = previous.filter(routing -> routing.isTargetChanged(config)).isPresent();
+    boolean login = previous.isPresent() && config.discoveryProperties().isPresent();
+    after(
+        generation
+            .upstream()
+            .discover(newTarget || login ? LONG_DISCOVERY_TIMEOUT : DISCOVERY_TIMEOUT, previous),
+        _ -> after(afterEarlierTenants(), _ -> onDiscoveryComplete(generation, listenerKeys)));
+  }
 
-/** The wait is limited, so that a virtual cluster that hangs does not fail this one. */
-private Future<Void> afterEarlierTenants() {
-  Promise<Void> done = network.controlExecutor().newPromise();
-  var _ = cluster.clusterIds().afterEarlierTenants(identity).toCompletableFuture()
-      .orTimeout(LONG_DISCOVERY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-      .whenComplete((_, _) -> done.setSuccess(null));
-  return done;
-}
+  /** The wait is limited, so that a virtual cluster that hangs does not fail this one. */
+  private Future<Void> afterEarlierTenants() {
+    Promise<Void> done = network.controlExecutor().newPromise();
+    var _ =
+        cluster
+            .clusterIds()
+            .afterEarlierTenants(identity)
+            .toCompletableFuture()
+            .orTimeout(LONG_DISCOVERY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+            .whenComplete((_, _) -> done.setSuccess(null));
+    return done;
+  }
 
-private void onDiscoveryComplete(Generation generation, Set<ListenerKey> listenerKeys) {
-  var failure = findUpstreamError(generation).or(this::claimTenant);
-  if (failure.isEmpty()) { promise.trySuccess(generation); return; }
-  stage = Stage.BINDING; // Cancellation must wait until the ports are released.
-  listenerManager.release(listenerKeys).addListener(_ -> fail(failure.get()));
-}
+  private void onDiscoveryComplete(Generation generation, Set<ListenerKey> listenerKeys) {
+    var failure = findUpstreamError(generation).or(this::claimTenant);
+    if (failure.isEmpty()) {
+      promise.trySuccess(generation);
+      return;
+    }
+    stage = Stage.BINDING; // Cancellation must wait until the ports are released.
+    listenerManager.release(listenerKeys).addListener(_ -> fail(failure.get()));
+  }
 
-/**
- * A TLS error or rejected credentials count only if another generation or process is serving, so
- * that a bad configuration does not replace a working one. Otherwise they are only logged.
- */
-private Optional<InitializationException> findUpstreamError(Generation generation) {
-  var upstream = generation.upstream();
-  // Keeping the serving generation would keep trusting a broker that the new CRLs revoke.
-  var tls = generation.tlsContexts().upstreamContext();
-  if (tls != null && PeerVerifier.of(tls).hasRejectedRevokedCertificate()) { return Optional.empty(); }
-  boolean wasAnonymous = serving.filter(current -> current.upstream().allowsAnonymousClients()).isPresent();
-  return tlsFailure(upstream).or(() -> rejection(upstream)).filter(_ -> previous.isPresent()).or(() -> upstream.findTargetError(previous, wasAnonymous));
-}
+  /**
+   * A TLS error or rejected credentials count only if another generation or process is serving, so
+   * that a bad configuration does not replace a working one. Otherwise they are only logged.
+   */
+  private Optional<InitializationException> findUpstreamError(Generation generation) {
+    var upstream = generation.upstream();
+    // Keeping the serving generation would keep trusting a broker that the new CRLs revoke.
+    var tls = generation.tlsContexts().upstreamContext();
+    if (tls != null && PeerVerifier.of(tls).hasRejectedRevokedCertificate()) {
+      return Optional.empty();
+    }
+    boolean wasAnonymous =
+        serving.filter(current -> current.upstream().allowsAnonymousClients()).isPresent();
+    return tlsFailure(upstream)
+        .or(() -> rejection(upstream))
+        .filter(_ -> previous.isPresent())
+        .or(() -> upstream.findTargetError(previous, wasAnonymous));
+  }
 
-private Optional<InitializationException> claimTenant() {
-  return (dryRun ? identity.findOverlap() : identity.claim()).map(overlap -> new InitializationException("tenant_overlap", "The " + overlap + "."));
-}
+  private Optional<InitializationException> claimTenant() {
+    return (dryRun ? identity.findOverlap() : identity.claim())
+        .map(overlap -> new InitializationException("tenant_overlap", "The " + overlap + "."));
+  }
 
   private static Optional<InitializationException> tlsFailure(UpstreamCluster upstream) {
     return upstream

@@ -1,6 +1,5 @@
 package dev.sluice.proxy.connection;
 
-
 /** The result of checking a connection against the idle timeouts. */
 enum IdleStatus {
   ACTIVE,

@@ -307,6 +307,7 @@ class ReloadAccessTest {
         List.of(),
         Optional.empty(),
         credentials,
+        Optional.empty(),
         RedactedSource.NONE);
   }
 

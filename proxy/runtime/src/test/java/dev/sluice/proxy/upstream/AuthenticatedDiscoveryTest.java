@@ -223,6 +223,7 @@ class AuthenticatedDiscoveryTest {
               ScriptedFilter.addTo(next, filter).filters(),
               next.upstreamTls(),
               next.discoveryProperties(),
+              next.clusterId(),
               next.source());
 
       assertThat(reload(proxy, withFilter).toString()).contains("cannot start");

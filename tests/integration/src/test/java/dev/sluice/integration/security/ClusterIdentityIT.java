@@ -295,15 +295,19 @@ class ClusterIdentityIT {
 
   private KafkaProducer<String, String> producer(String name) {
     var config = clientConfig(name);
-    config.put("max.block.ms", TIMEOUT.toMillis()); config.put("delivery.timeout.ms", (int) TIMEOUT.toMillis());
+    config.put("max.block.ms", TIMEOUT.toMillis());
+    config.put("delivery.timeout.ms", (int) TIMEOUT.toMillis());
     // A broker of Kafka 4.4 would otherwise tell the client about the other cluster (KIP-1242).
     config.put("metadata.cluster.check.enable", false);
     return new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
   }
 
-/** Uses another thread, because a producer that has lost its metadata blocks. */
-private Future<RecordMetadata> send(KafkaProducer<String, String> producer) {
- var task = new FutureTask<>(() -> producer.send(new ProducerRecord<>(topic, "value")).get()); Thread.ofPlatform().start(task); return task; }
+  /** Uses another thread, because a producer that has lost its metadata blocks. */
+  private Future<RecordMetadata> send(KafkaProducer<String, String> producer) {
+    var task = new FutureTask<>(() -> producer.send(new ProducerRecord<>(topic, "value")).get());
+    Thread.ofPlatform().start(task);
+    return task;
+  }
 
   private void produce(KafkaProducer<String, String> plain, KafkaProducer<String, String> sasl)
       throws Exception {

@@ -1,7 +1,7 @@
 package dev.sluice.simulation.quiesce;
 
-import dev.sluice.lifecycle.quiesce.PendingRequest;
 import dev.sluice.lifecycle.quiesce.ClientTraits.ThrottleBehavior;
+import dev.sluice.lifecycle.quiesce.PendingRequest;
 import dev.sluice.lifecycle.quiesce.QuiesceAction;
 import dev.sluice.lifecycle.quiesce.QuiesceOptions;
 import dev.sluice.lifecycle.quiesce.QuiesceOptions.QuiesceMode;
