@@ -92,8 +92,12 @@ public final class RejectionResponses {
       return null;
     }
     try {
+      // A reader of its own, or the correlation ID would be taken for an array length below.
+      var header =
+          new RequestHeaderData(
+              new BoundedRequestReader(buffer, key, version, MAX_ELEMENTS),
+              ApiRegistry.requestHeaderVersion(key, version));
       var in = new BoundedRequestReader(buffer, key, version, MAX_ELEMENTS);
-      var header = new RequestHeaderData(in, ApiRegistry.requestHeaderVersion(key, version));
       var parsedRequest = AbstractRequest.parseRequest(ApiKeys.forId(key), version, in).request;
       return buffer.hasRemaining()
           ? null
