@@ -151,7 +151,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.virtual_cluster }} has reached limits.maxConnections and is rejecting clients"
+          summary: "{{ $labels.virtual_cluster }} has reached a connection limit and is rejecting clients"
           runbook: docs/troubleshooting.md#clients-are-disconnected
 
       - alert: SluiceConnectionsNearLimit

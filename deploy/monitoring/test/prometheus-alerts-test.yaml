@@ -253,7 +253,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: payments }
             exp_annotations:
-              summary: "payments has reached limits.maxConnections and is rejecting clients"
+              summary: "payments has reached a connection limit and is rejecting clients"
               runbook: docs/troubleshooting.md#clients-are-disconnected
 
   - name: connections approach the virtual cluster's limit

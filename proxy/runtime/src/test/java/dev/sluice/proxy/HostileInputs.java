@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Base64;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
@@ -87,6 +88,7 @@ public final class HostileInputs {
             case SASL_HANDSHAKE -> new SaslHandshakeResponseData();
             case SASL_AUTHENTICATE ->
                 new SaslAuthenticateResponseData().setAuthBytes(new byte[accepted ? 0 : 1]);
+            case METADATA -> new MetadataResponseData().setClusterId("stub");
             default -> null;
           };
       client.write(
