@@ -167,6 +167,7 @@
             <configuration>
               <includes>
                 <include>dev/sluice/proxy/ConfigOverrides*.class</include>
+                <include>dev/sluice/proxy/HostileInputs*.class</include>
                 <include>dev/sluice/proxy/KafkaFrames*.class</include>
                 <include>dev/sluice/proxy/ProxyOperations*.class</include>
                 <include>dev/sluice/proxy/ProxyTlsFixture*.class</include>

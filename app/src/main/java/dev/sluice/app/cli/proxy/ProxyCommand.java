@@ -86,7 +86,8 @@ public final class ProxyCommand implements Callable<Integer> {
     }
     if (options.printConfig()) {
       var proxy = config.proxy();
-      var clusterId = ClusterIdLookup.find(proxy.virtualClusters().getFirst(), proxy.network());
+      var clusterId =
+          ClusterIdLookup.find(proxy.virtualClusters().getFirst(), proxy.network()).join();
       terminal.out().print(options.toYaml(commandLine(), clusterId));
       terminal.out().flush();
       return ExitStatus.SUCCESS;

@@ -5,15 +5,18 @@ import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.memory.MemoryManager;
 import dev.sluice.proxy.metrics.ProxyMetrics;
 import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.net.Transport;
 import dev.sluice.proxy.upstream.ClusterIdRegistry;
 import dev.sluice.proxy.upstream.UpstreamCluster;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.util.concurrent.Future;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /** Asks the target of a virtual cluster for its cluster ID, without running a proxy. */
@@ -23,41 +26,42 @@ public final class ClusterIdLookup {
   private ClusterIdLookup() {}
 
   /**
-   * Blocks until the bootstrap servers have responded, or for a few seconds.
+   * Waits a few seconds at most for the bootstrap servers, on a thread of its own.
    *
    * @return empty if they cannot be reached, require a login, or report no single ID
    */
-  public static Optional<String> find(VirtualClusterConfig config, NetworkConfig networkConfig)
-      throws InterruptedException {
+  public static CompletableFuture<Optional<String>> find(
+      VirtualClusterConfig config, NetworkConfig networkConfig) {
     var transport = Transport.detect();
     var eventLoops = new MultiThreadIoEventLoopGroup(1, transport.ioHandlerFactory());
-    try {
-      var registry = new SimpleMeterRegistry();
-      var network =
-          new ProxyContext(
-              transport,
-              eventLoops,
-              Thread::startVirtualThread,
-              eventLoops.next(),
-              networkConfig,
-              false,
-              registry,
-              new ProxyMetrics(registry, networkConfig),
-              MemoryManager.forJvm(),
-              Clock.systemUTC(),
-              () -> 0);
-      var tls = TlsContextsFactory.create(config, Optional.empty(), eventLoops.next()).await();
-      if (!tls.isSuccess()) {
-        return Optional.empty();
-      }
-      var identity = new ClusterIdRegistry().open(config);
-      new UpstreamCluster(
-              config, identity, List.of(), tls.getNow(), Optional.empty(), network, _ -> {})
-          .discover(TIMEOUT, Optional.empty())
-          .await();
-      return identity.clusterId();
-    } finally {
-      eventLoops.shutdownGracefully(0, 0, TimeUnit.SECONDS);
-    }
+    var registry = new SimpleMeterRegistry();
+    var network =
+        new ProxyContext(
+            transport,
+            eventLoops,
+            Thread::startVirtualThread,
+            eventLoops.next(),
+            networkConfig,
+            false,
+            registry,
+            new ProxyMetrics(registry, networkConfig),
+            MemoryManager.forJvm(),
+            Clock.systemUTC(),
+            () -> 0);
+    var identity = new ClusterIdRegistry().open(config);
+    var result = new CompletableFuture<Optional<String>>();
+    TlsContextsFactory.create(config, Optional.empty(), eventLoops.next())
+        .addListener(
+            (Future<TlsContexts> tls) -> {
+              if (!tls.isSuccess()) {
+                result.complete(Optional.empty());
+                return;
+              }
+              new UpstreamCluster(
+                      config, identity, List.of(), tls.getNow(), Optional.empty(), network, _ -> {})
+                  .discover(TIMEOUT, Optional.empty())
+                  .addListener(_ -> result.complete(identity.clusterId()));
+            });
+    return result.whenComplete((_, _) -> eventLoops.shutdownGracefully(0, 0, TimeUnit.SECONDS));
   }
 }
