@@ -21,7 +21,9 @@ import org.slf4j.LoggerFactory;
 public final class HttpServerDefaults {
 
   private static final int MAX_HEADER_BYTES = 8 * 1024;
-  private static final int MAX_CONCURRENT_READS = 2;
+
+  /** Leaves all other CPUs to the probes and the Kafka traffic. */
+  private static final int MAX_CONCURRENT_READS = 1;
 
   /** Must exceed the heartbeat interval of event streams. */
   private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
@@ -71,7 +73,7 @@ public final class HttpServerDefaults {
   }
 
   /**
-   * Builds few responses at a time, because the status and the metrics take time and memory in
+   * Builds one response at a time, because the status and the metrics take time and memory in
    * proportion to the configuration and the traffic. The permit is not held while writing.
    */
   private static void read(Handler handler, Context ctx, Semaphore permits) throws Exception {

@@ -47,6 +47,9 @@ public class LimitedConnector extends ServerConnector {
   /** Otherwise the kernel grows each buffer to megabytes, which count against a container. */
   private static final int SOCKET_BUFFER_BYTES = 64 * 1024;
 
+  /** Jetty serves all pipelined requests of a connection before another one gets its thread. */
+  private static final int MAX_REQUESTS_PER_CONNECTION = 4;
+
   private static final String CLIENT_ATTRIBUTE = Client.class.getName();
 
   private final Object limitsLock = new Object();
@@ -72,9 +75,16 @@ public class LimitedConnector extends ServerConnector {
     return new NetworkConnectionLimit(MAX_CONNECTIONS + MAX_PENDING_CONNECTIONS, server);
   }
 
-  /** Links a request to its connection. Must run for every request. */
+  /**
+   * Links a request to its connection, and ends a connection that has had its share. Must run for
+   * every request.
+   */
   static Request track(Request request, HttpFields.Mutable responseHeaders) {
-    var endPoint = request.getConnectionMetaData().getConnection().getEndPoint();
+    var connection = request.getConnectionMetaData().getConnection();
+    if (connection.getMessagesIn() >= MAX_REQUESTS_PER_CONNECTION) {
+      responseHeaders.put(HttpFields.CONNECTION_CLOSE);
+    }
+    var endPoint = connection.getEndPoint();
     while (endPoint instanceof EndPoint.Wrapper wrapper) {
       endPoint = wrapper.unwrap();
     }

@@ -24,6 +24,8 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the limits that all HTTP servers share, on the roller's status server. */
 class HttpServerLimitsTest {
@@ -86,7 +88,7 @@ class HttpServerLimitsTest {
   }
 
   @Test
-  void shouldBuildFewResponsesAtOnceAndAnswerProbeMeanwhile() throws IOException {
+  void shouldBuildOneResponseAtOnceAndAnswerProbeMeanwhile() throws IOException {
     var building = new AtomicInteger();
     var mostAtOnce = new AtomicInteger();
     var finish = new Semaphore(0);
@@ -102,7 +104,7 @@ class HttpServerLimitsTest {
       for (int i = 0; i < 20; i++) {
         scrapers.add(get(server, "/metrics"));
       }
-      await().atMost(TIMEOUT).until(() -> building.get() >= 2);
+      await().atMost(TIMEOUT).until(() -> building.get() >= 1);
 
       assertOk(get(server, "/livez"));
 
@@ -110,7 +112,22 @@ class HttpServerLimitsTest {
       for (var scraper : scrapers) {
         assertOk(scraper);
       }
-      assertThat(mostAtOnce).hasValue(2);
+      assertThat(mostAtOnce).hasValue(1);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"Authorization: Bearer secret", "X: without a token"})
+  void shouldServeOnlyFewPipelinedRequests(String header) throws IOException {
+    var token = Optional.of(Files.writeString(dir.resolve("token"), "secret"));
+    try (var server = RollStatusServer.start(0, token, new RollStatusTracker(), () -> "");
+        var socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+      var request = "GET /metrics HTTP/1.1\r\nHost: localhost\r\n" + header + "\r\n\r\n";
+      socket.getOutputStream().write(request.repeat(20).getBytes(US_ASCII));
+
+      assertThat(
+              new String(socket.getInputStream().readAllBytes(), US_ASCII).split("HTTP/1.1 ", -1))
+          .hasSizeBetween(2, 5);
     }
   }
 

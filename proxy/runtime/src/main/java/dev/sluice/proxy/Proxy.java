@@ -29,6 +29,7 @@ import dev.sluice.proxy.net.Transport;
 import dev.sluice.proxy.reload.ReloadCoordinator;
 import dev.sluice.proxy.reload.ReloadReport;
 import dev.sluice.proxy.reload.ReloadRequest;
+import dev.sluice.proxy.upstream.ClusterIdRegistry;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -104,12 +105,15 @@ public final class Proxy {
             new AtomicLong()::incrementAndGet);
     this.listenerContext = new ListenerRegistries(controlExecutor);
     inherited.ifPresent(state -> listenerContext.sockets().inherit(state.sockets()));
+    var clusterIds = new ClusterIdRegistry();
+    inherited.ifPresent(state -> clusterIds.inherit(state.clusterIds()));
     this.clusterManager =
         new VirtualClusterManager(
             config,
             network,
             listenerContext,
             listener,
+            clusterIds,
             inherited.map(TakeOverControl.State::routing),
             this::terminate);
     this.reloadCoordinator = new ReloadCoordinator(clusterManager, network);

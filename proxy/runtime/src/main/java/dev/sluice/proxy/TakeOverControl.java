@@ -9,6 +9,7 @@ import dev.sluice.proxy.net.ControlExecutor;
 import dev.sluice.proxy.reload.ReloadCoordinator;
 import io.netty.channel.unix.FileDescriptor;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -25,8 +26,13 @@ public final class TakeOverControl {
    *
    * @param sockets the listening sockets of all virtual clusters
    * @param routing one entry for each serving virtual cluster
+   * @param clusterIds the Kafka clusters of all virtual clusters, including stopped and removed
+   *     ones
    */
-  public record State(List<FileDescriptor> sockets, List<RoutingSnapshot> routing) {}
+  public record State(
+      List<FileDescriptor> sockets,
+      List<RoutingSnapshot> routing,
+      Map<String, String> clusterIds) {}
 
   private final ControlExecutor executor;
   private final VirtualClusterManager clusters;
@@ -58,7 +64,8 @@ public final class TakeOverControl {
               || !reloads.trySuspend()) {
             return Optional.empty();
           }
-          return Optional.of(new State(sockets.descriptors(), currentRouting()));
+          return Optional.of(
+              new State(sockets.descriptors(), currentRouting(), clusters.clusterIds().snapshot()));
         });
   }
 

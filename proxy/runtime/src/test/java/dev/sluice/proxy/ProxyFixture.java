@@ -40,6 +40,7 @@ import java.net.SocketException;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -103,12 +104,17 @@ public final class ProxyFixture implements AutoCloseable {
   /** Starts a proxy that binds its own ports, but routes as a previous process did. */
   public static ProxyFixture takingOver(
       VirtualClusterConfig cluster, List<RoutingSnapshot> routing) {
+    return takingOver(cluster, routing, Map.of());
+  }
+
+  public static ProxyFixture takingOver(
+      VirtualClusterConfig cluster, List<RoutingSnapshot> routing, Map<String, String> clusterIds) {
     var fixture =
         new ProxyFixture(
             new ProxyConfig(
                 TestLimits.NETWORK, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster)),
             (_, _, _) -> {},
-            Optional.of(new TakeOverControl.State(List.of(), routing)));
+            Optional.of(new TakeOverControl.State(List.of(), routing, clusterIds)));
     var takeOver = fixture.proxy.takeOver();
     takeOver
         .whenPrepared()

@@ -76,6 +76,7 @@ public final class ProxyCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
+    StandardStreams.stopBlocking(); // Even a warning about the file must not hang a take-over.
     var source = file == null ? fromOptions() : fromFile(file);
     var result = source.load();
     result.issues().forEach(issue -> terminal.err().println(format(issue)));
@@ -140,7 +141,7 @@ public final class ProxyCommand implements Callable<Integer> {
 
   private int run(ProxyServerConfig config, ReloadableConfigFile configFile)
       throws InterruptedException {
-    StandardStreams.stopBlocking();
+
     var created = new CompletableFuture<ProxyServer>();
     if (!takeOver) {
       // The gateways accept clients before the server has finished starting.

@@ -50,6 +50,8 @@ public final class ConfigReloader {
   /** The most recently accepted configuration, or the initial one. */
   private volatile ProxyServerConfig requestedConfig;
 
+  private final ProtectionChecker protection;
+
   /**
    * The configuration whose referenced files are watched: the file's, or a posted one applied
    * later.
@@ -84,6 +86,7 @@ public final class ConfigReloader {
     this.configFile = configFile;
     this.clock = clock;
     this.requestedConfig = initialConfig;
+    this.protection = new ProtectionChecker(initialConfig);
     this.ownConfig = initialConfig;
     this.watchedConfig = new WatchedConfig(initialConfig, configFile.source(), configFile::load);
     this.activeSource = new ConfigSource(configFile.source(), clock.instant(), 0, true);
@@ -216,7 +219,7 @@ public final class ConfigReloader {
         if (rejection.isPresent() && rejection.get() instanceof Disposition.RestartRequired) {
           yield reject(pending, rejection.get());
         }
-        var dropped = ProtectionChecker.findDropped(requestedConfig, next);
+        var dropped = protection.findDropped(next);
         if (!explicit && !dropped.isEmpty()) {
           yield reject(pending, new Disposition.ConfirmationRequired(dropped));
         }
@@ -230,6 +233,7 @@ public final class ConfigReloader {
           yield reject(pending, rejection.get());
         }
         requestedConfig = next;
+        protection.onApplied(next, explicit);
         tlsReloader.reconfigure(next.management());
         LOG.atInfo()
             .addKeyValue("reload", pending.number())

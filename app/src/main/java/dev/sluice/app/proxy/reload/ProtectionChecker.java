@@ -5,6 +5,7 @@ import dev.sluice.filter.Settings;
 import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
+import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.tls.AllowDenyList;
 import dev.sluice.proxy.tls.TlsConfig;
@@ -13,14 +14,45 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
 
 /**
  * Finds the protection that a new configuration drops. A file that has lost its end, or a line, is
- * often still valid, so such a change is applied only when an operator asks for it.
+ * often still valid, so such a change is applied only when an operator asks for it. Not
+ * thread-safe.
  */
 final class ProtectionChecker {
 
-  private ProtectionChecker() {}
+  /**
+   * How many configurations a change is compared with, besides the one an operator has confirmed.
+   */
+  private static final int MAX_HISTORY = 32;
+
+  /** What one change removes can come back unprotected in the next, so all of them count. */
+  private final List<ProxyServerConfig> history = new ArrayList<>();
+
+  ProtectionChecker(ProxyServerConfig initial) {
+    history.add(initial);
+  }
+
+  /** Records a configuration that is being applied. An explicit one replaces all earlier ones. */
+  void onApplied(ProxyServerConfig config, boolean explicit) {
+    if (explicit) {
+      history.clear();
+    } else if (history.size() > MAX_HISTORY) {
+      history.remove(1);
+    }
+    history.add(config);
+  }
+
+  /** Compares a configuration with those that were applied since the last explicit reload. */
+  List<String> findDropped(ProxyServerConfig next) {
+    return history.stream()
+        .flatMap(earlier -> findDropped(earlier, next).stream())
+        .distinct()
+        .toList();
+  }
 
   /** Returns a sentence for each protection that the next configuration lacks. */
   static List<String> findDropped(ProxyServerConfig current, ProxyServerConfig next) {
@@ -64,6 +96,12 @@ final class ProtectionChecker {
         lost.add("filter " + filter.name() + " or a part of its settings");
       }
     }
+    if (before.clusterId().isPresent() && after.clusterId().isEmpty()) {
+      lost.add("targetCluster.clusterId");
+    }
+    if (isReset(before.limits(), after.limits())) {
+      lost.add("one of its limits");
+    }
     checkTls(before.upstreamTls(), after.upstreamTls())
         .forEach(what -> lost.add(what + " for its target cluster"));
     for (var gateway : after.gateways()) {
@@ -71,6 +109,19 @@ final class ProtectionChecker {
           .forEach(what -> lost.add(what + " on gateway " + gateway.name()));
     }
     return lost;
+  }
+
+  private static boolean isReset(LimitsConfig before, LimitsConfig after) {
+    return (before.maxMemory().isPresent() && after.maxMemory().isEmpty())
+        || Stream.<ToIntFunction<LimitsConfig>>of(
+                LimitsConfig::maxFrameSize,
+                LimitsConfig::maxConnections,
+                LimitsConfig::maxConnectionsPerAddress,
+                LimitsConfig::maxInFlightRequests)
+            .anyMatch(
+                limit ->
+                    limit.applyAsInt(before) < limit.applyAsInt(after)
+                        && limit.applyAsInt(after) == limit.applyAsInt(LimitsConfig.DEFAULT));
   }
 
   private static long countOfType(VirtualClusterConfig cluster, FilterConfig filter) {

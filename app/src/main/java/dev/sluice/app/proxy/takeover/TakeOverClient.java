@@ -173,7 +173,7 @@ public final class TakeOverClient implements AutoCloseable {
 
   /** Returns the state for {@link Proxy#start}, which takes ownership of the sockets. */
   public TakeOverControl.State state() {
-    return new TakeOverControl.State(sockets, offer.routing());
+    return new TakeOverControl.State(sockets, offer.routing(), offer.clusterIds());
   }
 
   /**

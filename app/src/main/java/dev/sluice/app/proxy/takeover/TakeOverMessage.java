@@ -2,6 +2,7 @@ package dev.sluice.app.proxy.takeover;
 
 import dev.sluice.proxy.config.RoutingSnapshot;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +55,7 @@ record TakeOverMessage(
       List<String> readyClusters,
       List<String> connectedClusters,
       List<RoutingSnapshot> routing,
+      Map<String, String> clusterIds,
       List<String> drained) {}
 
   static TakeOverMessage of(MessageType type) {

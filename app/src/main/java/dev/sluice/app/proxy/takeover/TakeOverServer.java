@@ -230,6 +230,7 @@ public final class TakeOverServer implements AutoCloseable {
                   readyClusters,
                   connectedClusters,
                   state.routing(),
+                  state.clusterIds(),
                   drained)));
       for (var copy : copies) {
         connection.send(copy);

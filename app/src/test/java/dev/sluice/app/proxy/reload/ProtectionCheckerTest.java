@@ -24,8 +24,10 @@ class ProtectionCheckerTest {
       virtualClusters:
         - name: orders
           filters: [ rules, tenant ]
+          limits: { maxConnectionsPerAddress: 5 }
           targetCluster:
             bootstrapServers: kafka:9092
+            clusterId: an-id
             tls:
               key: { storeFile: client.p12 }
               trust: { storeFile: brokers.pem }
@@ -93,6 +95,20 @@ class ProtectionCheckerTest {
   @CsvSource({"rules,checks", "1000,500", "kafka:9092,other:9092", "clients.pem,next.pem"})
   void shouldAllowOtherChanges(String text, String replacement) {
     assertThat(dropped(CONFIG, CONFIG.replace(text, replacement))).isEmpty();
+  }
+
+  @Test
+  void shouldNoticeVirtualClusterThatReturnsWithoutItsFilters() {
+    var checker = new ProtectionChecker(load(CONFIG));
+    var withoutOrders = load(CONFIG.replace("orders", "other").replace("9192", "9292"));
+    var unfiltered = load(CONFIG.replace("[ rules, tenant ]", "[]"));
+
+    assertThat(checker.findDropped(withoutOrders)).isEmpty();
+    checker.onApplied(withoutOrders, false);
+    assertThat(checker.findDropped(unfiltered)).isNotEmpty();
+
+    checker.onApplied(withoutOrders, true);
+    assertThat(checker.findDropped(unfiltered)).isEmpty();
   }
 
   private static List<String> dropped(String current, String next) {

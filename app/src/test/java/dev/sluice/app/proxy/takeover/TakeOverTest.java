@@ -325,15 +325,15 @@ class TakeOverTest {
     var json =
         """
         {"version": 1, "type": "OFFER", "addedLater": true, "offer": {
-          "socketCount": 3, "ready": true, "readyClusters": ["orders"], "connectedClusters": [], "drained": ["audit"], "routing": [{
-            "virtualCluster": "orders", "gatewayAddresses": [{"host": "localhost", "port": 9192}], "clusterId": "an-id", "bootstrapServers": [{"host": "kafka", "port": 9092}],
+          "socketCount": 3, "ready": true, "readyClusters": ["orders"], "connectedClusters": [], "drained": ["audit"],
+          "clusterIds": {"orders": "an-id"}, "routing": [{
+            "virtualCluster": "orders", "clusterId": "an-id", "bootstrapServers": [{"host": "kafka", "port": 9092}],
             "brokers": {"7": {"host": "kafka-7", "port": 9092}},
             "nodeIdsByPort": {"local": {"9200": 7}}}]}}
         """;
     var routing =
         new RoutingSnapshot(
             "orders",
-            List.of(new Endpoint("localhost", 9192)),
             "an-id",
             List.of(new Endpoint("kafka", 9092)),
             Map.of(7, new Endpoint("kafka-7", 9092)),
@@ -343,7 +343,13 @@ class TakeOverTest {
         .isEqualTo(
             TakeOverMessage.of(
                 new TakeOverMessage.Offer(
-                    3, true, List.of("orders"), List.of(), List.of(routing), List.of("audit"))));
+                    3,
+                    true,
+                    List.of("orders"),
+                    List.of(),
+                    List.of(routing),
+                    Map.of("orders", "an-id"),
+                    List.of("audit"))));
   }
 
   @Test

@@ -89,7 +89,6 @@ public final class Generation {
   RoutingSnapshot routing() {
     return new RoutingSnapshot(
         context.config().name(),
-        context.config().gatewayAddresses(),
         clusterId().orElse(null),
         context.config().bootstrapServers(),
         upstream().brokers().addresses(),

@@ -63,7 +63,7 @@ public final class VirtualClusterManager {
   private final ProxyContext network;
   private final ListenerRegistries listenerContext;
   private final Runnable onShutdownComplete;
-  private final ClusterIdRegistry clusterIds = new ClusterIdRegistry();
+  private final ClusterIdRegistry clusterIds;
   private final List<LifecycleListener> listeners = new CopyOnWriteArrayList<>();
   private final Map<String, VirtualClusterLifecycle> removedLifecycles = new LinkedHashMap<>();
 
@@ -100,8 +100,10 @@ public final class VirtualClusterManager {
       ProxyContext network,
       ListenerRegistries listenerContext,
       LifecycleListener listener,
+      ClusterIdRegistry clusterIds,
       Optional<List<RoutingSnapshot>> inherited,
       Runnable onShutdownComplete) {
+    this.clusterIds = clusterIds;
     this.config = config;
     this.network = network;
     this.listenerContext = listenerContext;
@@ -110,7 +112,7 @@ public final class VirtualClusterManager {
     this.removalFuture = network.controlExecutor().newSucceededFuture(null);
     listeners.add(new TransitionLogger(name -> cluster(name).orElseThrow().config()));
     listeners.add(listener);
-    inherited.ifPresent(clusterIds::inherit);
+
     var initialClusters = new LinkedHashMap<String, VirtualCluster>();
     for (var clusterConfig : config.virtualClusters()) {
       clusterIds.changeWarning(clusterConfig).ifPresent(warning -> LOG.atWarn().log("{}", warning));

@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
  * What a virtual cluster has learned about its brokers. A process that takes over needs it, because
  * clients keep their metadata. The component names are part of the take-over protocol.
  *
- * @param gatewayAddresses the addresses from which clients bootstrap
  * @param clusterId the ID of the target cluster, or null if it is not known
  * @param bootstrapServers the configured addresses of the target cluster
  * @param brokers the known broker addresses by node ID
@@ -21,14 +20,13 @@ import org.jspecify.annotations.Nullable;
  */
 public record RoutingSnapshot(
     String virtualCluster,
-    List<Endpoint> gatewayAddresses,
     @Nullable String clusterId,
     List<Endpoint> bootstrapServers,
     Map<Integer, Endpoint> brokers,
     Map<String, Map<Integer, Integer>> nodeIdsByPort) {
 
   public RoutingSnapshot {
-    gatewayAddresses = List.copyOf(gatewayAddresses);
+
     bootstrapServers = List.copyOf(bootstrapServers);
     brokers = Map.copyOf(brokers);
     nodeIdsByPort = Map.copyOf(nodeIdsByPort);

@@ -108,11 +108,6 @@ public record VirtualClusterConfig(
         source);
   }
 
-  /** Returns the addresses from which clients bootstrap. */
-  public List<Endpoint> gatewayAddresses() {
-    return gateways.stream().map(GatewayConfig::bootstrapAddress).toList();
-  }
-
   /**
    * Returns why this and another virtual cluster cannot share a Kafka cluster, if they cannot.
    *

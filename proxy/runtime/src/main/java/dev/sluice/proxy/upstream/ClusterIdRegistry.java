@@ -1,7 +1,5 @@
 package dev.sluice.proxy.upstream;
 
-import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -29,7 +27,10 @@ import java.util.stream.Stream;
 public final class ClusterIdRegistry {
   private static final int MAX_REMEMBERED = 100_000;
 
-  /** By virtual cluster name, and by a gateway's {@code host:port}, which is not a valid name. */
+  /**
+   * By virtual cluster name, by a gateway's {@code host:port}, and by {@link #targetKey}. The keys
+   * are part of the take-over protocol.
+   */
   private final SequencedMap<String, String> clusterIds = new LinkedHashMap<>();
 
   /** The identities of the unreleased generations, oldest first. */
@@ -38,21 +39,19 @@ public final class ClusterIdRegistry {
   /** The cluster IDs in which generations have been allowed to serve their tenants. */
   private final Map<ClusterIdentity, String> claims = new HashMap<>();
 
-  /** Adopts the IDs of a previous process. */
-  public void inherit(List<RoutingSnapshot> previous) {
-    for (var routing : previous) {
-      if (routing.clusterId() != null) {
-        remember(keys(routing.virtualCluster(), routing.gatewayAddresses()), routing.clusterId());
-      }
-    }
+  /** Returns what a process that takes over must {@link #inherit}. The keys are opaque. */
+  public synchronized Map<String, String> snapshot() {
+    return new LinkedHashMap<>(clusterIds);
+  }
+
+  /** Adopts the {@link #snapshot} of a previous process. */
+  public synchronized void inherit(Map<String, String> previous) {
+    clusterIds.putAll(previous);
   }
 
   /** Returns the ID of the Kafka cluster that the clients of this virtual cluster have used. */
   public synchronized Optional<String> find(VirtualClusterConfig config) {
-    return keys(config.name(), config.gatewayAddresses()).stream()
-        .map(clusterIds::get)
-        .filter(Objects::nonNull)
-        .findFirst();
+    return keys(config).stream().map(clusterIds::get).filter(Objects::nonNull).findFirst();
   }
 
   /** Returns a warning if the configuration moves a virtual cluster to another Kafka cluster. */
@@ -65,7 +64,7 @@ public final class ClusterIdRegistry {
                     .filter(current -> !current.equals(next))
                     .map(
                         current ->
-                            "Virtual cluster %s moves from Kafka cluster %s to %s. Restart its clients: their producer IDs and offsets are not valid there, so they can lose or skip records."
+                            "The new clusterId moves virtual cluster %s from Kafka cluster %s to %s. Once that is applied, restart its clients: their producer IDs and offsets are not valid there, so they can lose or skip records."
                                 .formatted(config.name(), current, next)));
   }
 
@@ -81,20 +80,28 @@ public final class ClusterIdRegistry {
     claims.remove(identity);
   }
 
-  void remember(VirtualClusterConfig config, String clusterId) {
-    remember(keys(config.name(), config.gatewayAddresses()), clusterId);
+  /** Returns whether the virtual cluster has served this ID with the same bootstrap servers. */
+  synchronized boolean hasServed(VirtualClusterConfig config, String clusterId) {
+    return clusterId.equals(clusterIds.get(targetKey(config)));
   }
 
-  private synchronized void remember(List<String> keys, String clusterId) {
-    keys.forEach(key -> clusterIds.putLast(key, clusterId));
+  synchronized void remember(VirtualClusterConfig config, String clusterId) {
+    clusterIds.putLast(targetKey(config), clusterId);
+    keys(config).forEach(key -> clusterIds.putLast(key, clusterId));
     while (clusterIds.size() > MAX_REMEMBERED) {
       clusterIds.pollFirstEntry();
     }
   }
 
-  private static List<String> keys(String name, List<Endpoint> gatewayAddresses) {
-    return Stream.concat(Stream.of(name), gatewayAddresses.stream().map(Endpoint::toString))
+  private static List<String> keys(VirtualClusterConfig config) {
+    return Stream.concat(
+            Stream.of(config.name()),
+            config.gateways().stream().map(gateway -> gateway.bootstrapAddress().toString()))
         .toList();
+  }
+
+  private static String targetKey(VirtualClusterConfig config) {
+    return config.name() + " " + config.bootstrapServers();
   }
 
   /**

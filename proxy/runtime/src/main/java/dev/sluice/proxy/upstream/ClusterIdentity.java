@@ -65,6 +65,11 @@ public final class ClusterIdentity {
     return Optional.ofNullable(clusterId);
   }
 
+  /** Returns whether the virtual cluster has served before with this ID and these servers. */
+  boolean hasServedBefore() {
+    return clusterId().filter(id -> registry.hasServed(config, id)).isPresent();
+  }
+
   /** Returns whether no broker has responded yet, and no ID is known otherwise. */
   boolean isUndecided() {
     return clusterId == null && !reportsNoId;

@@ -131,8 +131,9 @@ public final class UpstreamCluster {
 
   /**
    * Returns why the last discovery rules out this configuration, if it does. An outage does not,
-   * but new bootstrap servers must show that they lead to the virtual cluster's Kafka cluster: the
-   * next process has only the file, and would follow them to any other.
+   * even if another cluster responds meanwhile. But new bootstrap servers must show that they lead
+   * to the virtual cluster's Kafka cluster: the next process has only the file, and would follow
+   * them to any other.
    *
    * @param previous what the generation or process that serves meanwhile knows, if there is one
    * @param wasAnonymous whether that one serves clients without SASL
@@ -149,7 +150,8 @@ public final class UpstreamCluster {
     }
     boolean allRefused =
         !result.accepted() && result.refusals().keySet().containsAll(bootstrapServers);
-    if (!result.refusals().isEmpty() && (changed || (allRefused && previous.isEmpty()))) {
+    if (!result.refusals().isEmpty()
+        && (changed || (allRefused && previous.isEmpty() && !identity.hasServedBefore()))) {
       return targetError(
           "wrong_cluster",
           result.refusals().values().iterator().next()

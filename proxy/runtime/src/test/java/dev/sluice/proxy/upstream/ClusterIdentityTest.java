@@ -16,9 +16,9 @@ import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TakeOverControl;
 import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
-import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.reload.ReloadReport;
@@ -277,13 +277,14 @@ class ClusterIdentityTest {
     }
   }
 
-  @Test
-  void shouldKeepClusterIdWhileStopped() throws Exception {
-    sasl = true;
+  /** Failing instead could stop the process, and with it all other virtual clusters. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldKeepClusterIdWhileStoppedAndWaitForIt(boolean sasl) throws Exception {
+    this.sasl = sasl;
     try (var proxy = serving(config(own))) {
       assertThat(isServed(port)).isTrue();
-      awaitResult(proxy.proxy().drain(NAME));
-      proxy.awaitState(NAME, VirtualClusterState.Stopped.class);
+      drain(proxy);
       own.clusterId = "other-id";
       awaitResult(proxy.proxy().start(NAME));
       proxy.awaitServing(NAME);
@@ -301,17 +302,21 @@ class ClusterIdentityTest {
     }
   }
 
-  @Test
-  void shouldKeepClusterIdInTakeOver() throws Exception {
-    sasl = true;
-    List<RoutingSnapshot> routing;
+  @ParameterizedTest
+  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+  void shouldKeepClusterIdInTakeOver(boolean sasl, boolean drained) throws Exception {
+    this.sasl = sasl;
+    TakeOverControl.State state;
     try (var proxy = serving(config(own))) {
       assertThat(isServed(port)).isTrue();
-      routing = awaitResult(proxy.proxy().takeOver().routing());
+      if (drained) {
+        drain(proxy);
+      }
+      state = awaitResult(proxy.proxy().takeOver().suspend()).orElseThrow();
     }
     own.clusterId = "other-id";
 
-    try (var proxy = ProxyFixture.takingOver(config(own), routing)) {
+    try (var proxy = ProxyFixture.takingOver(config(own), state.routing(), state.clusterIds())) {
       proxy.awaitServing(NAME);
       assertThat(isServed(port)).isFalse();
     }
@@ -395,6 +400,11 @@ class ClusterIdentityTest {
     var proxy = start(config);
     proxy.awaitServing(NAME);
     return proxy;
+  }
+
+  private static void drain(ProxyFixture proxy) {
+    awaitResult(proxy.proxy().drain(NAME));
+    proxy.awaitState(NAME, VirtualClusterState.Stopped.class);
   }
 
   private static ReloadReport reload(ProxyFixture proxy, VirtualClusterConfig... configs) {
