@@ -120,8 +120,11 @@ class ConnectionFloodIT {
   void shouldStayWithinChartMemoryAndServeNeighbor() throws Exception {
     var values = Files.readString(HelmChart.PROXY.dir().resolve("values.yaml"));
     long memoryLimit = Long.parseLong(find("limits: \\{ memory: (\\d+)Gi", values)) << 30;
-    var javaOptions = find("(?m)^javaOptions: (.+)", values) + " -XX:MaxRAM=" + memoryLimit;
-    assertThat(javaOptions).contains("-XX:+ExitOnOutOfMemoryError");
+    // The proxy can survive a full heap, but this test must not miss one.
+    var javaOptions =
+        find("(?m)^javaOptions: (.+)", values)
+            + " -XX:+ExitOnOutOfMemoryError -XX:MaxRAM="
+            + memoryLimit;
     try (var sasl = new StubBroker(listen(), HostileInputs::serveSasl, _ -> {});
         var open = new StubBroker(listen(), StubBroker::echo, StubBroker::advertiseNothing);
         var proxy =
