@@ -83,7 +83,8 @@ class GracefulShutdownIT {
           .singleElement(STRING)
           .contains("virtualCluster=\"short-drain\" ");
     }
-    assertThat(proxy.awaitExit(TIMEOUT)).as(proxy.output()).isZero();
+    // The stalled client of short-drain was force-closed.
+    assertThat(proxy.awaitExit(TIMEOUT)).as(proxy.output()).isEqualTo(4);
     assertThat(shutdownLines(proxy, " to=\"stopped\" ")).hasSize(2);
     assertThat(shutdownLines(proxy, "Drained"))
         .filteredOn(line -> line.contains("long-drain"))
