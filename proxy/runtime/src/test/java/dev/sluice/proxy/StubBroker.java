@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.Socket;
 import java.util.Arrays;
 import java.util.Queue;
 import java.util.Set;
@@ -38,6 +37,7 @@ public final class StubBroker implements AutoCloseable {
   }
 
   private final ServerSocket serverSocket;
+  private final Thread acceptor;
   private final Script script;
   private final Script discoveryScript;
   private final Set<TestSocket> connections = ConcurrentHashMap.newKeySet();
@@ -83,7 +83,7 @@ public final class StubBroker implements AutoCloseable {
     this.script = script;
     this.discoveryScript = discoveryScript;
     this.serverSocket = serverSocket;
-    Thread.ofPlatform().daemon().name("stub-broker").start(this::accept);
+    acceptor = Thread.ofPlatform().daemon().name("stub-broker").start(this::accept);
   }
 
   private static ServerSocket bind() {
@@ -157,8 +157,14 @@ public final class StubBroker implements AutoCloseable {
     probeGate.countDown();
   }
 
+  /** Returns once connections are refused. A socket listens until its {@code accept} has ended. */
   public void stopAccepting() throws IOException {
     serverSocket.close();
+    try {
+      acceptor.join();
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   /** Returns the first exception thrown by a script, or null. */
@@ -169,24 +175,22 @@ public final class StubBroker implements AutoCloseable {
   private void accept() {
     while (true) {
       try {
-        var socket = serverSocket.accept();
-        Thread.ofVirtual().start(() -> serve(socket));
+        var client = new TestSocket(serverSocket.accept());
+        connections.add(client);
+        Thread.ofVirtual().start(() -> run(client));
       } catch (IOException e) {
         return; // The server socket was closed.
       }
     }
   }
 
-  private void serve(Socket socket) {
-    try (var client = new TestSocket(socket)) {
-      connections.add(client);
-      try {
-        serve(client);
-      } finally {
-        connections.remove(client);
-      }
+  private void run(TestSocket client) {
+    try (client) {
+      serve(client);
     } catch (IOException | InterruptedException | RuntimeException | AssertionError e) {
       failures.add(e);
+    } finally {
+      connections.remove(client);
     }
   }
 
@@ -221,7 +225,7 @@ public final class StubBroker implements AutoCloseable {
   public void close() throws IOException {
     closed.countDown();
     releaseProbes();
-    serverSocket.close();
+    stopAccepting();
     for (var client : connections) {
       client.close();
     }
