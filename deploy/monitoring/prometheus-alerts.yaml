@@ -60,11 +60,8 @@ groups:
           summary: "A drain of {{ $labels.virtual_cluster }} force-closed connections with requests in flight"
           runbook: docs/troubleshooting.md#a-drain-force-closed-connections
 
-      - alert: SluiceDrainUnansweredRequests
-        # A series is created by its first event, which increase() does not count.
-        expr: >-
-          sum by (instance, virtual_cluster) (increase(sluice_drain_unanswered_requests_total[15m])) > 0
-          or sum by (instance, virtual_cluster) (sluice_drain_unanswered_requests_total unless sluice_drain_unanswered_requests_total offset 15m) > 0
+      - alert: SluiceDrainLostRequests
+        expr: sum by (instance, virtual_cluster) (increase(sluice_drain_lost_requests_total[15m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "A drain of {{ $labels.virtual_cluster }} closed connections before all responses were delivered"

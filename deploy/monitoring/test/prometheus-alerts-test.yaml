@@ -182,16 +182,15 @@ tests:
               runbook: docs/troubleshooting.md#clients-are-disconnected
       - { alertname: SluiceBufferMemoryExhausted, eval_time: 25m, exp_alerts: [] }
 
-  # The series of an API is created by its first unanswered request, so its initial value counts.
   - name: alerts for a forced drain resolve after 15 minutes
     interval: 1m
     input_series:
       - { series: 'sluice_drain_connections_total{instance="a:9190",virtual_cluster="orders",outcome="force_closed"}', values: "0x4 2x30" }
-      - { series: 'sluice_drain_connections_total{instance="a:9190",virtual_cluster="orders",outcome="quiesced"}', values: "0x4 50x30" }
-      - { series: 'sluice_drain_unanswered_requests_total{instance="a:9190",virtual_cluster="orders",api="PRODUCE"}', values: "_x4 1x30" }
+      - { series: 'sluice_drain_connections_total{instance="a:9190",virtual_cluster="orders",outcome="closed"}', values: "0x4 50x30" }
+      - { series: 'sluice_drain_lost_requests_total{instance="a:9190",virtual_cluster="orders"}', values: "0x4 1x30" }
     alert_rule_test:
       - { alertname: SluiceDrainForceClosedConnections, eval_time: 4m, exp_alerts: [] }
-      - { alertname: SluiceDrainUnansweredRequests, eval_time: 3m, exp_alerts: [] }
+      - { alertname: SluiceDrainLostRequests, eval_time: 3m, exp_alerts: [] }
       - alertname: SluiceDrainForceClosedConnections
         eval_time: 6m
         exp_alerts:
@@ -199,7 +198,7 @@ tests:
             exp_annotations:
               summary: "A drain of orders force-closed connections with requests in flight"
               runbook: docs/troubleshooting.md#a-drain-force-closed-connections
-      - alertname: SluiceDrainUnansweredRequests
+      - alertname: SluiceDrainLostRequests
         eval_time: 6m
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: orders }
@@ -207,7 +206,7 @@ tests:
               summary: "A drain of orders closed connections before all responses were delivered"
               runbook: docs/troubleshooting.md#a-drain-force-closed-connections
       - { alertname: SluiceDrainForceClosedConnections, eval_time: 30m, exp_alerts: [] }
-      - { alertname: SluiceDrainUnansweredRequests, eval_time: 30m, exp_alerts: [] }
+      - { alertname: SluiceDrainLostRequests, eval_time: 30m, exp_alerts: [] }
 
   - name: one reload is applied, one is rejected
     interval: 1m

@@ -2,7 +2,7 @@
 
 import { renderDiagram } from "./diagram.js";
 import { element, emptyState, formatDuration, muted, timeElement } from "./page.js";
-import { clusterLink, describeClosedConnections } from "./status.js";
+import { clusterLink, describeConnections } from "./status.js";
 
 const MAX_ACTIVITY = 6;
 
@@ -38,15 +38,13 @@ export function renderHistory({ state, history, lastDrain, lastFailure }) {
   ];
 }
 
-function renderLastDrain({ mode, since, durationMs, connections, lateConnections = 0, waitingConnections: waiting, outcomes, notForwarded, unanswered }) {
-  const sum = (countsByApi = {}) => Object.values(countsByApi).reduce((a, b) => a + b, 0);
-  const summary = describeClosedConnections(connections + lateConnections, { ...outcomes, waiting }, sum(notForwarded), sum(unanswered));
+function renderLastDrain({ since, durationMs, ...counts }) {
   return element(
     "p",
     { class: "last-drain" },
-    element("strong", {}, mode === "drain" ? "Last drain " : "Last reload or restart "),
+    element("strong", {}, "Last drain, restart or reload "),
     timeElement(since),
-    muted(` · took ${formatDuration(durationMs)} · ${summary}`),
+    muted(` · took ${formatDuration(durationMs)} · ${describeConnections(counts)}`),
   );
 }
 

@@ -1,6 +1,6 @@
 // Describes the health of a virtual cluster and what needs an operator's attention.
 
-import { element, escapeControls, formatCode, formatCount, formatDuration, formatRanges, formatTime, notice, pluralize } from "./page.js";
+import { element, escapeControls, formatCount, formatDuration, formatRanges, formatTime, notice, pluralize } from "./page.js";
 
 /** The same period as in `sluice status`. */
 const EXPIRY_WARNING_MS = 14 * 86_400_000;
@@ -14,29 +14,13 @@ const DRAIN_PURPOSE_LABELS = {
   shutdown: "Draining for shutdown",
 };
 
-const CONNECTION_OUTCOME_LABELS = {
-  switched: "kept open",
-  waiting: "kept open and switched later",
-  quiesced: "closed cleanly",
-  rejected_then_quiesced: "closed after a retriable error",
-  closed_unread: "closed between requests",
-  forced: "force-closed at the timeout",
-  upstream_lost: "closed by the broker",
-  client_closed: "closed by the client",
-};
-
 /** Describes what a drain, reload or restart did to the connections, and then to their requests. */
-export function describeClosedConnections(count, outcomes, notForwarded, unanswered) {
-  const parts = Object.entries(outcomes)
-    .filter(([, each]) => each > 0)
-    .map(([outcome, each]) => `${formatCount(each)} ${CONNECTION_OUTCOME_LABELS[outcome] ?? formatCode(outcome)}`);
-  return [
-    `${pluralize(count, "connection")}${parts.length > 0 ? `: ${parts.join(", ")}` : ""}.`,
-    notForwarded > 0 && `Kafka did not receive ${pluralize(notForwarded, "request")}, so a retry causes no duplicates, but it can reorder the records of a non-idempotent producer.`,
-    unanswered > 0 && `Clients got no response to ${pluralize(unanswered, "request")} that Kafka may have processed.`,
-  ]
-    .filter(Boolean)
-    .join(" ");
+export function describeConnections({ kept = 0, closed = 0, forceClosed = 0, lostRequests = 0 }) {
+  const parts = Object.entries({ kept, closed, "force-closed": forceClosed })
+    .filter(([, count]) => count > 0)
+    .map(([outcome, count]) => `${formatCount(count)} ${outcome}`);
+  const connections = `${pluralize(kept + closed + forceClosed, "connection")}${parts.length > 0 ? `: ${parts.join(", ")}` : ""}.`;
+  return lostRequests > 0 ? `${connections} ${pluralize(lostRequests, "request")} may have been lost.` : connections;
 }
 
 export const describeState = ({ name, state }) => (state === "failed" ? `${name} has failed.` : `${name} is ${state}.`);
@@ -95,11 +79,11 @@ export const renderProblem = ({ tone, message }) => notice(tone, message);
 
 /** Renders the progress of draining the virtual cluster or its previous generation. */
 export function renderDrain(cluster, maxBlockers = Infinity) {
-  const { purpose, mode, deadline, initialConnections = 0, lateConnections = 0, remainingConnections = cluster.connections, blockedBy = [] } =
+  const { purpose, deadline, kept = 0, closed = 0, forceClosed = 0, remainingConnections = cluster.connections, blockedBy = [] } =
     cluster.drain;
   const seconds = Math.max(0, Math.round((Date.parse(deadline) - Date.now()) / 1000));
-  const label = purpose ? DRAIN_PURPOSE_LABELS[purpose] : mode === "in_place" ? "Switching connections to the new configuration" : "Closing the old connections";
-  const total = initialConnections + lateConnections;
+  const label = purpose ? DRAIN_PURPOSE_LABELS[purpose] : "Moving clients to the new configuration";
+  const total = kept + closed + forceClosed + remainingConnections;
   const blockers = blockedBy.slice(0, maxBlockers).map(({ message }) => element("li", {}, `Waiting for ${escapeControls(message)}`));
   return element(
     "div",

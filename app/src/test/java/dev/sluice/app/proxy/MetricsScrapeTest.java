@@ -56,14 +56,11 @@ class MetricsScrapeTest {
   private static final int IGNORED_CORRELATION_ID = 99;
 
   /**
-   * Metrics that need TLS, old clients, requests during a drain or a running virtual cluster. The
-   * proxy module's tests, ManagementTlsTest and UpstreamReadinessTest cover them.
+   * Metrics that need TLS, old clients or a running virtual cluster. The proxy module's tests,
+   * ManagementTlsTest and UpstreamReadinessTest cover them.
    */
   private static final Set<String> TESTED_ELSEWHERE =
       Set.of(
-          "sluice_drain_rejected_requests_total",
-          "sluice_drain_not_forwarded_requests_total",
-          "sluice_drain_early_responses_total",
           "sluice_gateway_broker_port",
           "sluice_removed_api_requests_total",
           "sluice_upstream_broker_reachable",
@@ -154,7 +151,10 @@ class MetricsScrapeTest {
       await("the drain has completed")
           .atMost(TIMEOUT)
           .until(
-              () -> scrape().contains("sluice_drain_unanswered_requests_total{api=\"Heartbeat\""));
+              () ->
+                  scrape()
+                      .contains(
+                          "sluice_drain_lost_requests_total{virtual_cluster=\"orders\"} 1.0"));
     }
     await("all defined metrics are exposed")
         .atMost(TIMEOUT)

@@ -2,7 +2,6 @@ package dev.sluice.protocol;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.protocol.reject.RejectionResponses;
 import dev.sluice.protocol.rewrite.ApiVersionsRewriter;
 import dev.sluice.protocol.rewrite.BrokerAddressRewriter;
 import dev.sluice.protocol.rewrite.NodeEndpointsRewriter;
@@ -79,17 +78,14 @@ final class FrameProcessingHarness {
       return;
     }
     var key = ApiKeys.forId(parser.apiKey());
-    if (key == ApiKeys.FETCH || key == ApiKeys.SHARE_FETCH) {
+    if (key == ApiKeys.FETCH) {
       fetchParser.parse(frame, 0, frame.writerIndex());
     }
     if (!isComplete(frame)) {
       acceptedCount++;
       return;
     }
-    var response = RejectionResponses.create(frame, THROTTLE_TIME_MS, buffers.allocator);
-    if (response != null) {
-      response.release();
-    }
+
     if (!ApiRegistry.isDecodable(parser.apiKey(), parser.apiVersion())) {
       acceptedCount++;
       return;

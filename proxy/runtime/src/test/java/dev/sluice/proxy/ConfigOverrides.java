@@ -1,8 +1,6 @@
 package dev.sluice.proxy;
 
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.config.DrainConfig;
-import dev.sluice.proxy.config.DrainStrategy;
 import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.LimitsConfig;
@@ -77,10 +75,5 @@ public final class ConfigOverrides {
         config.discoveryProperties(),
         Optional.of(clusterId),
         config.source());
-  }
-
-  public static DrainConfig withStrategy(DrainConfig config, DrainStrategy strategy) {
-    return new DrainConfig(
-        config.timeout(), config.throttleTime(), config.reconnectWait(), strategy);
   }
 }

@@ -41,7 +41,7 @@ class PackageStructureTest {
           """
           proxy: . > reload > cluster > drain > connection > filter > listener > upstream > net > metrics > config memory > tls
 
-          protocol: reject > rewrite > scan > .
+          protocol: rewrite > scan > .
 
           planner: . > safety history > policy > model > batching snapshot > config
 

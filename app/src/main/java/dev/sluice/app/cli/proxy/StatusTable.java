@@ -82,7 +82,7 @@ final class StatusTable {
   private static String reason(VirtualClusterJson cluster) {
     var reason = cluster.reason().message();
     var drain = cluster.drain();
-    return drain != null && drain.initialConnections() != null
+    return drain != null && drain.remainingConnections() != null
         ? reason + " (" + DrainFormatter.formatRemaining(drain) + ")"
         : reason;
   }

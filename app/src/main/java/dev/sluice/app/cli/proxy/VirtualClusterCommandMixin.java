@@ -58,7 +58,7 @@ final class VirtualClusterCommandMixin {
     }
     var report = status.lastDrain();
     return ForcedCloses.exitStatus(
-        "Drain of " + name, report == null ? null : report.totals().outcomes().get("forced"));
+        "Drain of " + name, report == null ? null : report.counts().forceClosed());
   }
 
   private void showProgress(ManagementClient client, ProgressLine progress)

@@ -4,35 +4,29 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.sluice.lifecycle.VirtualClusterState.Draining;
-import dev.sluice.lifecycle.quiesce.QuiesceReport;
+import dev.sluice.lifecycle.quiesce.DrainCounts;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.connection.UndrainedConnectionInfo;
 import dev.sluice.proxy.drain.DrainProgress;
 import dev.sluice.proxy.drain.DrainReport;
 import java.time.Instant;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A drain or handover in progress. Only the purpose and deadline are present until progress is
- * reported.
+ * A drain, restart or reload in progress. Only the purpose and deadline are present until progress
+ * is reported.
  *
  * @param purpose absent if the virtual cluster keeps serving
  */
 public record DrainJson(
     @Nullable String purpose,
     @Nullable Instant deadline,
-    @Nullable String mode,
     @Nullable Instant since,
-    @Nullable Integer initialConnections,
-    @Nullable Integer lateConnections,
     @Nullable Integer remainingConnections,
-    @Nullable Integer drainedConnections,
     @JsonInclude(Include.NON_EMPTY) List<Blocker> blockedBy,
-    @JsonUnwrapped @Nullable Totals totals) {
+    @JsonUnwrapped @Nullable DrainCounts counts) {
 
   /** A connection that delays the drain. */
   public record Blocker(
@@ -55,53 +49,15 @@ public record DrainJson(
     }
   }
 
-  /** A completed drain or handover. */
+  /** A completed drain, restart or reload. */
   public record Report(
-      String mode,
-      int generation,
-      Instant since,
-      long durationMs,
-      int connections,
-      int lateConnections,
-      int waitingConnections,
-      @JsonUnwrapped Totals totals) {
+      Instant since, long durationMs, int lateConnections, @JsonUnwrapped DrainCounts counts) {
     static Report of(DrainReport report) {
       return new Report(
-          report.mode().label(),
-          report.generation(),
           report.startedAt(),
           report.duration().toMillis(),
-          report.connections(),
           report.lateConnections(),
-          report.waitingConnections(),
-          Totals.of(report.totals()));
-    }
-  }
-
-  /** Counters summed over the drained connections. */
-  public record Totals(
-      Map<String, Integer> outcomes,
-      Map<String, Integer> rejected,
-      Map<String, Integer> notForwarded,
-      Map<String, Integer> unanswered,
-      int acksZeroRequestsLost,
-      int throttledResponses,
-      int earlyResponses,
-      int brokerResponsesDiscarded,
-      int reconnectWaitsExpired) {
-    static Totals of(QuiesceReport report) {
-      var outcomes = new LinkedHashMap<String, Integer>();
-      report.outcomes().forEach((outcome, count) -> outcomes.put(outcome.label(), count));
-      return new Totals(
-          outcomes,
-          report.rejected(),
-          report.notForwarded(),
-          report.unanswered(),
-          report.acksZeroRequestsLost(),
-          report.throttledResponses(),
-          report.earlyResponses(),
-          report.brokerResponsesDiscarded(),
-          report.reconnectWaitsExpired());
+          report.counts());
     }
   }
 
@@ -110,9 +66,7 @@ public record DrainJson(
       return status.drain().map(DrainJson::of);
     }
     var purpose = draining.purpose().label();
-    var pending =
-        new DrainJson(
-            purpose, draining.deadline(), null, null, null, null, null, null, List.of(), null);
+    var pending = new DrainJson(purpose, draining.deadline(), null, null, List.of(), null);
     return Optional.of(status.drain().map(progress -> of(purpose, progress)).orElse(pending));
   }
 
@@ -124,13 +78,9 @@ public record DrainJson(
     return new DrainJson(
         purpose,
         progress.deadline(),
-        progress.mode().label(),
         progress.startedAt(),
-        progress.initialConnections(),
-        progress.lateConnections(),
         progress.remainingConnections(),
-        progress.drainedConnections(),
         progress.blockedBy().stream().map(Blocker::of).toList(),
-        Totals.of(progress.totals()));
+        progress.counts());
   }
 }

@@ -19,7 +19,6 @@ import dev.sluice.proxy.cluster.DryRunResult;
 import dev.sluice.proxy.drain.DrainReport;
 import dev.sluice.proxy.reload.ReloadReport.ClusterReport;
 import java.time.Instant;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -119,16 +118,13 @@ public record ReloadJson(
     }
 
     private static Map<String, Integer> countConnections(DrainReport drain) {
-      var totals = DrainJson.Totals.of(drain.totals());
-      var counts = new LinkedHashMap<String, Integer>();
-      counts.put("before", drain.connections());
-      counts.putAll(totals.outcomes());
-      if (drain.waitingConnections() > 0) {
-        counts.put("waiting", drain.waitingConnections());
-      }
-      counts.put("not_forwarded", totals.notForwarded().values().stream().reduce(0, Integer::sum));
-      counts.put("unanswered", totals.unanswered().values().stream().reduce(0, Integer::sum));
-      return counts;
+      return Map.of(
+          "kept",
+          drain.counts().kept(),
+          "closed",
+          drain.counts().closed(),
+          "forced",
+          drain.counts().forceClosed());
     }
   }
 

@@ -117,11 +117,8 @@ class ClusterCommandsTest {
     assertThat(out.toString().lines())
         .containsExactly(
             "orders is stopped: Completed.",
-            "  3 connections in 0.3s: 2 closed_unread, 1 forced",
-            "  requests: completed early 4, rejected 0, not forwarded 1 (1 PRODUCE), unanswered 2 (2 FETCH)",
-            "  closed_unread: Sluice stopped reading, usually because the client ignores throttling; the client must retry requests that got no response.",
-            "  not forwarded: never sent to Kafka, so a retry causes no duplicates, but it can reorder the records of a non-idempotent producer.",
-            "  unanswered: the client got no response, but Kafka may have processed them.");
+            "  3 connections in 0.3s: 0 kept, 2 closed, 1 force-closed",
+            "  2 requests may have been lost. If Kafka did process one, the client's retry can write a duplicate.");
     assertThat(responses).isEmpty();
   }
 
@@ -241,7 +238,7 @@ class ClusterCommandsTest {
     var draining =
         withFields(
             cluster("draining", "Draining."),
-            "\"requestsInFlight\":1,\"drain\":{\"initialConnections\":1,\"remainingConnections\":1}");
+            "\"requestsInFlight\":1,\"drain\":{\"remainingConnections\":1}");
     progress.addAll(List.of(draining, draining));
     responses.add(withCleanDrainReport());
 
@@ -312,19 +309,19 @@ class ClusterCommandsTest {
   private static String withDrainProgress(String state, int remaining) {
     return withFields(
         cluster(state, "Draining."),
-        "\"drain\":{\"initialConnections\":3,\"remainingConnections\":%d}".formatted(remaining));
+        "\"drain\":{\"closed\":%d,\"remainingConnections\":%d}"
+            .formatted(3 - remaining, remaining));
   }
 
   private static String withDrainReport(String state) {
     return withFields(
         cluster(state, "Completed."),
         """
-        "lastDrain":{"connections":3,"durationMs":310,"outcomes":{"closed_unread":2,"forced":1},
-        "earlyResponses":4,"rejected":{},"notForwarded":{"PRODUCE":1},"unanswered":{"FETCH":2}}""");
+        "lastDrain":{"durationMs":310,"kept":0,"closed":2,"forceClosed":1,"lostRequests":2}""");
   }
 
   private static String withCleanDrainReport() {
-    return withDrainReport("stopped").replace("forced", "quiesced");
+    return withDrainReport("stopped").replace("\"forceClosed\":1", "\"forceClosed\":0");
   }
 
   private static String withFields(String cluster, String fields) {

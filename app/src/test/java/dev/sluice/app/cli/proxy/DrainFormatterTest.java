@@ -3,21 +3,24 @@ package dev.sluice.app.cli.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.app.proxy.api.DrainJson;
+import dev.sluice.lifecycle.quiesce.DrainCounts;
 import java.time.Instant;
-import java.util.Map;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class DrainFormatterTest {
 
   @Test
-  void shouldReportConnectionsThatWereOpenedDuringDrain() {
-    var totals =
-        new DrainJson.Totals(Map.of("quiesced", 13), Map.of(), Map.of(), Map.of(), 0, 0, 0, 0, 0);
-    var report = new DrainJson.Report("drain", 1, Instant.EPOCH, 2_900, 13, 9, 0, totals);
+  void shouldMentionLostRequestsOnlyIfThereAreAny() {
+    assertThat(format(new DrainCounts(20, 2, 0, 0)))
+        .containsExactly("  22 connections in 2.9s: 20 kept, 2 closed, 0 force-closed");
+    assertThat(format(new DrainCounts(0, 0, 1, 3)))
+        .last()
+        .asString()
+        .startsWith("  3 requests may have been lost.");
+  }
 
-    assertThat(DrainFormatter.formatReport(report))
-        .anyMatch(line -> line.startsWith("  22 connections in 2.9s"))
-        .contains(
-            "  9 of the connections were opened during the drain and served until the ports closed.");
+  private static List<String> format(DrainCounts counts) {
+    return DrainFormatter.formatReport(new DrainJson.Report(Instant.EPOCH, 2_900, 0, counts));
   }
 }

@@ -20,7 +20,7 @@ class StatusTableTest {
                 """
                 {"name":"orders","state":"draining","since":"2026-01-01T00:00:00Z",
                  "reason":{"message":"Drain requested."},
-                 "drain":{"initialConnections":12,"remainingConnections":3}}"""))
+                 "drain":{"closed":9,"remainingConnections":3}}"""))
         .last()
         .asString()
         .endsWith("Drain requested. (3 of 12 connections remaining)");
@@ -33,7 +33,7 @@ class StatusTableTest {
                 """
                 {"name":"orders","state":"draining","since":"2026-01-01T00:00:00Z",
                  "reason":{"message":"Drain requested."},
-                 "drain":{"initialConnections":12,"remainingConnections":3,
+                 "drain":{"closed":9,"remainingConnections":3,
                           "blockedBy":[{"message":"billing at 10.0.0.7:5000 (FETCH: late)"}]}}"""))
         .endsWith(
             "orders: drain blocked by billing at 10.0.0.7:5000 (FETCH: late)",

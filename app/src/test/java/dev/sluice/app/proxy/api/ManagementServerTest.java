@@ -146,9 +146,9 @@ class ManagementServerTest {
     assertThat(drained.at("/state").asText()).isIn("draining", "stopped");
     await("the drain has completed")
         .atMost(TIMEOUT)
-        .until(() -> !clusterStatus("orders").at("/lastDrain/mode").isMissingNode());
+        .until(() -> clusterStatus("orders").has("lastDrain"));
     assertThat(clusterStatus("orders").at("/state").asText()).isEqualTo("stopped");
-    assertThat(clusterStatus("orders").at("/lastDrain/connections").asInt()).isZero();
+    assertThat(clusterStatus("orders").at("/lastDrain/closed").asInt()).isZero();
 
     var started = json(post("/api/v1/virtual-clusters/orders/start"));
     assertThat(started.at("/state").asText()).isIn("initializing", "serving");
@@ -166,7 +166,7 @@ class ManagementServerTest {
     assertThat(restarted.at("/generation").asInt()).isEqualTo(2);
     await("the previous generation is drained")
         .atMost(TIMEOUT)
-        .until(() -> clusterStatus("orders").at("/lastDrain/mode").asText().equals("in_place"));
+        .until(() -> clusterStatus("orders").has("lastDrain"));
     assertThat(clusterStatus("orders").at("/drain").isMissingNode()).isTrue();
   }
 
@@ -181,7 +181,7 @@ class ManagementServerTest {
         .isEqualTo(2);
     await("the previous generation is drained")
         .atMost(TIMEOUT)
-        .until(() -> clusterStatus("orders").at("/lastDrain/mode").asText().equals("handover"));
+        .until(() -> clusterStatus("orders").has("lastDrain"));
   }
 
   @Test

@@ -164,7 +164,7 @@ class ProxyConfigLoaderTest {
         .containsExactly(
             new VirtualClusterConfig(
                 "orders",
-                new DrainConfig(Duration.ZERO, Duration.ofMillis(60), Duration.ofSeconds(1)),
+                DrainConfig.ofTimeout(Duration.ZERO),
                 List.of(new Endpoint("kafka-0", 9092), new Endpoint("::1", 9093)),
                 List.of(
                     new GatewayConfig(

@@ -2,14 +2,11 @@ package dev.sluice.lifecycle.quiesce;
 
 import java.time.Duration;
 
-/** Timing defaults and limits for quiescing. */
+/** The timing and limits for closing or switching a connection. */
 public final class QuiesceLimits {
 
-  /** The default time for which a client is throttled. */
-  public static final Duration DEFAULT_THROTTLE_TIME = Duration.ofMillis(100);
-
-  /** The minimum throttle time, which leaves room for the quiet period and the close margin. */
-  public static final Duration MIN_THROTTLE_TIME = Duration.ofMillis(50);
+  /** The time for which a client is throttled, unless it is far away. */
+  public static final Duration THROTTLE_TIME = Duration.ofMillis(100);
 
   /** The maximum throttle time, which limits the added client latency. */
   public static final Duration MAX_THROTTLE_TIME = Duration.ofMillis(200);
@@ -23,9 +20,6 @@ public final class QuiesceLimits {
    */
   public static final Duration RECONNECT_SETTLE_TIME = Duration.ofMillis(50);
 
-  /** The maximum reconnect wait. It applies once per node. */
-  public static final Duration MAX_RECONNECT_WAIT = Duration.ofSeconds(2);
-
   /**
    * The number of in-flight requests at which a closing connection stops reading. Such a client is
    * sending faster than the broker responds, and a throttle does not stop the requests that it has
@@ -33,7 +27,7 @@ public final class QuiesceLimits {
    */
   public static final int MAX_IN_FLIGHT_WHILE_CLOSING = 32;
 
-  /** The time without reads required before a throttled connection is half-closed. */
+  /** The time without traffic required before a throttled connection is half-closed. */
   public static final Duration QUIET_PERIOD = Duration.ofMillis(10);
 
   /** The throttle time that must remain when the connection is half-closed. */

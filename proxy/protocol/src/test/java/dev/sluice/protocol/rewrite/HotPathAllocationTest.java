@@ -14,10 +14,8 @@ import io.netty.buffer.UnpooledByteBufAllocator;
 import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.SplittableRandom;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
-import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Test;
 
@@ -44,20 +42,12 @@ class HotPathAllocationTest {
 
   @Test
   void shouldNotAllocateWhenParsingFetch() throws MalformedFrameException {
-    var body = new ShareFetchRequestData().setGroupId("group").setMemberId("member");
-    body.topics().add(new ShareFetchRequestData.FetchTopic().setTopicId(new Uuid(1, 1)));
-    var shareFetch =
-        untrackedCopy(ReferenceCodec.request(ApiKeys.SHARE_FETCH, (short) 2, "client", body));
+
     var fetch =
         untrackedCopy(
             ReferenceCodec.request(ApiKeys.FETCH, (short) 18, "client", new FetchRequestData()));
     var parser = new FetchRequestParser();
-    assertThat(
-            allocatedBytes(
-                () -> {
-                  parser.parse(shareFetch, 0, shareFetch.writerIndex());
-                  parser.parse(fetch, 0, fetch.writerIndex());
-                }))
+    assertThat(allocatedBytes(() -> parser.parse(fetch, 0, fetch.writerIndex())))
         .isLessThan(TOLERATED_BYTES);
   }
 

@@ -10,6 +10,7 @@ import dev.sluice.lifecycle.reload.UpstreamClusterMatch;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ClientConnection;
 import dev.sluice.proxy.connection.ConnectionImpact;
+import dev.sluice.proxy.connection.Successor;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.upstream.UpstreamCluster;
 import io.netty.util.concurrent.Future;
@@ -100,13 +101,11 @@ public final class DryRun {
     var policy = next.trustPolicy();
     Function<ClientConnection, ConnectionImpact> impact =
         connection ->
-            connection
-                .previewAccess(policy)
-                .orElseGet(
-                    () ->
-                        planned.mode() == SwitchMode.IN_PLACE
-                            ? connection.previewSwitch(policy.context())
-                            : ConnectionImpact.reconnect(planned.reason()));
+            connection.predict(
+                policy,
+                planned.mode() == SwitchMode.IN_PLACE
+                    ? new Successor.InPlace(policy.context(), false)
+                    : new Successor.None(ConnectionImpact.reconnect(planned.reason())));
 
     return next.upstream()
         .probeBootstrapServers()

@@ -7,7 +7,6 @@ import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.connection.SharedConnectionContext;
 import dev.sluice.proxy.connection.TrustPolicy;
-import dev.sluice.proxy.connection.UpstreamReconnectPolicy;
 import dev.sluice.proxy.listener.GatewayEndpoints;
 import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.upstream.UpstreamCluster;
@@ -29,7 +28,7 @@ public final class Generation {
   private final Set<ListenerKey> listenerKeys;
 
   /** Set on the control thread before any connection is switched to this generation. */
-  private volatile UpstreamReconnectPolicy reconnectPolicy = UpstreamReconnectPolicy.AS_NEEDED;
+  private volatile boolean renewsBrokerConnections;
 
   Generation(
       ConnectionRegistry connections, GatewayEndpoints endpoints, Set<ListenerKey> listenerKeys) {
@@ -78,12 +77,12 @@ public final class Generation {
     return new TrustPolicy(context, endpoints);
   }
 
-  void setReconnectPolicy(UpstreamReconnectPolicy policy) {
-    reconnectPolicy = policy;
+  void renewBrokerConnections() {
+    renewsBrokerConnections = true;
   }
 
-  UpstreamReconnectPolicy reconnectPolicy() {
-    return reconnectPolicy;
+  boolean renewsBrokerConnections() {
+    return renewsBrokerConnections;
   }
 
   RoutingSnapshot routing() {

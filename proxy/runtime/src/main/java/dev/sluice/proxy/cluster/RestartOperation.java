@@ -7,7 +7,6 @@ import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Fallback;
 import dev.sluice.lifecycle.VirtualClusterState.GenerationChange;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
-import dev.sluice.proxy.connection.UpstreamReconnectPolicy;
 import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
@@ -64,10 +63,7 @@ public final class RestartOperation {
     if (!hasChange(lifecycle, new GenerationChange.Ready(nextGeneration))) {
       return new TransitionResult.Updated(lifecycle.state(), List.of(), lifecycle.reason());
     }
-    cluster
-        .generations()
-        .get(nextGeneration)
-        .setReconnectPolicy(UpstreamReconnectPolicy.WHEN_POSSIBLE);
+    cluster.generations().get(nextGeneration).renewBrokerConnections();
     var deadline = clock.instant().plus(cluster.config().drainTimeout());
     return cluster.handle(
         new LifecycleEvent.SwitchRequested(

@@ -16,7 +16,9 @@ import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ClientConnection;
+import dev.sluice.proxy.connection.ConnectionImpact;
 import dev.sluice.proxy.connection.ConnectionInfo;
+import dev.sluice.proxy.connection.Successor;
 import dev.sluice.proxy.drain.CloseOperation;
 import dev.sluice.proxy.drain.DrainManager;
 import dev.sluice.proxy.drain.DrainOperation;
@@ -438,14 +440,15 @@ public final class VirtualCluster {
     Runnable onRetired = () -> handle(new LifecycleEvent.Quiesced(takeOver.from()));
     drainManager.start(
         new DrainOperation.Scope(
-            takeOver.mode(),
             generations.connectionsUpTo(takeOver.from()),
             takeOver.mode() == SwitchMode.IN_PLACE
-                ? new DrainOperation.SwitchTarget(next.connections(), next.reconnectPolicy())
-                : null),
+                ? new Successor.InPlace(
+                    next.connections().context(), next.renewsBrokerConnections())
+                : new Successor.None(ConnectionImpact.reconnect("the gateways change")),
+            next.connections()),
         takeOver.deadline(),
         onRetired);
-    drainManager.trackReconnectsTo(next.connections());
+
     if (drainManager.outlivesDeadline()) {
       // The remaining connections switch later, so that they cannot hold up other operations.
       timers.schedule(VirtualClusterTimers.Type.DEADLINE, takeOver.deadline(), onRetired);
@@ -462,7 +465,9 @@ public final class VirtualCluster {
     }
     drainManager.start(
         new DrainOperation.Scope(
-            SwitchMode.DRAIN, generations.connectionsUpTo(quiesce.generation()), null),
+            generations.connectionsUpTo(quiesce.generation()),
+            new Successor.None(ConnectionImpact.disconnect("the virtual cluster stops")),
+            null),
         quiesce.deadline(),
         () -> handle(new LifecycleEvent.Quiesced(quiesce.generation())));
     scheduleDeadline(quiesce.deadline());

@@ -25,26 +25,20 @@ final class AuthenticationGate {
   private final ClientAuthentication authentication;
   private final ReadController reads;
   private final BrokerConnection broker;
-  private final ConnectionErrorListener listener;
+  private final RouteVerification route;
 
   /** Whether the last request was a SASL request, whose response may change the identity. */
   private boolean afterSaslRequest;
 
   AuthenticationGate(
-      ConnectionState state,
-      InFlightRequests inFlight,
-      ClientInfo clientInfo,
-      ClientAuthentication authentication,
-      ReadController reads,
-      BrokerConnection broker,
-      ConnectionErrorListener listener) {
-    this.state = state;
-    this.inFlight = inFlight;
-    this.clientInfo = clientInfo;
+      ForwardingPath path, ClientAuthentication authentication, RouteVerification route) {
+    this.state = path.state();
+    this.inFlight = path.inFlight();
+    this.clientInfo = path.clientInfo();
+    this.reads = path.reads();
+    this.broker = path.broker();
     this.authentication = authentication;
-    this.reads = reads;
-    this.broker = broker;
-    this.listener = listener;
+    this.route = route;
   }
 
   /**
@@ -81,7 +75,7 @@ final class AuthenticationGate {
       return false;
     }
     if (frameBytes > ClientAuthentication.MAX_REQUEST_BYTES) {
-      listener.onCloseRequired(
+      state.close(
           DisconnectCause.BAD_REQUEST,
           "%s request of %d bytes exceeds the limit of %d bytes for authentication"
               .formatted(
@@ -92,14 +86,14 @@ final class AuthenticationGate {
   }
 
   private void verify(short apiKey) {
-    if (!broker.ensureConnected()) {
+    if (!broker.isReady()) {
       return;
     }
     var upstream = state.context().upstream();
-    if (!clientInfo.hasAuthenticated() && upstream.isFirstAnonymousDiscoveryPending()) {
+    if (!clientInfo.hasSentSasl() && upstream.isFirstAnonymousDiscoveryPending()) {
       broker.pauseUntil(upstream.firstDiscovery()); // It answers the question for all connections.
     } else {
-      broker.requestMetadata(response -> onMetadata(apiKey, response));
+      route.requestMetadata(response -> onMetadata(apiKey, response));
     }
   }
 
@@ -108,14 +102,14 @@ final class AuthenticationGate {
       reject(apiKey);
       return;
     }
-    if (!clientInfo.hasAuthenticated()) {
+    if (!clientInfo.hasSentSasl()) {
       state.context().upstream().retryAnonymousDiscovery();
     }
     authentication.onVerified();
   }
 
   private void reject(short apiKey) {
-    listener.onCloseRequired(
+    state.close(
         DisconnectCause.UNAUTHENTICATED,
         "the client sent %s without authenticating, but the broker requires SASL or has closed the connection. Check the client's security.protocol and SASL settings."
             .formatted(ApiRegistry.name(apiKey)));

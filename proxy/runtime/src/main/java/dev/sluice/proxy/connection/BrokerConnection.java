@@ -3,17 +3,11 @@ package dev.sluice.proxy.connection;
 import static java.util.Objects.requireNonNull;
 
 import dev.sluice.lifecycle.DurationFormat;
-import dev.sluice.lifecycle.quiesce.ConnectionDrainKey;
-import dev.sluice.protocol.MalformedFrameException;
-import dev.sluice.protocol.MetadataProbeCodec;
-import dev.sluice.protocol.MetadataProbeCodec.ClusterMetadata;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.connection.ReadController.PauseReason;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.net.GracefulChannelCloser;
 import dev.sluice.proxy.net.SocketChannels;
-import dev.sluice.proxy.upstream.BrokerClient;
-import dev.sluice.proxy.upstream.BrokerRouteVerifier;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -22,7 +16,6 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -48,31 +41,8 @@ final class BrokerConnection {
   /** Larger than the default socket buffers of Kafka's brokers and producers. */
   private static final int ACKS_ZERO_SOCKET_BUFFER_BYTES = 256 * 1024;
 
-  /** The default request timeout of Kafka's clients, which would wait as long for a busy broker. */
-  private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(30);
-
-  interface Listener extends ConnectionErrorListener {
-    /**
-     * Adds the handlers to a new broker channel. The last one must be the one that reads responses.
-     */
-    void onBrokerConnected(SocketChannel channel, FilterOriginatedRequestHandler filterRequests);
-
-    /** Called after a connect, before the first request is forwarded. */
-    void onBrokerReady();
-
-    /** Called when an {@code acks=0} request has completed. */
-    void onServed();
-
-    /** Called when the number of in-flight requests has decreased. */
-    void onRequestsCompleted();
-
-    /** Called when the result of {@link BrokerConnection#isOutputComplete} may have changed. */
-    void onBrokerOutputChanged();
-  }
-
   private record BrokerChannel(
       SocketChannel channel,
-      BrokerRouteVerifier route,
       FilterOriginatedRequestHandler filterRequests,
       GracefulChannelCloser closer) {}
 
@@ -80,7 +50,9 @@ final class BrokerConnection {
   private final InFlightRequests inFlight;
   private final ClientInfo clientInfo;
   private final ReadController reads;
-  private final Listener listener;
+
+  /** Adds the handler that reads responses to a new channel. */
+  private final Consumer<SocketChannel> initializer;
 
   private volatile @Nullable BrokerChannel upstream;
 
@@ -90,10 +62,11 @@ final class BrokerConnection {
   /** Equals {@link #connectFuture} while the attempt waits for the {@link ReconnectBarrier}. */
   private @Nullable Future<Channel> delayedConnect;
 
-  /** Whether the next request waits for a lookup or for discovery. */
-  private boolean waiting;
+  /** The number of futures that the next request waits for; see {@link #pauseUntil}. */
+  private int waits;
 
   private int pendingAcksZero;
+  private int failedAcksZero;
 
   /** Whether a filter's request can be written without splitting a client request. */
   private boolean atFrameBoundary = true;
@@ -101,19 +74,17 @@ final class BrokerConnection {
   /** Whether {@code acks=0} requests were sent on the current upstream connection. */
   private boolean sentAcksZero;
 
-  private @Nullable Runnable onRequestsProcessed;
-
   BrokerConnection(
       ConnectionState state,
       InFlightRequests inFlight,
       ClientInfo clientInfo,
       ReadController reads,
-      Listener listener) {
+      Consumer<SocketChannel> initializer) {
+    this.initializer = initializer;
     this.state = state;
     this.inFlight = inFlight;
     this.clientInfo = clientInfo;
     this.reads = reads;
-    this.listener = listener;
   }
 
   boolean isConnected() {
@@ -131,41 +102,29 @@ final class BrokerConnection {
   }
 
   boolean isConnecting() {
-    return connectFuture != null || waiting;
+    return connectFuture != null || waits > 0;
   }
 
-  /**
-   * Returns whether a request can be forwarded now. Otherwise starts to connect or to verify the
-   * route.
-   */
-  boolean ensureReady(short apiKey, short apiVersion) {
-    return !waiting
-        && ensureConnected()
-        && checkRoute(requireNonNull(upstream), apiKey, apiVersion);
-  }
-
-  /** Returns whether the broker is connected. Otherwise starts to connect. */
-  boolean ensureConnected() {
-    if (upstream != null) {
-      return true;
-    }
-    if (connectFuture == null) {
+  /** Returns whether a request can be written now. Starts to connect if there is no channel. */
+  boolean isReady() {
+    if (upstream == null && connectFuture == null) {
       reads.pause(PauseReason.CONNECTING);
       connectInOrder();
+      return false;
     }
-    return false;
+    if (isConnecting()) {
+      reads.pause(PauseReason.CONNECTING);
+      return false;
+    }
+    return true;
   }
 
   private void connectInOrder() {
     state
         .context()
         .reconnectBarrier()
-        .find(key())
+        .find(ClientRoute.of(state, clientInfo))
         .ifPresentOrElse(this::connectAfter, this::connect);
-  }
-
-  private ConnectionDrainKey key() {
-    return clientInfo.connectionKey(0, state.nodeId(), state.remoteAddress());
   }
 
   /** Counts the delay as a connection attempt, so that a close waits for the buffered requests. */
@@ -191,213 +150,35 @@ final class BrokerConnection {
     }
   }
 
-  private boolean checkRoute(BrokerChannel current, short apiKey, short apiVersion) {
-    var cluster = state.context().upstream();
-    if (state.nodeId().isPresent()) {
-      current.route().checkAddresses(state.nodeId().getAsInt(), cluster.brokers().addresses());
-    }
-    boolean metadataAllowed = clientInfo.hasAuthenticated() || cluster.allowsAnonymousMetadata();
-    var action = current.route().actionFor(apiKey, apiVersion, metadataAllowed, cluster.identity());
-    if (action != BrokerRouteVerifier.Action.FORWARD && !inFlight.isEmpty()) {
-      reads.pause(PauseReason.AWAITING_RESPONSES); // Resumed after each response.
-      return false;
-    }
-    switch (action) {
-      case FORWARD -> {}
-      case VERIFY -> requestMetadata(lookup -> closeIfFailed(current.route(), lookup));
-      case RECONNECT -> reconnect(current);
-      case REJECT ->
-          listener.onCloseRequired(
-              DisconnectCause.UPSTREAM_UNREACHABLE,
-              state.nodeId().getAsInt() == NodeAddressMapping.UNASSIGNED
-                  ? "port " + state.localPort() + " does not belong to a live broker"
-                  : target() + " is offline, does not exist, or is not exposed by any gateway");
-    }
-    return action == BrokerRouteVerifier.Action.FORWARD;
-  }
-
-  /**
-   * Verifies the route after the broker has accepted a SASL login, but before the client learns of
-   * it. Closing a misrouted connection any later would lose the client's {@code acks=0} requests.
-   *
-   * @param completeLogin called after the verification, unless the connection was closed
-   * @return false if the login need not wait, in which case the callback is not called
-   */
-  boolean maybeVerifyRouteBeforeLogin(Runnable completeLogin) {
-    var route = requireNonNull(upstream).route();
-    boolean verified =
-        route.isVerified() && state.context().upstream().identity().isVerified(route);
-    if (verified || waiting || !clientInfo.needsReroutingBeforeLogin()) {
-      return false;
-    }
-    requestMetadata(
-        lookup -> {
-          closeIfFailed(route, lookup);
-          if (route.isMisrouted()) {
-            closeMisrouted(route, "It has sent no records, but may log an authentication error");
-          } else if (!state.isClosing()) {
-            completeLogin.run();
-          }
-        });
-    return true;
-  }
-
-  /**
-   * Closes the connection if the login that has failed was at a server that stands in for the
-   * requested broker. That server may belong to another cluster with other users, and clients give
-   * up after a rejected login. With a wrong password, they get the error from the right broker.
-   */
-  void closeIfLoginWasMisrouted() {
-    var route = requireNonNull(upstream).route();
-    if (!route.isVerified() && state.context().upstream().clusterId().isPresent()) {
-      listener.onCloseRequired(
-          DisconnectCause.UPSTREAM_UNREACHABLE,
-          "%s cannot be reached, and the bootstrap server %s has rejected the client's login"
-              .formatted(target(), route.endpoint()));
-    }
-  }
-
-  /** Pauses reads from the client until the future completes. Does nothing if already waiting. */
+  /** Pauses reads from the client, and forwards no further request, until the future completes. */
   void pauseUntil(Future<?> future) {
-    if (startWaiting()) {
-      future.addListener(_ -> state.eventLoop().execute(this::stopWaiting));
-    }
-  }
-
-  /**
-   * Sends a Metadata request on the idle upstream connection, and verifies the cluster and the
-   * route with the response. Pauses reads from the client meanwhile. Does nothing if already
-   * waiting.
-   *
-   * @param callback not called if the broker is refused, which closes the connection, or if a
-   *     reload has replaced the upstream connection in the meantime
-   */
-  void requestMetadata(Consumer<Future<ClusterMetadata>> callback) {
-    var current = requireNonNull(upstream);
-    if (startWaiting()) {
-      // Deferred so that preceding bytes of the current chunk are forwarded first.
-      Runnable send = () -> state.eventLoop().execute(() -> sendMetadata(current, callback));
-      var ready = state.context().upstream().beforeVerification();
-      if (ready.isDone()) {
-        send.run();
-      } else {
-        ready.addListener(_ -> send.run());
-      }
-    }
-  }
-
-  private boolean startWaiting() {
-    boolean started = !waiting;
-    waiting = true;
+    waits++;
     reads.pause(PauseReason.CONNECTING);
-    return started;
+    future.addListener(_ -> state.eventLoop().execute(this::endWait));
   }
 
-  private void stopWaiting() {
-    waiting = false;
+  private void endWait() {
+    waits--;
     reads.resume(PauseReason.CONNECTING);
-    listener.onBrokerOutputChanged();
-  }
-
-  private void sendMetadata(BrokerChannel current, Consumer<Future<ClusterMetadata>> callback) {
-    reads.forceBrokerReads();
-    Future<ClusterMetadata> lookup =
-        inFlight.awaitsBrokerResponse()
-            ? current
-                .channel()
-                .eventLoop()
-                .newFailedFuture(
-                    new IOException("the connection is waiting for an earlier response"))
-            : BrokerClient.probe(
-                current.channel(),
-                MetadataProbeCodec::metadataRequest,
-                BrokerConnection::parseLookup,
-                LOOKUP_TIMEOUT);
-    lookup.addListener(
-        _ -> {
-          if (current.equals(upstream)
-              && (!lookup.isSuccess() || verify(current.route(), lookup.getNow()))) {
-            callback.accept(lookup);
-          }
-          stopWaiting();
-        });
-  }
-
-  private static ClusterMetadata parseLookup(ByteBuf response) throws MalformedFrameException {
-    var metadata = MetadataProbeCodec.parse(response);
-    // During a SASL exchange, Kafka sends an empty response before it closes the connection.
-    if (metadata.brokers().isEmpty() && metadata.clusterId().isEmpty()) {
-      throw new MalformedFrameException(
-          MetadataProbeCodec.API_KEY, MetadataProbeCodec.VERSION, "it lists no broker");
-    }
-    return metadata;
-  }
-
-  private void closeIfFailed(BrokerRouteVerifier route, Future<ClusterMetadata> lookup) {
-    if (!lookup.isSuccess()) {
-      listener.onCloseRequired(
-          DisconnectCause.UPSTREAM_UNREACHABLE,
-          "cannot get metadata from %s: %s"
-              .formatted(route.endpoint(), lookup.cause().getMessage()));
-    }
-  }
-
-  /** Returns false if the broker belongs to another cluster, and closes the connection. */
-  private boolean verify(BrokerRouteVerifier route, ClusterMetadata metadata) {
-    var cluster = state.context().upstream();
-    var refusal = cluster.verify(route, metadata);
-    if (refusal.isPresent()) {
-      listener.onCloseRequired(DisconnectCause.WRONG_CLUSTER, refusal.get());
-      return false;
-    }
-    if (!route.isVerified()) {
-      cluster.brokers().update(metadata.brokers());
-      cluster.addressListener().onBrokerList(metadata.brokers());
-      int nodeId = resolveNodeId();
-      // No address is kept for a broker that no gateway exposes, so reconnecting would not reach
-      // it.
-      route.onVerified(
-          cluster.brokers().addresses().containsKey(nodeId)
-              ? metadata.brokers().get(nodeId)
-              : null);
-    }
-    return true;
+    state.closer().onProgress();
   }
 
   /** Returns the requested node. An automatic port may have got one since the client connected. */
-  private int resolveNodeId() {
+  int resolveNodeId() {
     if (state.nodeId().getAsInt() == NodeAddressMapping.UNASSIGNED) {
       state.setNodeId(state.gateway().nodeIdAt(state.localPort()));
     }
     return state.nodeId().getAsInt();
   }
 
-  /** Makes the client reconnect, because a SASL session cannot be moved to another broker. */
-  private void closeMisrouted(BrokerRouteVerifier route, String impact) {
-    listener.onCloseRequired(
-        DisconnectCause.REROUTED,
-        "the client authenticated with %s before the address of %s was known; it will reach that broker when it reconnects. %s%s"
-            .formatted(
-                route.endpoint(),
-                target(),
-                impact,
-                state.context().config().discoveryProperties().isPresent()
-                    ? ""
-                    : ". Set discovery.propertiesFile for the target cluster to avoid this"));
-  }
-
-  private void reconnect(BrokerChannel current) {
-    if (clientInfo.hasAuthenticated()) {
-      closeMisrouted(
-          current.route(),
-          "Any records that it sent on this connection with acks=0 or retries=0 are lost");
-      return;
-    }
+  /** Replaces an idle channel that leads to the wrong broker. */
+  void reconnect() {
+    var previous = requireNonNull(upstream);
     upstream = null;
     reads.pause(PauseReason.CONNECTING);
     reads.detachBroker();
-    closeReplaced(current);
     connect();
+    closeReplaced(previous);
   }
 
   private void connect() {
@@ -417,21 +198,21 @@ final class BrokerConnection {
     }
     connectFuture = null;
     if (!attempt.isSuccess()) {
-      listener.onCloseRequired(
+      state.close(
           DisconnectCause.UPSTREAM_UNREACHABLE,
           "cannot connect to %s: %s".formatted(target(), attempt.cause().getMessage()));
     } else if (state.isClosing()) {
       discard(attempt);
     } else {
       attach((SocketChannel) attempt.getNow());
-      listener.onBrokerReady();
+      state.owner().onBrokerConnected();
       reads.resume(PauseReason.CONNECTING);
     }
-    listener.onBrokerOutputChanged();
+    state.closer().onProgress();
   }
 
   /** Describes what the client asked to connect to. */
-  private String target() {
+  String target() {
     if (state.nodeId().isEmpty()) {
       return "any bootstrap server";
     }
@@ -451,13 +232,13 @@ final class BrokerConnection {
   private void attach(SocketChannel channel) {
     sentAcksZero = false;
     var filterRequests =
-        new FilterOriginatedRequestHandler(
-            state, inFlight, reads, channel, () -> atFrameBoundary, listener);
+        new FilterOriginatedRequestHandler(state, inFlight, reads, channel, () -> atFrameBoundary);
     var closer =
         new GracefulChannelCloser(
-            channel, state.context().idleTimeout(), listener::onBrokerOutputChanged);
-    listener.onBrokerConnected(channel, filterRequests);
-    upstream = new BrokerChannel(channel, BrokerRouteVerifier.of(channel), filterRequests, closer);
+            channel, state.context().idleTimeout(), state.closer()::onProgress);
+    channel.pipeline().addLast(filterRequests);
+    initializer.accept(channel);
+    upstream = new BrokerChannel(channel, filterRequests, closer);
     reads.attachBroker(channel, filterRequests::hasPendingRequests);
   }
 
@@ -478,10 +259,19 @@ final class BrokerConnection {
   void onContextSwitched(@Nullable SocketChannel newChannel) {
     var previous = upstream;
     if (connectFuture != null) {
+      if (newChannel != null) {
+        newChannel.close();
+      }
       connectInOrder();
     } else if (newChannel != null) {
       inFlight.abandonBrokerResponses();
       reads.detachBroker();
+      if (previous != null && sentAcksZero) {
+        // The broker may not have read them yet, and requests on the new channel must not overtake
+        // them.
+        // It closes the old channel once it has processed everything that precedes the EOF.
+        pauseUntil(previous.channel().closeFuture());
+      }
       attach(newChannel);
       if (previous != null) {
         closeReplaced(previous);
@@ -508,8 +298,9 @@ final class BrokerConnection {
           .addListener(
               future -> {
                 if (future.cause() instanceof OutOfMemoryError failure) {
-                  listener.onUpstreamError(failure);
+                  state.closer().onUpstreamError(failure);
                 }
+                failedAcksZero += future.isSuccess() ? 0 : completedAcksZero;
                 onAcksZeroWritten(completedAcksZero);
               });
     }
@@ -548,23 +339,6 @@ final class BrokerConnection {
   }
 
   /**
-   * Runs the callback once the broker has processed all requests sent so far.
-   *
-   * <p>The broker may not have read a written {@code acks=0} request yet, so requests on a new
-   * connection could overtake it. If any were sent, this shuts down the output and waits for the
-   * broker's EOF.
-   */
-  void awaitRequestsProcessed(Runnable callback) {
-    if (upstream == null || !sentAcksZero) {
-      callback.run();
-    } else {
-      onRequestsProcessed = callback;
-      reads.forceBrokerReads();
-      upstream.closer().close();
-    }
-  }
-
-  /**
    * Makes the client's next connection wait until the broker has processed the {@code acks=0}
    * requests of this one, if there are any. See {@link ReconnectBarrier}.
    *
@@ -593,7 +367,7 @@ final class BrokerConnection {
               timer.cancel(false);
               processed.complete(null);
             });
-    state.context().reconnectBarrier().add(key(), processed);
+    state.context().reconnectBarrier().add(ClientRoute.of(state, clientInfo), processed);
   }
 
   /** Logs a warning unless the connection is still open only because its client is idle. */
@@ -609,24 +383,13 @@ final class BrokerConnection {
     }
   }
 
-  /**
-   * Handles the broker's EOF and returns whether {@link #awaitRequestsProcessed} was waiting for
-   * it.
-   */
-  boolean consumeExpectedEof() {
-    var callback = onRequestsProcessed;
-    var previous = upstream;
-    if (callback == null || previous == null) {
-      return false;
-    }
-    onRequestsProcessed = null;
-    callback.run();
-    previous.closer().onInputClosed();
-    return true;
-  }
-
   int pendingAcksZero() {
     return pendingAcksZero;
+  }
+
+  /** Returns the number of {@code acks=0} requests whose write has failed. */
+  int failedAcksZero() {
+    return failedAcksZero;
   }
 
   /** Completes an {@code acks=0} request that a filter short-circuited. */
@@ -638,11 +401,11 @@ final class BrokerConnection {
     if (state.isDeregistered()) {
       return;
     }
-    listener.onServed();
+    state.markServed();
     pendingAcksZero -= count;
     state.metrics().recordCompleted(count);
-    state.interceptor().onAcksZeroWritten(count);
-    listener.onRequestsCompleted();
+
+    state.closer().onProgress();
   }
 
   void setAtFrameBoundary(boolean atFrameBoundary) {

@@ -47,22 +47,16 @@ final class ClientAuthentication {
   private final ConnectionState state;
   private final ClientInfo clientInfo;
   private final ConnectionPermit permit;
-  private final ConnectionErrorListener listener;
 
   private boolean started;
   private String requestedMechanism = "";
   private @Nullable SaslExchange exchange;
   private boolean failed;
 
-  ClientAuthentication(
-      ConnectionState state,
-      ClientInfo clientInfo,
-      ConnectionPermit permit,
-      ConnectionErrorListener listener) {
+  ClientAuthentication(ConnectionState state, ClientInfo clientInfo, ConnectionPermit permit) {
     this.state = state;
     this.clientInfo = clientInfo;
     this.permit = permit;
-    this.listener = listener;
   }
 
   /** Called before a request of an unauthenticated client. May close the connection. */
@@ -109,11 +103,8 @@ final class ClientAuthentication {
   }
 
   /**
-   * Observes a request that is about to be sent to the broker.
-   *
-   * @param frame the complete frame with its length prefix; neither modified nor released
-   * @return false if the connection was closed, because the broker could have accepted a login
-   *     whose name the proxy cannot read
+   * See {@link SetupStages#onRequest}. Closes the connection if the broker could accept a login
+   * whose name the proxy cannot read.
    */
   boolean onRequest(ByteBuf frame) {
     int index = frame.readerIndex();
@@ -136,7 +127,7 @@ final class ClientAuthentication {
       }
       return true;
     } catch (MalformedFrameException | IllegalArgumentException e) {
-      listener.onCloseRequired(DisconnectCause.BAD_REQUEST, e.getMessage());
+      state.close(DisconnectCause.BAD_REQUEST, e.getMessage());
       return false;
     }
   }

@@ -3,16 +3,12 @@ package dev.sluice.proxy.connection;
 import dev.sluice.filter.ClientIdentity;
 import dev.sluice.lifecycle.quiesce.ClientTraits;
 import dev.sluice.lifecycle.quiesce.ClientTraits.ThrottleBehavior;
-import dev.sluice.lifecycle.quiesce.CommitHistory;
-import dev.sluice.lifecycle.quiesce.ConnectionDrainKey;
 import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.protocol.RemovedApiVersion;
 import dev.sluice.protocol.RequestHeaderParser;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.SocketChannel;
-import java.net.InetSocketAddress;
 import java.util.List;
-import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -41,12 +37,15 @@ final class ClientInfo {
   private volatile List<RemovedApiVersion> removedApiVersions = List.of();
   private ThrottleBehavior throttleSupport = ThrottleBehavior.UNKNOWN;
   private volatile boolean shareConsumer;
-  private boolean authenticated;
+  private volatile boolean sentSasl;
   private boolean librdkafka;
   private boolean needsReroutingBeforeLogin;
   private boolean acksZeroProducer;
   private boolean fetches;
-  private CommitHistory commits = CommitHistory.EMPTY;
+  private OptionalLong lastCommitAt = OptionalLong.empty();
+
+  /** When the next OffsetCommit request is due if the client keeps its last interval. */
+  private OptionalLong nextCommitAt = OptionalLong.empty();
 
   /** Thread-safe. */
   ClientIdentity identity() {
@@ -93,14 +92,16 @@ final class ClientInfo {
   }
 
   void onRequest(short apiKey) {
-    if (QuiesceRequestClassifier.usesShareSession(apiKey)) {
+    if (apiKey == ApiKeys.SHARE_FETCH.id || apiKey == ApiKeys.SHARE_ACKNOWLEDGE.id) {
       shareConsumer = true;
     } else if (ApiRegistry.isAuthentication(apiKey)) {
-      authenticated = true;
-    } else if (apiKey == QuiesceRequestClassifier.FETCH) {
+      sentSasl = true;
+    } else if (apiKey == ApiKeys.FETCH.id) {
       fetches = true;
-    } else if (apiKey == QuiesceRequestClassifier.OFFSET_COMMIT) {
-      commits = commits.withCommitAt(System.nanoTime());
+    } else if (apiKey == ApiKeys.OFFSET_COMMIT.id) {
+      long now = System.nanoTime();
+      lastCommitAt.ifPresent(last -> nextCommitAt = OptionalLong.of(now + (now - last)));
+      lastCommitAt = OptionalLong.of(now);
     }
   }
 
@@ -126,37 +127,32 @@ final class ClientInfo {
     return acksZeroProducer;
   }
 
-  /** Returns whether the upstream connection may hold acquired share group records. Thread-safe. */
-  boolean isShareConsumer() {
-    return shareConsumer;
-  }
-
   /**
    * Returns whether the client has sent a SASL request, which ties it to its upstream connection.
    * The broker may not have accepted it; see {@link #identity}.
    */
-  boolean hasAuthenticated() {
-    return authenticated;
+  boolean hasSentSasl() {
+    return sentSasl;
   }
 
-  ConnectionDrainKey connectionKey(
-      long connectionId, OptionalInt nodeId, @Nullable InetSocketAddress remoteAddress) {
-    var address = remoteAddress == null ? "" : remoteAddress.getAddress().getHostAddress();
-    return new ConnectionDrainKey(
-        connectionId,
-        new ConnectionDrainKey.ClientKey(clientId, address),
-        nodeId.orElse(ConnectionDrainKey.BOOTSTRAP));
+  /**
+   * Returns whether the broker holds a login or acquired records for its connection. Thread-safe.
+   */
+  boolean hasBrokerSession() {
+    return sentSasl || shareConsumer;
   }
 
-  ClientTraits traits(SocketChannel channel) {
+  ClientTraits traits(long roundTripNanos) {
     // A commit could queue behind a long poll. Java consumers commit on a separate connection.
-    var nextCommitAt = fetches ? OptionalLong.empty() : commits.nextCommitAt();
     return new ClientTraits(
-        throttleSupport, roundTripNanos(channel), acksZeroProducer, nextCommitAt);
+        throttleSupport,
+        roundTripNanos,
+        acksZeroProducer,
+        fetches ? OptionalLong.empty() : nextCommitAt);
   }
 
   /** Returns the kernel's round-trip estimate, or 0 if it is unavailable. */
-  private static long roundTripNanos(SocketChannel channel) {
+  static long roundTripNanos(SocketChannel channel) {
     return channel instanceof EpollSocketChannel epoll && epoll.isOpen()
         ? TimeUnit.MICROSECONDS.toNanos(epoll.tcpInfo().rtt())
         : 0;

@@ -1,10 +1,8 @@
 package dev.sluice.proxy.connection;
 
 import dev.sluice.lifecycle.DurationFormat;
-import dev.sluice.lifecycle.quiesce.QuiesceLimits;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.NetworkConfig;
-import dev.sluice.proxy.connection.ConnectionCloseState.Action;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.metrics.LogRateLimiter;
 import dev.sluice.proxy.net.GracefulChannelCloser;
@@ -22,17 +20,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Not thread-safe; use only on the connection's event loop.
  */
-final class ConnectionCloser {
+final class ConnectionCloser implements CloseController {
 
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionCloser.class);
-
-  interface Listener {
-    /** Called once, before the channels are closed. */
-    void onClosing();
-
-    /** Called once, when the client has disconnected and nothing remains to be forwarded. */
-    void onClosed(DisconnectCause cause);
-  }
 
   private final ConnectionState state;
   private final InFlightRequests inFlight;
@@ -43,7 +33,7 @@ final class ConnectionCloser {
   private final BrokerConnection broker;
   private final ResponseWriter responseWriter;
   private final RequestHandler requestHandler;
-  private final Listener listener;
+  private final Runnable onClosing;
   private final SocketChannel clientChannel;
   private final GracefulChannelCloser clientCloser;
 
@@ -59,7 +49,8 @@ final class ConnectionCloser {
       BrokerConnection broker,
       ResponseWriter responseWriter,
       RequestHandler requestHandler,
-      Listener listener) {
+      Runnable onClosing) {
+    this.onClosing = onClosing;
     this.state = state;
     this.inFlight = inFlight;
     this.timeouts = timeouts;
@@ -69,11 +60,9 @@ final class ConnectionCloser {
     this.broker = broker;
     this.responseWriter = responseWriter;
     this.requestHandler = requestHandler;
-    this.listener = listener;
     this.clientChannel = state.clientChannel();
     this.clientCloser =
-        new GracefulChannelCloser(
-            clientChannel, state.context().idleTimeout(), this::maybeDeregister);
+        new GracefulChannelCloser(clientChannel, state.context().idleTimeout(), this::onProgress);
   }
 
   boolean isClientOutputComplete() {
@@ -84,24 +73,24 @@ final class ConnectionCloser {
     return clientCloser.isOutputAcknowledged();
   }
 
-  /** Handles EOF from the client, which may still be reading responses. */
-  void onClientInputClosed() {
+  @Override
+  public void onClientInputClosed() {
     state.markClientInputClosed();
     recordCause(DisconnectCause.CLIENT_CLOSED);
     clientCloser.onInputClosed();
-    state.interceptor().onClientInputClosed();
-    maybeClose();
+    onProgress();
   }
 
   /** Handles the closed client channel. Requests already read are still forwarded. */
-  void onClientInactive() {
+  @Override
+  public void onClientInactive() {
     state.markClientInputClosed();
     recordCause(DisconnectCause.CLIENT_CLOSED);
-    state.interceptor().onClientInactive();
+
     if (!isForwarding()) {
       close(DisconnectCause.CLIENT_CLOSED, null);
     }
-    maybeDeregister();
+    onProgress();
   }
 
   /**
@@ -122,7 +111,8 @@ final class ConnectionCloser {
   }
 
   /** Handles a failed TLS handshake with the client. The SSL handler closes the channel. */
-  void onHandshakeFailure(Throwable failure) {
+  @Override
+  public void onHandshakeFailure(Throwable failure) {
     if (failure instanceof SslHandshakeTimeoutException) {
       state.metrics().recordLimitReached(LimitType.TLS_HANDSHAKE_TIMEOUT);
     }
@@ -137,7 +127,8 @@ final class ConnectionCloser {
     }
   }
 
-  void onClientError(Throwable failure) {
+  @Override
+  public void onClientError(Throwable failure) {
     if (failure instanceof OutOfMemoryError error) {
       onOutOfMemory(error);
       return;
@@ -155,18 +146,21 @@ final class ConnectionCloser {
     }
   }
 
-  void onUpstreamInputClosed() {
+  @Override
+  public void onUpstreamInputClosed() {
     broker.onInputClosed();
-    state.interceptor().onUpstreamInputClosed();
+
     close(DisconnectCause.UPSTREAM_CLOSED, null);
   }
 
-  void onUpstreamInactive() {
+  @Override
+  public void onUpstreamInactive() {
     close(DisconnectCause.UPSTREAM_CLOSED, null);
-    maybeDeregister();
+    onProgress();
   }
 
-  void onUpstreamError(Throwable failure) {
+  @Override
+  public void onUpstreamError(Throwable failure) {
     if (failure instanceof OutOfMemoryError error) {
       onOutOfMemory(error);
       return;
@@ -230,8 +224,8 @@ final class ConnectionCloser {
     close(cause, reason, null);
   }
 
-  /** Closes the connection and logs the reason with the stack trace of the failure, if any. */
-  void close(DisconnectCause cause, @Nullable String reason, @Nullable Throwable failure) {
+  @Override
+  public void close(DisconnectCause cause, @Nullable String reason, @Nullable Throwable failure) {
     recordCause(cause);
     if (state.isClosing()) {
       return;
@@ -257,16 +251,16 @@ final class ConnectionCloser {
     requestHandler.release();
     responseWriter.release();
     filters.release();
-    listener.onClosing();
+    memory.onClosing();
+    onClosing.run();
     reads.updateClientReads();
     reads.updateBrokerReads();
     broker.close();
     boolean refused =
         cause == DisconnectCause.UPSTREAM_UNREACHABLE || cause == DisconnectCause.WRONG_CLUSTER;
     if (refused && inFlight.nextPosition() == 0) {
-      // The client could not have connected to the broker, and a reset is the closest to that. An
-      // EOF
-      // in place of the first response tells franz-go not to retry.
+      // The client could not have connected to the broker, and a reset is the closest to that.
+      // An EOF in place of the first response tells franz-go not to retry.
       SocketChannels.reset(clientChannel);
     } else {
       clientCloser.close();
@@ -318,11 +312,6 @@ final class ConnectionCloser {
     }
   }
 
-  /** Shortens the wait for the client's EOF on a connection that is already closing. */
-  void closeWhenAcknowledged() {
-    clientCloser.closeWhenAcknowledged(QuiesceLimits.HALF_CLOSE_TIMEOUT);
-  }
-
   /** Sends EOF to the client after pending writes, and keeps reading. */
   void shutdownOutput() {
     recordCause(DisconnectCause.DRAINED);
@@ -340,44 +329,40 @@ final class ConnectionCloser {
     return firstCause;
   }
 
-  /** Propagates the client's EOF, or closes the connection if nothing is in flight. */
-  void maybeClose() {
-    if (!state.isClientInputClosed()) {
+  @Override
+  public void onProgress() {
+    if (state.isClientInputClosed()) {
+      propagateClientEof();
+      maybeDeregister();
+    }
+    state.interceptor().onProgress();
+  }
+
+  /** Once all requests are forwarded, sends EOF to the broker, or closes if none is in flight. */
+  private void propagateClientEof() {
+    if (state.isClosing() || requestHandler.hasBufferedChunks() || isForwarding()) {
       return;
     }
-    var action = closeState().nextAction();
-    if (action == Action.CLOSE) {
+    if (inFlightCount() == 0) {
       close(DisconnectCause.CLIENT_CLOSED, null);
-    } else if (action == Action.SHUTDOWN_UPSTREAM_OUTPUT) {
+    } else {
       broker.shutdownOutput();
     }
   }
 
-  /** Removes the connection from its registry once it has closed. Idempotent. */
-  void maybeDeregister() {
-    if (!state.isDeregistered() && closeState().isComplete()) {
+  /** Ends the connection when the client is gone and its requests are forwarded. Idempotent. */
+  private void maybeDeregister() {
+    if (!state.isDeregistered() && !clientChannel.isOpen() && broker.isOutputComplete()) {
       state.markDeregistered();
       state.metrics().recordCompleted(inFlightCount());
-      listener.onClosed(recordCause(DisconnectCause.CLIENT_CLOSED));
+      memory.onClosed();
+      state.owner().onClosed(recordCause(DisconnectCause.CLIENT_CLOSED));
     }
   }
 
   /** Returns the number of in-flight requests, including unwritten {@code acks=0} requests. */
   int inFlightCount() {
     return inFlight.size() + broker.pendingAcksZero();
-  }
-
-  private ConnectionCloseState closeState() {
-    return new ConnectionCloseState(
-        state.isClientInputClosed(),
-        !clientChannel.isOpen(),
-        requestHandler.hasBufferedChunks(),
-        isForwarding(),
-        broker.isOutputComplete(),
-        // A broker waits for the rest of an abandoned request until it receives the EOF.
-        state.interceptor().isQuiescing() && !requestHandler.isWithinFrame(),
-        state.isClosing(),
-        inFlightCount());
   }
 
   /** Returns whether a response is outstanding and the client is not the cause of the delay. */
@@ -418,20 +403,20 @@ final class ConnectionCloser {
       close(DisconnectCause.CLIENT_CLOSED, null);
       return;
     }
-    switch (timeouts.idleStatus(nowNanos, networkConfig, isAwaitingResponse())) {
-      case ACTIVE -> closeIfStalled(nowNanos, networkConfig);
-      case IDLE -> {
-        state.metrics().recordLimitReached(LimitType.IDLE_TIMEOUT);
-        close(DisconnectCause.IDLE, null);
-      }
-      case UNAUTHENTICATED -> {
-        state.metrics().recordLimitReached(LimitType.AUTHENTICATION_TIMEOUT);
-        close(
-            DisconnectCause.UNAUTHENTICATED,
-            "the client did not authenticate within authenticationTimeout of "
-                + DurationFormat.format(networkConfig.authenticationTimeout())
-                + "; check its security.protocol, and whether the broker or the proxy is overloaded");
-      }
+    if (timeouts.isAuthenticationOverdue(nowNanos, networkConfig)) {
+      state.metrics().recordLimitReached(LimitType.AUTHENTICATION_TIMEOUT);
+      close(
+          DisconnectCause.UNAUTHENTICATED,
+          "the client did not authenticate within authenticationTimeout of "
+              + DurationFormat.format(networkConfig.authenticationTimeout())
+              + "; check its security.protocol, and whether the broker or the proxy is overloaded");
+    } else if (!isAwaitingResponse()
+        && timeouts.isInactiveFor(nowNanos, networkConfig.idleTimeout())) {
+      // While a response is outstanding, timeouts are left to the client and the broker.
+      state.metrics().recordLimitReached(LimitType.IDLE_TIMEOUT);
+      close(DisconnectCause.IDLE, null);
+    } else {
+      closeIfStalled(nowNanos, networkConfig);
     }
   }
 

@@ -44,15 +44,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ConnectionFilters implements FilterChainInvocation.Connection {
 
-  private static final long NONE = -1;
-
   /** Attachments of smaller requests are not counted, since a JoinGroup can wait for minutes. */
   private static final int MIN_COUNTED_BYTES = 16 * FrameMemory.BYTES_PER_ELEMENT;
-
-  interface Listener extends ConnectionErrorListener {
-    /** Called when a filter sends a request of its own to this connection's broker. */
-    void onFilterRequest(ByteBuf frame, CompletableFuture<ByteBuf> response);
-  }
 
   /** Receives the result of filtering a request, and owns the buffer passed to it. */
   interface RequestCallback {
@@ -65,9 +58,6 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
 
     /** Called with a filter's response, which is empty for an {@code acks=0} request. */
     void onShortCircuit(long position, ByteBuf response);
-
-    /** Called after either result, once the request no longer counts as pending. */
-    void onFilteringComplete();
   }
 
   private final ConnectionState state;
@@ -75,14 +65,11 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
   private final ClientInfo clientInfo;
   private final ConnectionMemory memory;
   private final ReadController reads;
-  private final Listener listener;
+  private final BrokerConnection broker;
   private final InlineBudget inlineBudget = new InlineBudget();
 
   /** Invocations that await a response, by request position. */
   private @Nullable Map<Long, FilterChainInvocation> invocations;
-
-  /** The position of the request being buffered or filtered, or {@link #NONE}. */
-  private long pendingPosition = NONE;
 
   // Removed from the executor on close, so that closed connections cannot accumulate in its queue.
   private @Nullable DecodeTask requestTask;
@@ -96,27 +83,17 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
       ClientInfo clientInfo,
       ConnectionMemory memory,
       ReadController reads,
-      Listener listener) {
+      BrokerConnection broker) {
+    this.broker = broker;
     this.state = state;
     this.inFlight = inFlight;
     this.clientInfo = clientInfo;
     this.memory = memory;
     this.reads = reads;
-    this.listener = listener;
   }
 
   boolean isFilteringRequest() {
     return filteringRequest;
-  }
-
-  /** Returns whether the filters have yet to decide on the given request. */
-  boolean isPending(long position) {
-    return pendingPosition == position;
-  }
-
-  /** Marks the latest in-flight request as pending while its frame is being buffered. */
-  void expectRequest() {
-    pendingPosition = inFlight.nextPosition() - 1;
   }
 
   boolean interceptsRequest(RequestHeaderParser header) {
@@ -155,14 +132,12 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
   void filterRequest(ByteBuf frame, boolean acksZero, RequestCallback callback) {
     try {
       var filtered =
-          state.isIntercepted()
-              ? null
-              : FilterChainInvocation.tryFilterRequestInline(chain(), this, frame, inlineBudget);
+          FilterChainInvocation.tryFilterRequestInline(chain(), this, frame, inlineBudget);
       if (filtered == null) {
         submitRequest(unpin(frame), acksZero, callback);
         return;
       }
-      pendingPosition = NONE;
+
       callback.onForward(
           filtered.frame(),
           acksZero
@@ -183,8 +158,7 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
   @Nullable ByteBuf filterResponse(long position, ByteBuf frame, Consumer<ByteBuf> callback) {
     try {
       var invocation = takeInvocation(position);
-      var filtered =
-          state.isIntercepted() ? null : invocation.tryFilterResponseInline(frame, inlineBudget);
+      var filtered = invocation.tryFilterResponseInline(frame, inlineBudget);
       if (filtered == null) {
         submitResponse(position, invocation, unpin(frame), callback);
       }
@@ -285,7 +259,7 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
                                 .encode(apiKey, version, allocator),
                     frame -> {
                       callback.onShortCircuit(position, frame);
-                      completeRequest(callback);
+                      completeRequest();
                     });
               } else {
                 deliver(
@@ -293,18 +267,17 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
                     frame -> {
                       callback.onForward(
                           frame, acksZero ? 0 : keepForResponse(position, invocation, elements));
-                      completeRequest(callback);
+                      completeRequest();
                     });
               }
             });
   }
 
-  private void completeRequest(RequestCallback callback) {
+  private void completeRequest() {
     filteringRequest = false;
     requestTask = null;
-    pendingPosition = NONE;
+
     reads.resume(PauseReason.FILTERING);
-    callback.onFilteringComplete();
   }
 
   /**
@@ -327,6 +300,7 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
           reads.setFilteringResponse(false);
           responseTask = null;
           callback.accept(filtered);
+          reads.resumeResponses();
         };
     reads.setFilteringResponse(true);
     responseTask =
@@ -413,7 +387,7 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
                 });
       } catch (MalformedFrameException e) {
         account.close();
-        runOnEventLoop(() -> listener.onCloseRequired(ifMalformed, e.getMessage()), () -> {});
+        runOnEventLoop(() -> state.close(ifMalformed, e.getMessage()), () -> {});
       } catch (Throwable t) {
         account.close();
         fail(t);
@@ -450,7 +424,7 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
                 try {
                   (state.isClosing() ? ifClosed : action).run();
                 } catch (Throwable t) {
-                  listener.onClientError(t);
+                  state.closer().onClientError(t);
                 }
               });
     } catch (RejectedExecutionException _) {
@@ -477,7 +451,7 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
   public CompletionStage<ByteBuf> send(ByteBuf frame) {
     var response = new CompletableFuture<ByteBuf>();
     runOnEventLoop(
-        () -> listener.onFilterRequest(frame, response),
+        () -> broker.sendFilterRequest(frame, response),
         () -> response.completeExceptionally(new IOException("The client connection is closed")));
     return response;
   }
@@ -498,10 +472,9 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
     runOnEventLoop(
         () -> {
           if (cause instanceof FilterException || cause instanceof MalformedFrameException) {
-            listener.onCloseRequired(
-                DisconnectCause.FILTERED, cause.getMessage(), cause.getCause());
+            state.closer().close(DisconnectCause.FILTERED, cause.getMessage(), cause.getCause());
           } else {
-            listener.onClientError(cause);
+            state.closer().onClientError(cause);
           }
         },
         () -> {});

@@ -27,4 +27,8 @@ public record ConnectionImpact(Effect effect, String reason) {
   public static ConnectionImpact reconnect(String reason) {
     return new ConnectionImpact(Effect.RECONNECT, reason);
   }
+
+  public boolean keepsConnection() {
+    return effect == Effect.KEEP;
+  }
 }

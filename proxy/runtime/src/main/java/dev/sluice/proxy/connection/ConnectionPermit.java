@@ -19,16 +19,13 @@ final class ConnectionPermit {
   private final ConnectionState state;
   private final ConnectionLimiter limiter;
   private final ConnectionLimiter.Slot slot;
-  private final ConnectionErrorListener listener;
 
   /** Null once the client has authenticated. */
   private @Nullable SetupMemoryHandler setup;
 
-  ConnectionPermit(
-      ConnectionState state, ConnectionLimiter limiter, ConnectionErrorListener listener) {
+  ConnectionPermit(ConnectionState state, ConnectionLimiter limiter) {
     this.state = state;
     this.limiter = limiter;
-    this.listener = listener;
     this.slot =
         new ConnectionLimiter.Slot(
             state.remoteAddress().getAddress(), () -> state.eventLoop().execute(this::evict));
@@ -67,7 +64,7 @@ final class ConnectionPermit {
   private void onSetupEvicted() {
     if (!state.isClosing()) {
       release();
-      listener.onCloseRequired(DisconnectCause.TOO_MANY_CONNECTIONS, SetupMemoryHandler.EVICTED);
+      state.close(DisconnectCause.TOO_MANY_CONNECTIONS, SetupMemoryHandler.EVICTED);
     }
   }
 
@@ -134,7 +131,7 @@ final class ConnectionPermit {
   private void reject(LimitType limit, String subject, int value) {
     release();
     state.metrics().recordLimitReached(limit);
-    listener.onCloseRequired(
+    state.close(
         DisconnectCause.TOO_MANY_CONNECTIONS,
         "%s has reached limits.%s of %d".formatted(subject, limit.label(), value));
     if (SocketChannels.isHandshaking(state.clientChannel())) {

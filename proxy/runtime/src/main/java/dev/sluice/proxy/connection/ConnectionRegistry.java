@@ -1,6 +1,6 @@
 package dev.sluice.proxy.connection;
 
-import dev.sluice.lifecycle.quiesce.QuiesceReport;
+import dev.sluice.lifecycle.quiesce.DrainCounts;
 import dev.sluice.proxy.listener.GatewayEndpoint;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.net.AcceptedConnection;
@@ -35,12 +35,13 @@ public final class ConnectionRegistry {
     void onLateConnection(ClientConnection connection);
 
     /** Called for a connection that must be drained because it cannot be switched. */
-    void onSwitchImpossible(ClientConnection connection);
+    void onSwitchFailed(ClientConnection connection);
 
     /** Called when the proxy has sent EOF on a connection, which stays open for a while. */
     void onHalfClosed(ClientConnection connection);
 
-    void onQuiesced(QuiesceReport report);
+    /** Called once for each connection that has ended or moved, before it is removed. */
+    void onCounted(DrainCounts counts);
 
     /** Called when a connection has closed or moved to another generation. */
     void onConnectionRemoved(ClientConnection connection);
@@ -112,10 +113,12 @@ public final class ConnectionRegistry {
   private void register(AcceptedConnection client, GatewayEndpoint endpoint) {
     var connection = new ClientConnection(this, limiter, endpoint, client);
     connections.add(connection);
-    if (!connection.acquirePermit()) {
-      return;
+    if (connection.admit()) {
+      onAdded(connection);
     }
-    connection.onRegistered();
+  }
+
+  private void onAdded(ClientConnection connection) {
     var listener = drainListener;
     if (released) {
       var _ = connection.forceClose();
@@ -149,16 +152,12 @@ public final class ConnectionRegistry {
   /** Adds a connection switched from another generation. Called on its event loop. */
   void onSwitchedIn(ClientConnection connection) {
     connections.add(connection);
-    var listener = drainListener;
-    if (released) {
-      var _ = connection.forceClose();
-    } else if (listener != null) {
-      listener.onLateConnection(connection);
-    }
+    onAdded(connection);
   }
 
   /** Removes a connection switched to another generation. Called on its event loop. */
   void onSwitchedAway(ClientConnection connection) {
+    count(DrainCounts.ofKept(1));
     remove(connection);
   }
 
@@ -177,7 +176,10 @@ public final class ConnectionRegistry {
    * not do so on the event loops. Closes nothing.
    */
   public void prevalidate(TrustPolicy policy) {
-    connections.forEach(connection -> connection.prevalidate(policy));
+    connections.forEach(
+        connection -> {
+          var _ = connection.findDistrust(policy);
+        });
   }
 
   /** Returns the policy of the newest generation, or null until one accepts clients. */
@@ -206,10 +208,10 @@ public final class ConnectionRegistry {
    *
    * @return whether a drain will close it
    */
-  boolean onSwitchImpossible(ClientConnection connection) {
+  boolean onSwitchFailed(ClientConnection connection) {
     var listener = drainListener;
     if (listener != null) {
-      listener.onSwitchImpossible(connection);
+      listener.onSwitchFailed(connection);
     }
     return listener != null;
   }
@@ -221,11 +223,12 @@ public final class ConnectionRegistry {
     }
   }
 
-  void onQuiesced(QuiesceReport report) {
-    context.metrics().recordQuiesced(report);
+  /** Counts a connection that has ended or moved, if a drain has begun. */
+  void count(DrainCounts counts) {
     var listener = drainListener;
     if (listener != null) {
-      listener.onQuiesced(report);
+      context.metrics().recordDrained(counts);
+      listener.onCounted(counts);
     }
   }
 

@@ -3,17 +3,19 @@ package dev.sluice.proxy.connection;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.listener.GatewayEndpoint;
+import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.metrics.VirtualClusterMetrics;
 import dev.sluice.proxy.net.AcceptedConnection;
 import io.netty.channel.EventLoop;
 import io.netty.channel.socket.SocketChannel;
 import java.net.InetSocketAddress;
+import java.util.Objects;
 import java.util.OptionalInt;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The values that all layers of a client connection read. Contains no logic.
+ * The values that all parts of a {@link ForwardingPath} read, and their way to report upwards.
  *
  * <p>Written only on the connection's event loop. Volatile fields may be read from any thread.
  */
@@ -21,9 +23,12 @@ final class ConnectionState {
 
   private final SocketChannel clientChannel;
   private final int localPort;
+  private final ConnectionOwner owner;
+  private @Nullable CloseController closer;
+  private @Nullable SetupStages setup;
   private volatile OptionalInt nodeId;
   private volatile SharedConnectionContext context;
-  private NodeAddressMapping gateway;
+  private volatile NodeAddressMapping gateway;
   private volatile InetSocketAddress remoteAddress;
   private TrafficInterceptor interceptor = TrafficInterceptor.NONE;
   private volatile boolean served;
@@ -37,13 +42,42 @@ final class ConnectionState {
   private long streamedBytes;
 
   ConnectionState(
-      SharedConnectionContext context, GatewayEndpoint endpoint, AcceptedConnection accepted) {
+      SharedConnectionContext context,
+      GatewayEndpoint endpoint,
+      AcceptedConnection accepted,
+      ConnectionOwner owner) {
+    this.owner = owner;
     this.clientChannel = accepted.channel();
     this.localPort = endpoint.localAddress().getPort();
     this.nodeId = endpoint.nodeIdFor(accepted);
     this.context = context;
     this.gateway = endpoint.gateway();
     this.remoteAddress = accepted.remoteAddress();
+  }
+
+  ConnectionOwner owner() {
+    return owner;
+  }
+
+  CloseController closer() {
+    return Objects.requireNonNull(closer);
+  }
+
+  void setCloser(CloseController closer) {
+    this.closer = closer;
+  }
+
+  /** Closes both channels after their pending writes, and logs the reason unless it is null. */
+  void close(DisconnectCause cause, @Nullable String reason) {
+    closer().close(cause, reason, null);
+  }
+
+  SetupStages setup() {
+    return Objects.requireNonNull(setup);
+  }
+
+  void setSetup(SetupStages setup) {
+    this.setup = setup;
   }
 
   SocketChannel clientChannel() {
@@ -114,10 +148,6 @@ final class ConnectionState {
     return interceptor;
   }
 
-  boolean isIntercepted() {
-    return !TrafficInterceptor.NONE.equals(interceptor);
-  }
-
   void setInterceptor(TrafficInterceptor interceptor) {
     this.interceptor = interceptor;
   }
@@ -128,7 +158,10 @@ final class ConnectionState {
   }
 
   void markServed() {
-    served = true;
+    if (!served) {
+      served = true;
+      owner.onServed();
+    }
   }
 
   /** Returns whether the broker has accepted the client's login, or needs none. */

@@ -77,19 +77,14 @@ final class ConnectionTimeouts {
         || isResponseStalled(nowNanos, timeoutNanos)
         || (state.isClientInputClosed()
             && isInactiveFor(nowNanos, networkConfig.partialFrameTimeout()))
-        || idleStatus(nowNanos, networkConfig, false) != IdleStatus.ACTIVE;
+        || isAuthenticationOverdue(nowNanos, networkConfig)
+        || isInactiveFor(nowNanos, networkConfig.idleTimeout());
   }
 
-  IdleStatus idleStatus(long nowNanos, NetworkConfig networkConfig, boolean awaitingResponse) {
-    if (!state.isAuthenticated()
+  boolean isAuthenticationOverdue(long nowNanos, NetworkConfig networkConfig) {
+    return !state.isAuthenticated()
         && nowNanos - authenticationStartNanos > networkConfig.authenticationTimeout().toNanos()
-        && !state.context().upstream().allowsAnonymousClients()) {
-      return IdleStatus.UNAUTHENTICATED;
-    }
-    // While a response is outstanding, timeouts are left to the client and the broker.
-    return !awaitingResponse && isInactiveFor(nowNanos, networkConfig.idleTimeout())
-        ? IdleStatus.IDLE
-        : IdleStatus.ACTIVE;
+        && !state.context().upstream().allowsAnonymousClients();
   }
 
   boolean isInactiveFor(long nowNanos, Duration timeout) {

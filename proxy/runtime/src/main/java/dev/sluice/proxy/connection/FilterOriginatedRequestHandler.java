@@ -40,7 +40,6 @@ final class FilterOriginatedRequestHandler extends ChannelInboundHandlerAdapter 
   private final ReadController reads;
   private final Channel channel;
   private final BooleanSupplier atFrameBoundary;
-  private final ConnectionErrorListener listener;
   private final Queue<Request> unsent = new ArrayDeque<>(0);
   private final Queue<SentRequest> sent = new ArrayDeque<>(0);
 
@@ -64,14 +63,12 @@ final class FilterOriginatedRequestHandler extends ChannelInboundHandlerAdapter 
       InFlightRequests inFlight,
       ReadController reads,
       Channel channel,
-      BooleanSupplier atFrameBoundary,
-      ConnectionErrorListener listener) {
+      BooleanSupplier atFrameBoundary) {
     this.state = state;
     this.inFlight = inFlight;
     this.reads = reads;
     this.channel = channel;
     this.atFrameBoundary = atFrameBoundary;
-    this.listener = listener;
   }
 
   /** Sends a request and completes the future with its response. Neither frame needs releasing. */
@@ -240,7 +237,7 @@ final class FilterOriginatedRequestHandler extends ChannelInboundHandlerAdapter 
   }
 
   private void close(String reason) {
-    listener.onCloseRequired(DisconnectCause.FILTERED, reason);
+    state.close(DisconnectCause.FILTERED, reason);
     failAll(reason);
   }
 

@@ -145,6 +145,11 @@ public final class InFlightRequests {
     return respondedPosition < nextPosition;
   }
 
+  /** Returns whether a request was never sent to the broker, because the proxy responds to it. */
+  boolean isLocalResponse(long position) {
+    return localResponse[slot(position)];
+  }
+
   /** Returns whether the next response comes from the proxy. */
   boolean isNextResponseLocal() {
     return hasPendingResponse() && localResponse[slot(respondedPosition)];

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
  * Applies backpressure. This is the only class that sets {@code autoRead} on the client and broker
  * channels of a connection.
  *
- * <p>Request parsing always resumes in a new event loop task. Pauses end inside write listeners and
- * state machine transitions, neither of which may be reentered.
+ * <p>Request parsing always resumes in a new event loop task. Pauses end inside write listeners,
+ * which must not reenter the parser.
  *
  * <p>Not thread-safe; use only on the connection's event loop.
  */
@@ -29,10 +29,11 @@ final class ReadController {
   private final ConnectionTimeouts timeouts;
   private final ConnectionMemory memory;
   private final Runnable onResumed;
+  private final Runnable onResponsesResumed;
   private final EnumSet<PauseReason> pauses = EnumSet.noneOf(PauseReason.class);
   private boolean resumeScheduled;
   private boolean stoppedAtFrameBoundary;
-  private boolean cancelStopScheduled;
+
   private boolean withinRequest;
   private boolean filteringResponse;
   private @Nullable Channel brokerChannel;
@@ -42,12 +43,15 @@ final class ReadController {
    * Creates a controller without pauses.
    *
    * @param onResumed parses the requests that were buffered during a pause
+   * @param onResponsesResumed parses the responses that waited for a filter
    */
   ReadController(
       ConnectionState state,
       ConnectionTimeouts timeouts,
       ConnectionMemory memory,
-      Runnable onResumed) {
+      Runnable onResumed,
+      Runnable onResponsesResumed) {
+    this.onResponsesResumed = onResponsesResumed;
     this.state = state;
     this.timeouts = timeouts;
     this.memory = memory;
@@ -86,7 +90,7 @@ final class ReadController {
 
   /** Stops reading from the client once the current request has been read to its end. */
   void stopAtFrameBoundary() {
-    cancelStopScheduled = false;
+
     stoppedAtFrameBoundary = true;
     updateClientReads();
   }
@@ -95,18 +99,17 @@ final class ReadController {
     return stoppedAtFrameBoundary;
   }
 
-  /** Undoes {@link #stopAtFrameBoundary}, unless it is called again before the task runs. */
+  /** Undoes {@link #stopAtFrameBoundary}. */
   void cancelStop() {
-    cancelStopScheduled = true;
-    state
-        .eventLoop()
-        .execute(
-            () -> {
-              if (cancelStopScheduled && stoppedAtFrameBoundary) {
-                stoppedAtFrameBoundary = false;
-                onResumed.run();
-              }
-            });
+    if (stoppedAtFrameBoundary) {
+      stoppedAtFrameBoundary = false;
+      scheduleResume();
+    }
+  }
+
+  /** Continues with the responses behind one that a filter has just completed. */
+  void resumeResponses() {
+    onResponsesResumed.run();
   }
 
   /** Records whether a request has been read only in part. Takes effect on the next update. */

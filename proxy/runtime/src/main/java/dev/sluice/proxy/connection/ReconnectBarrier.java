@@ -1,6 +1,5 @@
 package dev.sluice.proxy.connection;
 
-import dev.sluice.lifecycle.quiesce.ConnectionDrainKey;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -20,27 +19,21 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class ReconnectBarrier {
 
-  private record Key(ConnectionDrainKey.ClientKey client, int nodeId) {
-    Key(ConnectionDrainKey connection) {
-      this(connection.client(), connection.nodeId());
-    }
-  }
-
-  private final Map<Key, CompletableFuture<Void>> backlogs = new ConcurrentHashMap<>();
+  private final Map<ClientRoute, CompletableFuture<Void>> backlogs = new ConcurrentHashMap<>();
 
   /**
    * Delays the client's new connections to the same node.
    *
    * @param processed ends the delay; the caller must complete it within a limited time
    */
-  void add(ConnectionDrainKey connection, CompletableFuture<Void> processed) {
-    var key = new Key(connection);
+  void add(ClientRoute key, CompletableFuture<Void> processed) {
+
     var merged = backlogs.merge(key, processed, CompletableFuture::allOf);
     var _ = merged.whenComplete((_, _) -> backlogs.remove(key, merged));
   }
 
   /** Returns the stage that a new connection must wait for, if any. It completes on any thread. */
-  Optional<CompletionStage<Void>> find(ConnectionDrainKey connection) {
-    return Optional.ofNullable(backlogs.get(new Key(connection)));
+  Optional<CompletionStage<Void>> find(ClientRoute key) {
+    return Optional.ofNullable(backlogs.get(key));
   }
 }

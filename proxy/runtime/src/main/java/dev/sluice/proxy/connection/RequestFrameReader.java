@@ -8,37 +8,45 @@ import dev.sluice.protocol.LegacySaslCodec;
 import dev.sluice.protocol.RemovedApiVersion;
 import dev.sluice.protocol.RequestHeaderParser;
 import dev.sluice.protocol.rewrite.ApiVersionsRewriter;
-import dev.sluice.proxy.connection.TrafficInterceptor.RequestAction;
 import dev.sluice.proxy.memory.MemoryPurpose;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the request frame that is being read from a client. Depending on its header, the frame is
- * streamed to the broker, buffered for filters or a local response, or discarded.
+ * Tracks the request frame that is being read from a client. It admits the request, and chooses its
+ * {@link Treatment} from the header.
  *
  * <p>One instance is reused for all requests of a connection. Not thread-safe; use only on the
  * connection's event loop.
  */
 final class RequestFrameReader implements ConnectionFilters.RequestCallback {
 
-  private static final int NOT_A_FETCH = -1;
+  /** What happens to the bytes of a request. */
+  private sealed interface Treatment {
+    Treatment STREAM = new Stream();
+    Treatment DISCARD = new Discard();
 
-  private static final int INITIAL_BUFFER_BYTES = 4 * 1024;
+    /** They are forwarded as they arrive. */
+    record Stream() implements Treatment {}
 
-  /** The handling of a request after it has passed the filters. */
-  private enum Disposition {
-    FORWARD,
-    FORWARD_ACKS_ZERO,
-    /** The connection is quiescing, and the proxy responds instead of the broker. */
-    RESPOND_LOCALLY
+    /** They are dropped, because the connection is closing or the proxy responds by itself. */
+    record Discard() implements Treatment {}
+
+    /** The complete frame is shown to the {@link SetupStages} and then forwarded. */
+    record Observe(ByteBuf frame) implements Treatment {}
+
+    /** The complete frame goes to the filters' executor. */
+    record Filter(ByteBuf frame) implements Treatment {}
+
+    /** The complete frame is filtered on the event loop, if that is cheap. */
+    record FilterInline(FrameAccumulator frame) implements Treatment {}
   }
 
   private final ConnectionState state;
   private final InFlightRequests inFlight;
   private final ClientInfo clientInfo;
-  private final ClientAuthentication authentication;
   private final ConnectionTimeouts timeouts;
   private final FrameMemory memory;
   private final ReadController reads;
@@ -53,37 +61,20 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
   /** The unread bytes of the current frame, including its length prefix. */
   private long remainingBytes;
 
-  /** Whether bytes are forwarded to the broker as they arrive. */
-  private boolean streaming = true;
+  private Treatment treatment = Treatment.STREAM;
 
+  /** Applies until the next request starts, which does not happen while this one is filtered. */
   private boolean acksZero;
 
   /** The number of {@code acks=0} requests completed since the last write. */
   private int completedAcksZero;
 
-  private RequestAction action = RequestAction.FORWARD;
-
-  /** The maximum wait of the current fetch, or {@link #NOT_A_FETCH}. */
-  private int maxWaitMs = NOT_A_FETCH;
-
   private boolean clientIdentified;
-
-  /** The frame so far, if it is needed for filters, a local response or authentication. */
-  private @Nullable ByteBuf buffer;
-
-  /** Takes the place of {@link #buffer} if the frame may be filtered inline. */
-  private @Nullable FrameAccumulator accumulator;
-
-  private boolean filtering;
-
-  /** Applies to the request being filtered. No other request starts meanwhile. */
-  private Disposition disposition = Disposition.FORWARD;
 
   RequestFrameReader(
       ConnectionState state,
       InFlightRequests inFlight,
       ClientInfo clientInfo,
-      ClientAuthentication authentication,
       ConnectionTimeouts timeouts,
       FrameMemory memory,
       ReadController reads,
@@ -93,7 +84,6 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
     this.state = state;
     this.inFlight = inFlight;
     this.clientInfo = clientInfo;
-    this.authentication = authentication;
     this.timeouts = timeouts;
     this.memory = memory;
     this.reads = reads;
@@ -103,21 +93,18 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
     this.headerParser = new RequestHeaderParser(state.limits().maxFrameSize());
   }
 
-  void setMaxFrameSize(int maxFrameSize) {
-    headerParser.setMaxFrameBytes(maxFrameSize);
-  }
-
   /** Returns the unread bytes of the current frame, or zero between frames. */
   long remainingBytes() {
     return remainingBytes;
   }
 
   boolean isStreaming() {
-    return streaming;
+    return treatment instanceof Treatment.Stream;
   }
 
   /** Parses the header at the given index without consuming it. */
   RequestHeaderParser.Result parseHeader(ByteBuf in, int index) {
+    headerParser.setMaxFrameBytes(state.limits().maxFrameSize());
     return headerParser.parse(in, index, in.writerIndex());
   }
 
@@ -126,24 +113,16 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
     return headerParser.bytesNeeded();
   }
 
-  short apiKey() {
-    return headerParser.apiKey();
-  }
-
   /** Returns the size of the parsed request, excluding its length prefix. */
   int frameBytes() {
     return headerParser.frameBytes();
-  }
-
-  short apiVersion() {
-    return headerParser.apiVersion();
   }
 
   /**
    * Returns whether this is ApiVersions in an unknown version, which gets the supported versions in
    * response (KIP-511).
    */
-  boolean needsLocalResponse() {
+  private boolean needsLocalResponse() {
     return !ApiRegistry.isVersionSupported(headerParser.apiKey(), headerParser.apiVersion());
   }
 
@@ -170,26 +149,25 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
 
   /** Returns whether the input is a Kerberos token from a client that sent no SaslHandshake. */
   boolean lacksSaslHandshake(ByteBuf in) {
-    return !clientInfo.hasAuthenticated()
+    return !clientInfo.hasSentSasl()
         && LegacySaslCodec.isInitialKerberosToken(in, in.readerIndex());
   }
 
-  /** Reserves memory if the parsed request may be buffered. Returns false if it must wait. */
-  boolean tryReserveMemory() {
+  /**
+   * Reserves memory if the parsed request is going to be buffered. Returns false if it must wait.
+   */
+  private boolean tryReserveMemory() {
     long frameBytes = (long) headerParser.frameBytes() + FrameValidator.LENGTH_BYTES;
     var purpose = state.isAuthenticated() ? MemoryPurpose.REQUEST : MemoryPurpose.AUTHENTICATION;
     if (filters.interceptsRequest(headerParser)) {
       return memory.tryReserve(purpose, FrameMemory.decodedSize(headerParser.apiKey(), frameBytes));
     }
-    if (authentication.observes(headerParser)) {
-      return memory.tryReserve(purpose, FrameMemory.opaqueDecodedSize(frameBytes));
-    }
-    // A drain may keep the request in order to respond to it.
-    return !state.isIntercepted() || memory.tryReserve(purpose, frameBytes);
+    return !state.setup().observes(headerParser)
+        || memory.tryReserve(purpose, FrameMemory.opaqueDecodedSize(frameBytes));
   }
 
   /** Records the client ID and software name if the parsed request is the connection's first. */
-  void maybeIdentifyClient(ByteBuf in, int index) {
+  private void maybeIdentifyClient(ByteBuf in, int index) {
     if (!clientIdentified) {
       clientIdentified = true;
       clientInfo.onFirstRequest(
@@ -201,92 +179,102 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
     }
   }
 
-  /** Determines the action for the parsed request and returns false if it is deferred. */
-  boolean tryAdmit(ByteBuf in, int index) {
-    short apiKey = headerParser.apiKey();
-    maxWaitMs = NOT_A_FETCH;
-    boolean acknowledging = false;
-    if (apiKey == QuiesceRequestClassifier.FETCH
-        || (apiKey == QuiesceRequestClassifier.SHARE_FETCH && state.isIntercepted())) {
-      if (fetchParser == null) {
-        fetchParser = new FetchRequestParser();
-      }
-      if (fetchParser.parse(in, index, in.writerIndex()) == RequestHeaderParser.Result.PARSED) {
-        maxWaitMs = fetchParser.maxWaitMs();
-        acknowledging = fetchParser.mayAcknowledge();
-      }
+  /**
+   * Starts the parsed request, whose length prefix is at the given index. Every request is admitted
+   * here.
+   *
+   * @return false if it must wait, or if the connection was closed
+   */
+  boolean tryStartFrame(ByteBuf in, int index) {
+    maybeIdentifyClient(in, index); // The reconnect barrier needs the client ID.
+    boolean needsBroker = !needsLocalResponse();
+    if (!state.setup().tryPass(headerParser, needsBroker) || (needsBroker && !tryReserveMemory())) {
+      return false;
     }
-    clientInfo.onRequest(apiKey);
-    action = state.interceptor().onRequestHeader(headerParser, maxWaitMs, acknowledging);
-    return action != RequestAction.DEFER;
+    onFrameStarted(in, index);
+    if (!state.interceptor().onRequest(headerParser)) {
+      state.metrics().recordCompleted(1);
+      treatment = Treatment.DISCARD;
+    } else if (needsBroker) {
+      trackForwarded(in, index);
+      treatment = chooseTreatment();
+    } else {
+      track(true);
+      responseWriter.enqueueLocalResponse(
+          inFlight.nextPosition() - 1,
+          ApiVersionsRewriter.unsupportedVersionResponse(
+              headerParser.correlationId(), state.clientChannel().alloc()));
+      treatment = Treatment.DISCARD;
+    }
+    memory.onFrameStarted(!(isStreaming() || treatment instanceof Treatment.Discard));
+    return true;
   }
 
-  /** Starts consuming the admitted request, whose length prefix is at the given index. */
-  void startFrame(ByteBuf in, int index) {
+  private void onFrameStarted(ByteBuf in, int index) {
     headerParser.onFrameStarted();
     if (headerParser.isLegacySaslHandshake()) {
       LegacySaslCodec.upgradeHandshake(in, index);
     }
-    remainingBytes = (long) headerParser.frameBytes() + FrameValidator.LENGTH_BYTES;
-    reads.setWithinRequest(true);
     short apiKey = headerParser.apiKey();
+    remainingBytes = (long) headerParser.frameBytes() + FrameValidator.LENGTH_BYTES;
+    acksZero = !headerParser.expectsResponse();
+    reads.setWithinRequest(true);
+    clientInfo.onRequest(apiKey);
     state.metrics().recordRequest(apiKey, remainingBytes);
     state.addRequestBytes(remainingBytes);
     var removed = RemovedApiVersion.find(apiKey, headerParser.apiVersion());
     if (removed != null) {
       recordRemovedApiVersion(removed);
     }
-    boolean localResponse = needsLocalResponse();
-    boolean toBroker = !localResponse && action == RequestAction.FORWARD;
-    boolean filterable = !localResponse && action != RequestAction.DISCARD;
-    filtering = filterable && filters.interceptsRequest(headerParser);
-    streaming = toBroker && !filtering;
-    acksZero = toBroker && !headerParser.expectsResponse();
-    if (action == RequestAction.DISCARD) {
-      state.metrics().recordCompleted(1);
-    } else if (acksZero) {
+  }
+
+  private void trackForwarded(ByteBuf in, int index) {
+    if (acksZero) {
       broker.onAcksZeroRead();
-    } else {
-      inFlight.add(
-          apiKey,
-          headerParser.apiVersion(),
-          headerParser.correlationId(),
-          !toBroker,
-          timeouts.lastActivityNanos());
-      if (maxWaitMs != NOT_A_FETCH && fetchParser != null) {
-        inFlight.recordFetch(maxWaitMs, fetchParser.sessionId());
+      return;
+    }
+    track(false);
+    if (headerParser.apiKey() == ApiKeys.FETCH.id) {
+      if (fetchParser == null) {
+        fetchParser = new FetchRequestParser();
+      }
+      if (fetchParser.parse(in, index, in.writerIndex())) {
+        inFlight.recordFetch(fetchParser.maxWaitMs(), fetchParser.sessionId());
       }
     }
-    if (filtering) {
-      if (toBroker) {
-        accumulator =
-            filters.newRequestAccumulator(apiKey, headerParser.apiVersion(), remainingBytes);
-      }
-      if (accumulator == null) {
-        buffer = FrameMemory.newFilterBuffer(state.clientChannel().alloc(), remainingBytes);
-      }
-      if (!acksZero) {
-        filters.expectRequest();
-      }
-    } else if (action == RequestAction.RESPOND_LOCALLY) {
-      buffer =
-          state
-              .clientChannel()
-              .alloc()
-              .buffer((int) Math.min(remainingBytes, INITIAL_BUFFER_BYTES));
-    } else if (localResponse && action == RequestAction.FORWARD) {
-      responseWriter.enqueueLocalResponse(
-          ApiVersionsRewriter.unsupportedVersionResponse(
-              headerParser.correlationId(), state.clientChannel().alloc()));
+  }
+
+  private void track(boolean localResponse) {
+    inFlight.add(
+        headerParser.apiKey(),
+        headerParser.apiVersion(),
+        headerParser.correlationId(),
+        localResponse,
+        timeouts.lastActivityNanos());
+  }
+
+  private Treatment chooseTreatment() {
+    if (filters.interceptsRequest(headerParser)) {
+      var accumulator =
+          filters.newRequestAccumulator(
+              headerParser.apiKey(), headerParser.apiVersion(), remainingBytes);
+      return accumulator != null
+          ? new Treatment.FilterInline(accumulator)
+          : new Treatment.Filter(
+              withSaslHeader(
+                  FrameMemory.newFilterBuffer(state.clientChannel().alloc(), remainingBytes)));
     }
-    if (streaming && authentication.observes(headerParser)) {
-      streaming = false;
-      buffer = Unpooled.buffer();
+    return state.setup().observes(headerParser)
+        ? new Treatment.Observe(withSaslHeader(Unpooled.buffer()))
+        : Treatment.STREAM;
+  }
+
+  /** Turns a SASL token that the client sends without a request header into a request. */
+  private ByteBuf withSaslHeader(ByteBuf frame) {
+    if (headerParser.isSaslToken()) {
+      LegacySaslCodec.writeRequestHeader(frame, headerParser);
     }
-    if (headerParser.isSaslToken() && (toBroker || filtering) && buffer != null) {
-      LegacySaslCodec.writeRequestHeader(buffer, headerParser);
-    }
-    memory.onFrameStarted(buffer != null || accumulator != null);
+    return frame;
   }
 
   private void recordRemovedApiVersion(RemovedApiVersion removed) {
@@ -306,10 +294,11 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
 
   /** Consumes the next bytes, and completes the frame if they are its last. */
   void consume(ByteBuf in, int index, int count) {
-    if (buffer != null) {
-      buffer.writeBytes(in, index, count);
-    } else if (accumulator != null) {
-      accumulator.append(in, index, count);
+    switch (treatment) {
+      case Treatment.Stream _, Treatment.Discard _ -> {}
+      case Treatment.Observe(var frame) -> frame.writeBytes(in, index, count);
+      case Treatment.Filter(var frame) -> frame.writeBytes(in, index, count);
+      case Treatment.FilterInline(var frame) -> frame.append(in, index, count);
     }
     remainingBytes -= count;
     if (remainingBytes == 0) {
@@ -319,90 +308,43 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
   }
 
   private void completeFrame() {
-    if (accumulator != null) {
-      var frame = accumulator.take();
-      accumulator = null;
-      startFiltering();
-      filters.filterRequest(frame, disposition == Disposition.FORWARD_ACKS_ZERO, this);
-    } else if (buffer != null) {
-      var frame = buffer;
-      buffer = null;
-      if (filtering) {
-        startFiltering();
-        filters.submitRequest(frame, disposition == Disposition.FORWARD_ACKS_ZERO, this);
-      } else if (action == RequestAction.FORWARD) {
-        observeAndForward(frame, 0);
-      } else {
-        holdRequest(frame);
-      }
+    var completed = treatment;
+    if (!isStreaming()) {
+      treatment = Treatment.DISCARD; // The frame gets a new owner.
     }
-    if (acksZero) {
-      acksZero = false;
-      completedAcksZero++;
+    switch (completed) {
+      case Treatment.Stream _ -> completedAcksZero += acksZero ? 1 : 0;
+      case Treatment.Discard _ -> {}
+      case Treatment.Observe(var frame) -> onForward(frame, 0);
+      case Treatment.Filter(var frame) -> filters.submitRequest(frame, acksZero, this);
+      case Treatment.FilterInline(var frame) -> filters.filterRequest(frame.take(), acksZero, this);
     }
-  }
-
-  private void observeAndForward(ByteBuf request, long attachmentBytes) {
-    if (authentication.onRequest(request)) {
-      forwardBuffered(request, 0, attachmentBytes);
-    } else {
-      request.release();
-    }
-  }
-
-  private void startFiltering() {
-    disposition =
-        action == RequestAction.RESPOND_LOCALLY
-            ? Disposition.RESPOND_LOCALLY
-            : acksZero ? Disposition.FORWARD_ACKS_ZERO : Disposition.FORWARD;
-    acksZero = false;
-    filtering = false;
   }
 
   @Override
   public void onForward(ByteBuf request, long attachmentBytes) {
-    switch (disposition) {
-      case FORWARD -> observeAndForward(request, attachmentBytes);
-      case FORWARD_ACKS_ZERO -> forwardBuffered(request, 1, 0);
-      case RESPOND_LOCALLY -> holdRequest(request);
+    if (!state.setup().onRequest(request)) {
+      request.release();
+      return;
     }
-  }
-
-  private void forwardBuffered(ByteBuf request, int completedAcksZero, long attachmentBytes) {
     var onWritten =
         memory.holdUntilForwarded(
             request.readableBytes(), inFlight.nextPosition() - 1, attachmentBytes);
-    broker.forward(request, completedAcksZero);
+    broker.forward(request, acksZero ? 1 : 0);
     broker.afterWrites(onWritten);
-  }
-
-  private void holdRequest(ByteBuf request) {
-    long position = inFlight.nextPosition() - 1;
-    if (inFlight.isResponded(position)) {
-      memory.releaseCurrent();
-    } else {
-      memory.holdUntilResponded(position, request.capacity());
-    }
-    responseWriter.holdRequest(request);
   }
 
   @Override
   public void onShortCircuit(long position, ByteBuf response) {
-    if (disposition == Disposition.FORWARD_ACKS_ZERO) {
+    if (acksZero) {
       memory.releaseCurrent();
+      broker.onAcksZeroDropped();
     } else {
       memory.holdUntilResponded(position, response.readableBytes());
+      inFlight.markLocalResponse(position);
+      responseWriter.enqueueLocalResponse(
+          position, responseWriter.maybeTranslateSasl(position, response));
     }
-    switch (disposition) {
-      case FORWARD -> responseWriter.enqueueFilterResponse(position, response);
-      case FORWARD_ACKS_ZERO -> broker.onAcksZeroDropped();
-      case RESPOND_LOCALLY -> responseWriter.holdFilterResponse(position, response);
-    }
-  }
-
-  @Override
-  public void onFilteringComplete() {
-    responseWriter.writeScheduledResponses();
   }
 
   /** Writes bytes to the broker. They must include the ends of all requests completed so far. */
@@ -413,13 +355,12 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
   }
 
   void release() {
-    if (accumulator != null) {
-      accumulator.release();
-      accumulator = null;
+    switch (treatment) {
+      case Treatment.Stream _, Treatment.Discard _ -> {}
+      case Treatment.Observe(var frame) -> frame.release();
+      case Treatment.Filter(var frame) -> frame.release();
+      case Treatment.FilterInline(var frame) -> frame.release();
     }
-    if (buffer != null) {
-      buffer.release();
-      buffer = null;
-    }
+    treatment = Treatment.DISCARD;
   }
 }

@@ -4,7 +4,6 @@ import dev.sluice.protocol.FrameValidator;
 import dev.sluice.protocol.LegacySaslCodec;
 import dev.sluice.protocol.RequestHeaderParser;
 import dev.sluice.proxy.config.LimitType;
-import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.connection.ReadController.PauseReason;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.net.SocketChannels;
@@ -27,36 +26,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class RequestHandler extends ChannelInboundHandlerAdapter {
 
-  interface Listener extends ConnectionErrorListener {
-    /** Called before bytes from the client are handled, and may close the connection. */
-    void onClientRead();
-
-    void onClientReadComplete();
-
-    void onHandshakeFailure(Throwable failure);
-
-    void onClientInputClosed();
-
-    void onClientInactive();
-  }
-
   private final ConnectionState state;
   private final InFlightRequests inFlight;
   private final ConnectionTimeouts timeouts;
   private final ReadController reads;
   private final ConnectionFilters filters;
   private final BrokerConnection broker;
-  private final AuthenticationGate gate;
   private final RequestFrameReader frameReader;
-  private final Listener listener;
-  private LimitsConfig limits;
+
   private final Deque<ByteBuf> bufferedChunks = new ArrayDeque<>(2);
 
   private final StreamedBytes bufferedBytes;
   private @Nullable ByteBuf partialHeader;
-
-  /** Whether {@link #completeHeader} last failed because it ran out of input. */
-  private boolean headerNeedsMoreBytes;
 
   /** Guards against reentry: a write can fail synchronously and close the connection. */
   private boolean consuming;
@@ -68,31 +49,22 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
       ReadController reads,
       ConnectionFilters filters,
       BrokerConnection broker,
-      AuthenticationGate gate,
-      RequestFrameReader frameReader,
-      Listener listener) {
+      RequestFrameReader frameReader) {
     this.state = state;
     this.inFlight = inFlight;
     this.timeouts = timeouts;
     this.reads = reads;
     this.filters = filters;
     this.broker = broker;
-    this.gate = gate;
     this.frameReader = frameReader;
-    this.listener = listener;
-    this.limits = state.limits();
-    this.bufferedBytes = new StreamedBytes(state);
-  }
 
-  void setLimits(LimitsConfig newLimits) {
-    limits = newLimits;
-    frameReader.setMaxFrameSize(newLimits.maxFrameSize());
+    this.bufferedBytes = new StreamedBytes(state);
   }
 
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
     var chunk = (ByteBuf) message;
-    listener.onClientRead();
+    state.owner().onClientRead();
     if (state.isClosing()) {
       chunk.release();
       return;
@@ -105,7 +77,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     }
     bufferedBytes.add(chunk);
     if (bufferedBytes.isOverrun()) {
-      listener.onCloseRequired(DisconnectCause.OUT_OF_MEMORY, StreamedBytes.OVERRUN);
+      state.close(DisconnectCause.OUT_OF_MEMORY, StreamedBytes.OVERRUN);
     }
   }
 
@@ -124,8 +96,8 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     filters.onReadComplete();
     broker.flush();
     reads.updateClientReads();
-    state.interceptor().onReadComplete();
-    listener.onClientReadComplete();
+
+    state.closer().onProgress();
   }
 
   @Override
@@ -137,33 +109,29 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
     if (SocketChannels.isEndOfInput(event)) {
-      listener.onClientInputClosed();
+      state.closer().onClientInputClosed();
     } else if (event instanceof SslHandshakeCompletionEvent handshake && !handshake.isSuccess()) {
-      listener.onHandshakeFailure(handshake.cause());
+      state.closer().onHandshakeFailure(handshake.cause());
     }
   }
 
   @Override
   public void channelInactive(ChannelHandlerContext ctx) {
-    listener.onClientInactive();
+    state.closer().onClientInactive();
   }
 
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable failure) {
-    listener.onClientError(SocketChannels.unwrap(failure));
+    state.closer().onClientError(SocketChannels.unwrap(failure));
   }
 
   boolean hasBufferedChunks() {
     return !bufferedChunks.isEmpty();
   }
 
-  /**
-   * Returns whether no request is partially read. Unstarted requests are ignored while quiescing.
-   */
+  /** Returns whether no request is partly read or waits to be started. */
   boolean isAtFrameBoundary() {
-    return frameReader.remainingBytes() == 0
-        && (reads.isStoppedAtFrameBoundary()
-            || (partialHeader == null && bufferedChunks.isEmpty()));
+    return !isWithinFrame() && partialHeader == null && bufferedChunks.isEmpty();
   }
 
   /** Returns whether a frame has been consumed only in part. */
@@ -179,8 +147,16 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     consuming = true;
     broker.setAtFrameBoundary(false);
     try {
-      while (!bufferedChunks.isEmpty() && !state.isClosing() && consume(bufferedChunks.element())) {
-        bufferedChunks.remove().release();
+      while (!bufferedChunks.isEmpty() && !state.isClosing()) {
+        var chunk = bufferedChunks.element();
+        if (partialHeader != null && completeHeader(partialHeader, chunk)) {
+          bufferedChunks.addFirst(partialHeader); // From here on, it is a chunk like any other.
+          partialHeader = null;
+        } else if (!chunk.isReadable() || consume(chunk)) {
+          bufferedChunks.remove().release();
+        } else {
+          break;
+        }
       }
     } finally {
       consuming = false;
@@ -191,7 +167,6 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
       bufferedBytes.set(bufferedChunks, partialHeader);
     }
     timeouts.onRequestBytes(partialHeader != null, frameReader.remainingBytes() > 0);
-    state.interceptor().onRequestsParsed();
   }
 
   /** Releases the buffered input. If a chunk is being consumed, this happens afterwards. */
@@ -199,7 +174,8 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     if (!consuming) {
       bufferedChunks.forEach(ReferenceCountUtil::release);
       bufferedChunks.clear();
-      releasePartialHeader();
+      ReferenceCountUtil.release(partialHeader);
+      partialHeader = null;
       bufferedBytes.set(0);
       frameReader.release();
     }
@@ -209,9 +185,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
    * Returns whether the chunk was fully consumed. Otherwise its reader index marks the remainder.
    */
   private boolean consume(ByteBuf chunk) {
-    if (partialHeader != null && !completeHeader(partialHeader, chunk)) {
-      return partialHeader != null && headerNeedsMoreBytes;
-    }
+
     int index = chunk.readerIndex();
     int end = chunk.writerIndex();
     int sliceStart = index;
@@ -235,13 +209,12 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
       var versionError = frameReader.withheldVersionError();
       if (versionError != null) {
         forward(chunk, sliceStart, index);
-        listener.onCloseRequired(DisconnectCause.BAD_REQUEST, versionError);
+        state.close(DisconnectCause.BAD_REQUEST, versionError);
         return false;
       }
-      if (!canForward(chunk, index) || !frameReader.tryAdmit(chunk, index)) {
+      if (!frameReader.tryStartFrame(chunk, index)) {
         break;
       }
-      frameReader.startFrame(chunk, index);
       if (!frameReader.isStreaming()) {
         forward(chunk, sliceStart, index);
         sliceStart = index;
@@ -261,11 +234,13 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     return false;
   }
 
-  /** Appends the missing bytes to a partial header and returns whether its frame was started. */
+  /** Appends the missing bytes to a partial header. Returns false if the chunk was not enough. */
   private boolean completeHeader(ByteBuf header, ByteBuf chunk) {
-    headerNeedsMoreBytes = false;
-    var outcome = frameReader.parseHeader(header, header.readerIndex());
-    while (outcome == RequestHeaderParser.Result.INCOMPLETE) {
+    while (frameReader.parseHeader(header, header.readerIndex())
+        == RequestHeaderParser.Result.INCOMPLETE) {
+      if (!chunk.isReadable()) {
+        return false;
+      }
       int received = header.readableBytes();
       int missingBytes = Math.max(1, frameReader.bytesNeeded() - received);
       if (received > FrameValidator.LENGTH_BYTES + FrameValidator.MIN_REQUEST_BYTES) {
@@ -273,47 +248,20 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
         int restOfFrame = frameReader.frameBytes() - (received - FrameValidator.LENGTH_BYTES);
         missingBytes = Math.max(missingBytes, Math.min(received, restOfFrame));
       }
-      if (!chunk.isReadable()) {
-        headerNeedsMoreBytes = true;
-        return false;
-      }
       header.writeBytes(chunk, Math.min(missingBytes, chunk.readableBytes()));
-      outcome = frameReader.parseHeader(header, header.readerIndex());
-    }
-    if (outcome == RequestHeaderParser.Result.MALFORMED) {
-      onMalformedRequest(header);
-      return false;
-    }
-    var versionError = frameReader.withheldVersionError();
-    if (versionError != null) {
-      listener.onCloseRequired(DisconnectCause.BAD_REQUEST, versionError);
-      return false;
-    }
-    if (!canStartFrame(header, header.readerIndex())
-        || !canForward(header, header.readerIndex())
-        || !frameReader.tryAdmit(header, header.readerIndex())) {
-      return false;
-    }
-    partialHeader = null;
-    frameReader.startFrame(header, header.readerIndex());
-    frameReader.consume(header, header.readerIndex(), header.readableBytes());
-    if (frameReader.isStreaming()) {
-      frameReader.forward(header);
-    } else {
-      header.release();
     }
     return true;
   }
 
   /**
-   * Returns whether another frame may start. While quiescing, only fully received frames start, so
-   * that none is left partially forwarded.
+   * Returns whether another frame may start. While reads are stopped, only fully received frames
+   * start, so that none is left partly forwarded.
    */
   private boolean canStartFrame(ByteBuf in, int index) {
-    if (state.isClosing() || filters.isFilteringRequest()) {
+    if (state.isClosing() || filters.isFilteringRequest() || state.interceptor().defersRequests()) {
       return false;
     }
-    if (inFlight.size() >= limits.maxInFlightRequests()) {
+    if (inFlight.size() >= state.limits().maxInFlightRequests()) {
       state.metrics().recordLimitReached(LimitType.MAX_IN_FLIGHT_REQUESTS);
       reads.pause(PauseReason.AWAITING_RESPONSES);
       return false;
@@ -322,14 +270,6 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     return !reads.isStoppedAtFrameBoundary()
         || (availableBytes >= FrameValidator.LENGTH_BYTES
             && in.getInt(index) <= availableBytes - FrameValidator.LENGTH_BYTES);
-  }
-
-  private boolean canForward(ByteBuf in, int index) {
-    frameReader.maybeIdentifyClient(in, index); // The reconnect barrier needs the client ID.
-    return gate.tryPass(frameReader.apiKey(), frameReader.frameBytes())
-        && (frameReader.needsLocalResponse()
-            || (broker.ensureReady(frameReader.apiKey(), frameReader.apiVersion())
-                && frameReader.tryReserveMemory()));
   }
 
   private void forward(ByteBuf chunk, int sliceStart, int sliceEnd) {
@@ -341,32 +281,19 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
 
   private void onMalformedRequest(ByteBuf in) {
     if (frameReader.lacksSaslHandshake(in)) {
-      insertSaslHandshake();
+      // Puts the handshake that a Kerberos client omitted in front of its token, and parses again.
+      bufferedChunks.addFirst(LegacySaslCodec.kerberosHandshake());
+      reads.scheduleResume();
       return;
     }
     int index = in.readerIndex();
-    if (FrameValidator.isRequestTooLarge(in, index, in.writerIndex(), limits.maxFrameSize())) {
+    if (FrameValidator.isRequestTooLarge(
+        in, index, in.writerIndex(), state.limits().maxFrameSize())) {
       state.metrics().recordLimitReached(LimitType.MAX_FRAME_SIZE);
     }
-    listener.onCloseRequired(
+    state.close(
         DisconnectCause.BAD_REQUEST,
-        FrameValidator.describeInvalidRequest(in, index, in.writerIndex(), limits.maxFrameSize()));
-  }
-
-  /** Puts the handshake that a Kerberos client omitted in front of its token, and parses again. */
-  private void insertSaslHandshake() {
-    if (partialHeader != null) {
-      bufferedChunks.addFirst(partialHeader);
-      partialHeader = null;
-    }
-    bufferedChunks.addFirst(LegacySaslCodec.kerberosHandshake());
-    reads.scheduleResume();
-  }
-
-  private void releasePartialHeader() {
-    if (partialHeader != null) {
-      partialHeader.release();
-      partialHeader = null;
-    }
+        FrameValidator.describeInvalidRequest(
+            in, index, in.writerIndex(), state.limits().maxFrameSize()));
   }
 }

@@ -35,18 +35,14 @@ final class ResponseFrameReader {
   private static final int METADATA_START_BYTES =
       FrameValidator.LENGTH_BYTES + BrokerAddressRewriter.MAX_BROKER_LIST_BYTES;
 
-  private static final long NONE = -1;
-
   private final ConnectionState state;
   private final InFlightRequests inFlight;
   private final ClientInfo clientInfo;
-  private final ClientAuthentication authentication;
   private final ConnectionTimeouts timeouts;
   private final FrameMemory memory;
   private final ConnectionFilters filters;
-  private final BrokerConnection broker;
+  private final ReadController reads;
   private final ResponseWriter responseWriter;
-  private final Runnable onFiltered;
 
   /** Created lazily, because many connections never need it. */
   private @Nullable NodeEndpointsRewriter endpointsRewriter;
@@ -55,7 +51,7 @@ final class ResponseFrameReader {
   private @Nullable ThrottleTimeWriter throttleWriter;
 
   /** The position of the matching request. */
-  private long position = NONE;
+  private long position;
 
   private short apiKey;
   private short version;
@@ -77,16 +73,13 @@ final class ResponseFrameReader {
   /** A complete frame to send instead of the current one. */
   private @Nullable ByteBuf replacement;
 
-  /** Whether the client has already received a local response to this request. */
+  /** Whether the client has already received an early response to this request. */
   private boolean dropping;
 
   private boolean filtered;
 
   /** Whether this is a SASL response, which is observed and may have to be translated. */
   private boolean sasl;
-
-  /** Whether this is the last response of a login, and waits until the route is verified. */
-  private boolean awaitingRoute;
 
   /** The number of responses completed since the last write. */
   private int completedResponses;
@@ -95,23 +88,19 @@ final class ResponseFrameReader {
       ConnectionState state,
       InFlightRequests inFlight,
       ClientInfo clientInfo,
-      ClientAuthentication authentication,
       ConnectionTimeouts timeouts,
       FrameMemory memory,
       ConnectionFilters filters,
-      BrokerConnection broker,
-      ResponseWriter responseWriter,
-      Runnable onFiltered) {
+      ReadController reads,
+      ResponseWriter responseWriter) {
     this.state = state;
     this.inFlight = inFlight;
     this.clientInfo = clientInfo;
-    this.authentication = authentication;
     this.timeouts = timeouts;
     this.memory = memory;
     this.filters = filters;
-    this.broker = broker;
+    this.reads = reads;
     this.responseWriter = responseWriter;
-    this.onFiltered = onFiltered;
   }
 
   /**
@@ -177,8 +166,8 @@ final class ResponseFrameReader {
     version = inFlight.version(position);
     inFlight.onBrokerResponse();
     pendingPrefixBytes = FrameValidator.LENGTH_BYTES;
-    int throttleTimeMs = state.interceptor().onResponseHeader(position, apiKey, version);
-    dropping = throttleTimeMs == TrafficInterceptor.DROP;
+    dropping = inFlight.isResponded(position);
+    int throttleTimeMs = dropping ? 0 : state.interceptor().onResponse(position);
     decodeMode = dropping ? DecodeMode.OPAQUE : ApiRegistry.responseDecodeMode(apiKey, version);
     throttleWriter = throttleTimeMs > 0 ? new ThrottleTimeWriter() : null;
     if (throttleWriter != null) {
@@ -337,23 +326,11 @@ final class ResponseFrameReader {
     if (dropping) {
       return;
     }
-    if (sasl) {
-      boolean wasAuthenticated = state.isAuthenticated();
-      authentication.onResponse(apiKey, version, Objects.requireNonNull(buffer));
-      if (authentication.hasFailed()) {
-        broker.closeIfLoginWasMisrouted();
-      }
-      if (state.isClosing()) {
-        release();
-        return;
-      }
-      awaitingRoute =
-          !wasAuthenticated
-              && state.isAuthenticated()
-              && broker.maybeVerifyRouteBeforeLogin(this::completeLogin);
-      if (awaitingRoute) {
-        return;
-      }
+    if (sasl
+        && !state
+            .setup()
+            .onSaslResponse(apiKey, version, Objects.requireNonNull(buffer), this::completeLogin)) {
+      return;
     }
     if (filtered) {
       filter();
@@ -371,12 +348,13 @@ final class ResponseFrameReader {
   private void completeLogin() {
     var frame = Objects.requireNonNull(buffer);
     buffer = null;
-    awaitingRoute = false;
+
     if (filtered) {
       filtered = false;
       filters.submitResponse(position, frame, this::onResponseFiltered);
     } else {
       onResponseFiltered(frame);
+      reads.resumeResponses();
     }
   }
 
@@ -436,10 +414,7 @@ final class ResponseFrameReader {
 
   private void onResponseFiltered(ByteBuf bytes) {
     forwardFiltered(bytes);
-    if (responseWriter.mayHaveLocalResponse()) {
-      onFrameForwarded();
-    }
-    onFiltered.run();
+    responseWriter.writeLocalResponses();
   }
 
   /** Returns the replacement for the withheld bytes, or null if none were withheld. */
@@ -461,21 +436,6 @@ final class ResponseFrameReader {
     } finally {
       frame.release();
     }
-  }
-
-  /**
-   * Reports the response as passed to the client channel, and writes local responses that follow
-   * it.
-   */
-  void onFrameForwarded() {
-    if (awaitingRoute) {
-      return;
-    }
-    if (position >= 0 && !dropping) {
-      state.interceptor().onResponseQueued(position);
-    }
-    position = NONE;
-    responseWriter.writeLocalResponses();
   }
 
   /** Writes bytes to the client. They must include the ends of all responses completed so far. */

@@ -17,22 +17,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class ResponseHandler extends ChannelInboundHandlerAdapter {
 
-  interface Listener extends ConnectionErrorListener {
-    /**
-     * Called for the broker's EOF, after all preceding responses have been queued for the client.
-     */
-    void onUpstreamInputClosed();
-
-    void onUpstreamInactive();
-  }
-
   private final ConnectionState state;
   private final ConnectionTimeouts timeouts;
   private final ReadController reads;
   private final BrokerConnection broker;
+  private final InFlightRequests inFlight;
   private final ResponseWriter responseWriter;
   private final ResponseFrameReader frameReader;
-  private final Listener listener;
 
   private @Nullable ByteBuf partialHeader;
 
@@ -46,24 +37,21 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
   /** Whether EOF arrived while a response was waiting for a filter or for memory. */
   private boolean eofPending;
 
-  /** Whether the channel was closed or replaced, so that remaining input must be ignored. */
-  private boolean removed;
-
   ResponseHandler(
       ConnectionState state,
       ConnectionTimeouts timeouts,
       ReadController reads,
       BrokerConnection broker,
+      InFlightRequests inFlight,
       ResponseWriter responseWriter,
-      ResponseFrameReader frameReader,
-      Listener listener) {
+      ResponseFrameReader frameReader) {
     this.state = state;
     this.timeouts = timeouts;
     this.reads = reads;
     this.broker = broker;
+    this.inFlight = inFlight;
     this.responseWriter = responseWriter;
     this.frameReader = frameReader;
-    this.listener = listener;
     this.bufferedBytes = new StreamedBytes(state);
   }
 
@@ -78,7 +66,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
       bufferedChunks.add(chunk);
       bufferedBytes.add(chunk);
       if (bufferedBytes.isOverrun()) {
-        listener.onCloseRequired(DisconnectCause.OUT_OF_MEMORY, StreamedBytes.OVERRUN);
+        state.close(DisconnectCause.OUT_OF_MEMORY, StreamedBytes.OVERRUN);
       }
       return;
     }
@@ -100,7 +88,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
     responseWriter.flush();
     if (eofPending && !isBlocked() && bufferedChunks.isEmpty()) {
       eofPending = false;
-      listener.onUpstreamInputClosed();
+      state.closer().onUpstreamInputClosed();
     }
     reads.updateBrokerReads();
   }
@@ -121,14 +109,12 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
         consume(chunk);
       }
     } catch (MalformedFrameException e) {
-      listener.onCloseRequired(DisconnectCause.BAD_RESPONSE, e.getMessage());
+      state.close(DisconnectCause.BAD_RESPONSE, e.getMessage());
     } finally {
       consuming = false;
       chunk.release();
     }
-    if (!removed) {
-      timeouts.onResponseBytes(partialHeader != null, frameReader.remainingBytes() > 0);
-    }
+    timeouts.onResponseBytes(partialHeader != null, frameReader.remainingBytes() > 0);
   }
 
   @Override
@@ -148,24 +134,22 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-    if (SocketChannels.isEndOfInput(event) && !broker.consumeExpectedEof()) {
+    if (SocketChannels.isEndOfInput(event)) {
       eofPending = isBlocked();
       if (!eofPending) {
-        listener.onUpstreamInputClosed();
+        state.closer().onUpstreamInputClosed();
       }
     }
   }
 
   @Override
   public void channelInactive(ChannelHandlerContext ctx) {
-    if (!broker.consumeExpectedEof()) {
-      listener.onUpstreamInactive();
-    }
+    state.closer().onUpstreamInactive();
   }
 
   @Override
   public void handlerRemoved(ChannelHandlerContext ctx) {
-    removed = true;
+
     if (partialHeader != null) {
       partialHeader.release();
       partialHeader = null;
@@ -182,16 +166,14 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable failure) {
-    listener.onUpstreamError(SocketChannels.unwrap(failure));
+    state.closer().onUpstreamError(SocketChannels.unwrap(failure));
   }
 
   private void consume(ByteBuf chunk) throws MalformedFrameException {
     if (partialHeader != null && !completeHeader(partialHeader, chunk) && !isBlocked()) {
       return;
     }
-    if (removed) {
-      return;
-    }
+
     if (isBlocked()) {
       bufferRemainder(chunk, chunk.readerIndex());
       return;
@@ -218,17 +200,10 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
         bufferRemainder(chunk, index);
         return;
       }
-      if (frameReader.remainingBytes() == 0 && responseWriter.mayHaveLocalResponse()) {
+      if (frameReader.remainingBytes() == 0 && inFlight.isNextResponseLocal()) {
         forward(chunk, sliceStart, index);
         sliceStart = index;
-        frameReader.onFrameForwarded();
-        if (removed) {
-          return;
-        }
-        if (isBlocked()) { // A filter has suspended on a local response.
-          bufferRemainder(chunk, index);
-          return;
-        }
+        responseWriter.writeLocalResponses();
       }
       if (end - index < ResponseFrameReader.HEADER_BYTES) {
         break;
@@ -305,7 +280,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
       }
       forward(header, 0, unchangedBytes);
       if (frameReader.remainingBytes() == 0 && !isBlocked()) {
-        frameReader.onFrameForwarded();
+        responseWriter.writeLocalResponses();
       }
       return true;
     } finally {
@@ -320,7 +295,6 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
   }
 
   private void onInvalidHeader(ByteBuf in, int index) {
-    listener.onCloseRequired(
-        DisconnectCause.BAD_RESPONSE, frameReader.diagnoseInvalidHeader(in, index));
+    state.close(DisconnectCause.BAD_RESPONSE, frameReader.diagnoseInvalidHeader(in, index));
   }
 }

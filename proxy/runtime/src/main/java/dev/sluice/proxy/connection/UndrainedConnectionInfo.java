@@ -1,5 +1,6 @@
 package dev.sluice.proxy.connection;
 
+import dev.sluice.protocol.ApiRegistry;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Locale;
@@ -58,6 +59,33 @@ public record UndrainedConnectionInfo(
   public UndrainedConnectionInfo {
     var sanitized = clientId.replaceAll("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]", "?");
     clientId = sanitized.substring(0, Math.min(sanitized.length(), MAX_CLIENT_ID_LENGTH));
+  }
+
+  /** Describes a connection. Call on its event loop. */
+  static UndrainedConnectionInfo of(ForwardingPath path, long nowNanos) {
+    var inFlight = path.inFlight();
+    boolean awaitingResponse = inFlight.hasPendingResponse();
+    long position = awaitingResponse ? inFlight.respondedPosition() : inFlight.writtenPosition();
+    long sinceNanos =
+        inFlight.isEmpty() ? path.timeouts().lastActivityNanos() : inFlight.receivedNanos(position);
+    BlockedBy blockedBy;
+    if (path.broker().isConnecting()) {
+      blockedBy = BlockedBy.BROKER_CONNECT;
+    } else if (!inFlight.isEmpty()) {
+      blockedBy = awaitingResponse ? BlockedBy.BROKER_RESPONSE : BlockedBy.CLIENT_READ;
+    } else {
+      blockedBy =
+          path.closer().isClientOutputComplete() ? BlockedBy.CLIENT_CLOSE : BlockedBy.SCHEDULED;
+    }
+    return new UndrainedConnectionInfo(
+        path.clientInfo().clientId(),
+        path.state().remoteAddress(),
+        blockedBy,
+        inFlight.isEmpty()
+            ? Optional.empty()
+            : Optional.of(ApiRegistry.name(inFlight.apiKey(position))),
+        Duration.ofNanos(nowNanos - sinceNanos),
+        path.closer().inFlightCount());
   }
 
   /** Returns the client's address as {@code host:port}. */

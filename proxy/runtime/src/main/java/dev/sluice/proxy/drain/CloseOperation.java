@@ -1,21 +1,26 @@
 package dev.sluice.proxy.drain;
 
-import dev.sluice.lifecycle.quiesce.QuiesceOptions;
+import dev.sluice.lifecycle.quiesce.DrainCounts;
+import dev.sluice.lifecycle.quiesce.DrainDeadline;
 import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.connection.ClientConnection;
 import io.netty.util.concurrent.EventExecutor;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Closes the connections that an operator has selected, while the virtual cluster keeps serving.
  *
- * <p>As in a drain, each client's connections are quiesced one node at a time, so that the client
- * always has a broker available. A drain or reload may run concurrently: whichever starts to close
- * a connection first reports the result, and the earlier deadline applies.
+ * <p>As in a drain, each client's connections are closed one node at a time, so that the client
+ * always has a broker available. If a drain or reload runs concurrently, the earlier deadline
+ * applies.
  */
 public final class CloseOperation {
+  private static final Logger LOG = LoggerFactory.getLogger(CloseOperation.class);
 
   /**
    * The progress of the operation.
@@ -27,35 +32,42 @@ public final class CloseOperation {
 
   private CloseOperation() {}
 
-  /** Starts closing the connections that are not closing yet. Call on the control thread. */
+  /** Starts closing the connections. Call on the control thread. */
   public static Started start(
       List<ClientConnection> connections, DrainConfig config, EventExecutor controlExecutor) {
-    var options =
-        QuiesceOptions.of(
-            QuiesceOptions.QuiesceMode.THROTTLE_AND_CLOSE,
-            config.throttleTime(),
-            System.nanoTime(),
-            config.timeout());
-    // The scheduler needs no stop: its last timer expires before the deadline.
     var scheduler =
         new DrainScheduler(
-            options, config.reconnectWait(), controlExecutor, ClientConnection::quiesceOnRequest);
-    var open = connections.stream().filter(connection -> !connection.isClosing()).toList();
-    open.forEach(ClientConnection::markClosing);
-    scheduler.start(open);
-    for (var connection : open) {
-      connection
-          .closeFuture()
-          .addListener(
-              _ -> controlExecutor.execute(() -> scheduler.onConnectionClosed(connection)));
+            DrainDeadline.after(System.nanoTime(), config.timeout()),
+            config.reconnectWait(),
+            controlExecutor);
+    scheduler.close(connections);
+    var ends = new ArrayList<CompletableFuture<DrainCounts>>();
+    for (var connection : connections) {
+      ends.add(
+          connection
+              .outcome()
+              .whenComplete(
+                  (counts, _) -> {
+                    maybeLogIncomplete(connection, counts);
+                    controlExecutor.execute(() -> scheduler.onConnectionClosed(connection));
+                  })
+              .toCompletableFuture());
     }
-    var ends =
-        connections.stream()
-            .map(connection -> connection.wasForceClosed().toCompletableFuture())
-            .toList();
     return new Started(
         ends.size(),
         CompletableFuture.allOf(ends.toArray(CompletableFuture<?>[]::new))
-            .thenApply(_ -> (int) ends.stream().filter(CompletableFuture::resultNow).count()));
+            .thenApply(_ -> ends.stream().mapToInt(end -> end.resultNow().forceClosed()).sum()));
+  }
+
+  private static void maybeLogIncomplete(ClientConnection connection, DrainCounts counts) {
+    if (counts.forceClosed() > 0 || counts.lostRequests() > 0) {
+      var info = connection.info();
+      LOG.atWarn()
+          .addKeyValue("virtualCluster", connection.virtualCluster())
+          .addKeyValue("client", info.address())
+          .addKeyValue("clientId", info.clientId())
+          .addKeyValue("lostRequests", counts.lostRequests())
+          .log("Connection {} closed before its requests completed", info.id());
+    }
   }
 }

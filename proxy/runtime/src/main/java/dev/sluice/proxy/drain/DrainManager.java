@@ -1,7 +1,6 @@
 package dev.sluice.proxy.drain;
 
 import dev.sluice.lifecycle.DurationFormat;
-import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.connection.UndrainedConnectionInfo;
@@ -40,7 +39,6 @@ public final class DrainManager {
   /** Succeeds once all force-closed connections are counted and all reports are published. */
   private Future<?> reportFuture;
 
-  private @Nullable ConnectionRegistry reconnectTarget;
   private volatile @Nullable DrainOperation activeDrain;
   private volatile @Nullable DrainReport lastReport;
 
@@ -72,7 +70,7 @@ public final class DrainManager {
   /** See {@link DrainOperation.Scope#outlivesDeadline}. False if no drain is active. */
   public boolean outlivesDeadline() {
     var drain = activeDrain;
-    return drain != null && drain.outlivesDeadline();
+    return drain != null && drain.scope().outlivesDeadline();
   }
 
   /**
@@ -82,10 +80,16 @@ public final class DrainManager {
    */
   public void start(DrainOperation.Scope scope, Instant deadline, Runnable onDrained) {
     publishReport(activeDrain);
-    var window = new DrainOperation.Window(network.clock().instant(), deadline);
-    var callbacks = new DrainOperation.Callbacks(onDrained, this::logSlowDrain);
+
     // Replaced in one write, so that other threads never see a gap between the two drains.
-    activeDrain = new DrainOperation(scope, window, network.controlExecutor(), callbacks);
+    activeDrain =
+        new DrainOperation(
+            scope,
+            network.clock().instant(),
+            deadline,
+            network.controlExecutor(),
+            onDrained,
+            this::logSlowDrain);
   }
 
   private void logSlowDrain(List<UndrainedConnectionInfo> blockedBy) {
@@ -94,7 +98,6 @@ public final class DrainManager {
       var progress = drain.progress();
       LOG.atInfo()
           .addKeyValue("virtualCluster", virtualCluster)
-          .addKeyValue("mode", progress.mode().label())
           .addKeyValue("deadline", progress.deadline())
           .addKeyValue("remainingConnections", progress.remainingConnections())
           .log(
@@ -102,12 +105,6 @@ public final class DrainManager {
               virtualCluster,
               TruncatedListFormat.format(blockedBy, progress.remainingConnections()));
     }
-  }
-
-  /** Notifies the active drain of clients that reconnect to the given generation. */
-  public void trackReconnectsTo(ConnectionRegistry next) {
-    reconnectTarget = next;
-    next.setReconnectListener(activeDrain);
   }
 
   /**
@@ -129,7 +126,7 @@ public final class DrainManager {
   public void tightenDeadline(Instant deadline) {
     var drain = activeDrain;
     if (drain != null) {
-      drain.tightenDeadline(new DrainOperation.Window(network.clock().instant(), deadline));
+      drain.tightenDeadline(network.clock().instant(), deadline);
     }
   }
 
@@ -151,10 +148,7 @@ public final class DrainManager {
       return;
     }
     drain.complete();
-    if (reconnectTarget != null) {
-      reconnectTarget.setReconnectListener(null);
-      reconnectTarget = null;
-    }
+
     var endedAt = network.clock().instant();
     Promise<Void> published = network.controlExecutor().newPromise();
     // Run after the counter updates that are already queued on the control thread.
@@ -166,7 +160,7 @@ public final class DrainManager {
                     () -> {
                       var report = drain.report(endedAt);
                       maybeLogForced(report, drain.progress().deadline());
-                      publishReport(report);
+                      publishReport(report, drain.scope().next() == null);
                       drain.publishedReport().complete(report);
                       published.setSuccess(null);
                     }));
@@ -182,7 +176,6 @@ public final class DrainManager {
     long timeoutMs = Math.max(0, Duration.between(report.startedAt(), deadline).toMillis());
     LOG.atWarn()
         .addKeyValue("virtualCluster", virtualCluster)
-        .addKeyValue("generation", report.generation())
         .addKeyValue("connections", forced)
         .log(
             "Drain of {} timed out after {}; force-closed {} {}",
@@ -192,29 +185,21 @@ public final class DrainManager {
             forced == 1 ? "connection" : "connections");
   }
 
-  private void publishReport(DrainReport report) {
+  private void publishReport(DrainReport report, boolean stoppedServing) {
     lastReport = report;
     metrics.recordDrain(report.duration());
-    var totals = report.totals();
+    var counts = report.counts();
     LOG.atInfo()
         .addKeyValue("virtualCluster", virtualCluster)
-        .addKeyValue("generation", report.generation())
-        .addKeyValue("mode", report.mode().label())
         .addKeyValue("durationMs", report.duration().toMillis())
-        .addKeyValue("connections", totals.outcomes())
+        .addKeyValue("kept", counts.kept())
+        .addKeyValue("closed", counts.closed())
+        .addKeyValue("forceClosed", counts.forceClosed())
+        .addKeyValue("lostRequests", counts.lostRequests())
         .addKeyValue("lateConnections", report.lateConnections())
-        .addKeyValue("waitingConnections", report.waitingConnections())
-        .addKeyValue("throttledResponses", totals.throttledResponses())
-        .addKeyValue("earlyResponses", totals.earlyResponses())
-        .addKeyValue("brokerResponsesDiscarded", totals.brokerResponsesDiscarded())
-        .addKeyValue("rejected", totals.rejected())
-        .addKeyValue("notForwarded", totals.notForwarded())
-        .addKeyValue("unanswered", totals.unanswered())
-        .addKeyValue("acksZeroRequestsLost", totals.acksZeroRequestsLost())
-        .addKeyValue("reconnectWaitsExpired", totals.reconnectWaitsExpired())
         .log(
             "{} virtual cluster {} in {}",
-            report.mode() == SwitchMode.DRAIN ? "Drained" : "Retired the previous configuration of",
+            stoppedServing ? "Drained" : "Retired the previous configuration of",
             virtualCluster,
             DurationFormat.format(report.duration()));
   }

@@ -1,19 +1,17 @@
 package dev.sluice.proxy.drain;
 
-import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
-import dev.sluice.lifecycle.quiesce.QuiesceOptions;
-import dev.sluice.lifecycle.quiesce.QuiesceReport;
-import dev.sluice.proxy.config.DrainConfig;
-import dev.sluice.proxy.config.DrainStrategy;
+import dev.sluice.lifecycle.quiesce.DrainCounts;
+import dev.sluice.lifecycle.quiesce.DrainDeadline;
 import dev.sluice.proxy.connection.ClientConnection;
 import dev.sluice.proxy.connection.ConnectionRegistry;
+import dev.sluice.proxy.connection.Successor;
 import dev.sluice.proxy.connection.UndrainedConnectionInfo;
-import dev.sluice.proxy.connection.UpstreamReconnectPolicy;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -22,81 +20,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Closes the connections of one or more generations, or switches them to a new generation, and
- * tracks the progress.
+ * Empties one or more generations. Each connection is switched to the next generation or closed, as
+ * {@link Successor#decide} says.
  *
  * <p>Use only on the control thread, except for the listener methods and {@link #progress}.
  */
 public final class DrainOperation
     implements ConnectionRegistry.DrainListener, ConnectionRegistry.ReconnectListener {
 
-  private final Scope scope;
-  private final Instant startedAt;
-  private final EventExecutor controlExecutor;
-  private final int initialConnections;
-  private final Runnable onDrained;
-  private final DrainConfig config;
-  private final DrainScheduler scheduler;
-  private final SlowDrainMonitor slowDrainMonitor;
-
-  private final CompletableFuture<DrainReport> publishedReport = new CompletableFuture<>();
-  private boolean completed;
-  private volatile @Nullable LateConnections lateConnections;
-  private final AtomicInteger lateConnectionCount = new AtomicInteger();
-  private volatile QuiesceOptions options;
-  private volatile Instant deadline;
-  private volatile QuiesceReport totals = QuiesceReport.EMPTY;
-
-  /** Creates and starts the drain. */
-  DrainOperation(Scope scope, Window window, EventExecutor controlExecutor, Callbacks callbacks) {
-    this.scope = scope;
-    this.startedAt = window.startedAt();
-    this.deadline = window.deadline();
-    this.controlExecutor = controlExecutor;
-    this.onDrained = callbacks.onDrained();
-    this.config = scope.registries().getLast().context().config().drain();
-    this.options = createOptions(window.timeout());
-    this.scheduler =
-        new DrainScheduler(
-            options, config.reconnectWait(), controlExecutor, ClientConnection::quiesce);
-    this.slowDrainMonitor =
-        new SlowDrainMonitor(this::connections, controlExecutor, callbacks.onSlow());
-    scope.registries().forEach(registry -> registry.setDrainListener(this));
-    var connections = connections().toList();
-    this.initialConnections = connections.size();
-    var next = scope.switchTarget();
-    if (next == null) {
-      start(connections);
-    } else {
-      connections.forEach(connection -> switchTo(next, connection));
-    }
-    // Deferred so that the caller can finish its transition first.
-    controlExecutor.execute(this::maybeNotifyDrained);
-  }
-
-  private void switchTo(SwitchTarget next, ClientConnection connection) {
-    connection.switchTo(
-        next.registry(),
-        next.reconnectPolicy(),
-        scope.outlivesDeadline() ? options.withoutDeadline() : options);
-  }
-
-  private void start(List<ClientConnection> connections) {
-    switch (config.strategy()) {
-      case QUIESCE -> scheduler.start(connections);
-      case SUSPEND_READS -> connections.forEach(connection -> connection.quiesce(options));
-      case FORCE_CLOSE -> connections.forEach(ClientConnection::forceClose);
-    }
-  }
-
   /**
    * The connections to drain and their destination.
    *
    * @param registries the connections to drain, oldest generation first
-   * @param switchTarget the generation to switch connections to, or null to close them
+   * @param next the generation that accepts new connections meanwhile, or null if there is none
    */
   public record Scope(
-      SwitchMode mode, List<ConnectionRegistry> registries, @Nullable SwitchTarget switchTarget) {
+      List<ConnectionRegistry> registries, Successor successor, @Nullable ConnectionRegistry next) {
     public Scope {
       registries = List.copyOf(registries);
     }
@@ -106,37 +45,67 @@ public final class DrainOperation
      * that restricts access justifies closing them.
      */
     public boolean outlivesDeadline() {
-      return switchTarget != null
-          && !switchTarget.registry().context().mayRestrict(registries.getLast().context());
+      return successor instanceof Successor.InPlace(var context, _)
+          && !context.mayRestrict(registries.getLast().context());
     }
   }
 
-  /** The generation that takes over the connections in an in-place switch. */
-  public record SwitchTarget(
-      ConnectionRegistry registry, UpstreamReconnectPolicy reconnectPolicy) {}
+  private final Scope scope;
+  private final Instant startedAt;
+  private final EventExecutor controlExecutor;
+  private final Runnable onDrained;
+  private final DrainScheduler scheduler;
+  private final SlowDrainMonitor slowDrainMonitor;
+  private final CompletableFuture<DrainReport> publishedReport = new CompletableFuture<>();
+  private final AtomicInteger lateConnectionCount = new AtomicInteger();
+
+  private boolean completed;
+  private volatile @Nullable LateConnections lateConnections;
+  private volatile DrainDeadline deadline;
+  private volatile Instant endsAt;
+  private volatile DrainCounts counts = DrainCounts.NONE;
 
   /**
-   * Callbacks that run on the control thread.
+   * Creates and starts the drain. The callbacks run on the control thread.
    *
    * @param onDrained called when no connection remains, possibly more than once
    * @param onSlow called at most once, with a sample of the remaining connections
    */
-  record Callbacks(Runnable onDrained, Consumer<List<UndrainedConnectionInfo>> onSlow) {}
-
-  record Window(Instant startedAt, Instant deadline) {
-
-    Duration timeout() {
-      var timeout = Duration.between(startedAt, deadline);
-      return timeout.isNegative() ? Duration.ZERO : timeout;
+  DrainOperation(
+      Scope scope,
+      Instant now,
+      Instant endsAt,
+      EventExecutor controlExecutor,
+      Runnable onDrained,
+      Consumer<List<UndrainedConnectionInfo>> onSlow) {
+    this.scope = scope;
+    this.startedAt = now;
+    this.endsAt = endsAt;
+    this.deadline = DrainDeadline.after(System.nanoTime(), Duration.between(now, endsAt));
+    this.controlExecutor = controlExecutor;
+    this.onDrained = onDrained;
+    var config = scope.registries().getLast().context().config().drain();
+    this.scheduler = new DrainScheduler(deadline, config.reconnectWait(), controlExecutor);
+    this.slowDrainMonitor = new SlowDrainMonitor(this::connections, controlExecutor, onSlow);
+    scope.registries().forEach(registry -> registry.setDrainListener(this));
+    if (scope.next() != null) {
+      scope.next().setReconnectListener(this);
     }
+    scheduler.close(connections().filter(connection -> !trySwitch(connection)).toList());
+    // Deferred so that the caller can finish its transition first.
+    controlExecutor.execute(this::maybeNotifyDrained);
   }
 
-  private QuiesceOptions createOptions(Duration timeout) {
-    return QuiesceOptions.of(
-        QuiesceOptions.QuiesceMode.THROTTLE_AND_CLOSE,
-        config.throttleTime(),
-        System.nanoTime(),
-        timeout);
+  /** Starts to switch a connection, and returns false if it must be closed instead. */
+  private boolean trySwitch(ClientConnection connection) {
+    if (connection.isClosing() || !connection.decide(scope.successor()).keepsConnection()) {
+      return false;
+    }
+    connection.switchTo(
+        Objects.requireNonNull(scope.next()),
+        (Successor.InPlace) scope.successor(),
+        scope.outlivesDeadline() ? DrainDeadline.never(System.nanoTime()) : deadline);
+    return true;
   }
 
   /**
@@ -152,13 +121,13 @@ public final class DrainOperation
         new LateConnections(
             connections().toList(), closePorts, this::drainLateConnections, controlExecutor);
     lateConnections = late;
-    late.schedulePortClose(options);
+    late.schedulePortClose(deadline);
     return true;
   }
 
   private void drainLateConnections(List<ClientConnection> connections) {
     if (!completed) {
-      start(connections.stream().filter(connection -> !scheduler.contains(connection)).toList());
+      scheduler.close(connections);
       maybeNotifyDrained();
     }
   }
@@ -171,36 +140,37 @@ public final class DrainOperation
     }
   }
 
-  private boolean expectsLateConnections() {
-    var late = lateConnections;
-    return late != null && late.mayArrive();
-  }
-
-  void tightenDeadline(Window window) {
-    deadline = window.deadline();
-    options = createOptions(window.timeout());
+  void tightenDeadline(Instant now, Instant newEnd) {
+    endsAt = newEnd;
+    deadline = DrainDeadline.after(System.nanoTime(), Duration.between(now, newEnd));
     var late = lateConnections;
     if (late != null) {
-      late.schedulePortClose(options);
+      late.schedulePortClose(deadline);
     }
-    scheduler.tightenDeadline(options);
-    connections().forEach(connection -> connection.tightenDeadline(options));
+    scheduler.tightenDeadline(deadline);
+    connections().forEach(connection -> connection.tightenDeadline(deadline));
   }
 
-  /** Stops scheduling and monitoring. Results that arrive later still count towards the report. */
+  /** Stops monitoring. Results that arrive later still count towards the report. */
   void complete() {
     completed = true;
     closePorts();
-    scheduler.stop();
     slowDrainMonitor.stop();
+    if (scope.next() != null) {
+      scope.next().setReconnectListener(null);
+    }
   }
 
   private void schedule(ClientConnection connection) {
     var late = lateConnections;
     if (late != null && late.mayArrive()) {
       late.add(connection);
-    } else if (!completed) {
-      scheduler.add(connection);
+    } else if (completed) {
+      // Its switch has outlived the drain, and the deadline of that no longer applies.
+      connection.closeGracefully(
+          DrainDeadline.after(System.nanoTime(), Duration.between(startedAt, endsAt)));
+    } else {
+      scheduler.closeSoon(connection);
     }
   }
 
@@ -220,18 +190,13 @@ public final class DrainOperation
       lateConnectionCount.incrementAndGet();
       scope.registries().getLast().context().metrics().recordLateConnection();
     }
-    var next = scope.switchTarget();
-    if (next != null) {
-      switchTo(next, connection);
-    } else if (config.strategy() == DrainStrategy.QUIESCE || acceptsLateConnections()) {
-      controlExecutor.execute(() -> schedule(connection));
-    } else {
-      connection.quiesce(options);
+    if (!trySwitch(connection)) {
+      onSwitchFailed(connection);
     }
   }
 
   @Override
-  public void onSwitchImpossible(ClientConnection connection) {
+  public void onSwitchFailed(ClientConnection connection) {
     controlExecutor.execute(() -> schedule(connection));
   }
 
@@ -249,68 +214,65 @@ public final class DrainOperation
   }
 
   @Override
-  public void onQuiesced(QuiesceReport report) {
-    controlExecutor.execute(() -> totals = totals.plus(report));
+  public void onCounted(DrainCounts connection) {
+    controlExecutor.execute(() -> counts = counts.plus(connection));
   }
 
   @Override
   public void onConnectionRemoved(ClientConnection connection) {
     controlExecutor.execute(
-        () -> {
-          onConnectionClosed(connection);
+        () -> { // A connection that has only moved to a newer generation may still have to be
+                // closed.
+          if (connection.outcome().toCompletableFuture().isDone()) {
+            onConnectionClosed(connection);
+          }
           maybeNotifyDrained();
         });
   }
 
   @Override
   public void onFirstResponse(ClientConnection connection) {
-    var key = connection.key(0);
-    controlExecutor.execute(() -> scheduler.onReconnected(key));
+    var route = connection.route();
+    controlExecutor.execute(() -> scheduler.onReconnected(route));
   }
 
   private void maybeNotifyDrained() {
+    var late = lateConnections;
     if (!completed
-        && !expectsLateConnections()
-        && scope.registries().stream().allMatch(registry -> registry.isEmpty())) {
+        && (late == null || !late.mayArrive())
+        && scope.registries().stream().allMatch(ConnectionRegistry::isEmpty)) {
       onDrained.run();
     }
   }
 
   private Stream<ClientConnection> connections() {
-    return scope.registries().stream().flatMap(registry -> registry.stream());
+    return scope.registries().stream().flatMap(ConnectionRegistry::stream);
   }
 
-  int remainingConnections() {
-    return scope.registries().stream().mapToInt(registry -> registry.size()).sum();
+  private int remainingConnections() {
+    return scope.registries().stream().mapToInt(ConnectionRegistry::size).sum();
   }
 
   /** Returns the current progress. Thread-safe. */
   DrainProgress progress() {
     return new DrainProgress(
-        scope.mode(),
-        startedAt,
-        deadline,
-        initialConnections,
-        lateConnectionCount.get(),
-        remainingConnections(),
-        slowDrainMonitor.longestWaiting(),
-        totals);
+        startedAt, endsAt, remainingConnections(), slowDrainMonitor.longestWaiting(), counts);
   }
 
   DrainReport report(Instant now) {
+    long waiting =
+        scope.outlivesDeadline()
+            ? connections().filter(connection -> !connection.isClosing()).count()
+            : 0;
     return new DrainReport(
-        scope.mode(),
-        scope.registries().getLast().context().generation(),
         startedAt,
         Duration.between(startedAt, now),
-        initialConnections,
         lateConnectionCount.get(),
-        outlivesDeadline() ? remainingConnections() : 0,
-        totals.plusReconnectWaitsExpired(scheduler.reconnectWaitsExpired()));
+        counts.plus(DrainCounts.ofKept((int) waiting)));
   }
 
-  boolean outlivesDeadline() {
-    return scope.outlivesDeadline();
+  Scope scope() {
+    return scope;
   }
 
   CompletableFuture<DrainReport> publishedReport() {

@@ -1,34 +1,20 @@
 package dev.sluice.proxy.drain;
 
-import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
-import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
-import dev.sluice.lifecycle.quiesce.QuiesceReport;
+import dev.sluice.lifecycle.quiesce.DrainCounts;
 import java.time.Duration;
 import java.time.Instant;
 
 /**
- * The result of a drain or generation switch.
+ * The result of a drain, restart or reload for the connections of one virtual cluster.
  *
- * @param mode the switch mode; {@code DRAIN} for any drain, regardless of its purpose
- * @param generation the drained generation
- * @param connections the number of connections at the start
- * @param lateConnections the number of connections accepted during the drain
- * @param waitingConnections the number of connections that will be switched when their requests
- *     have completed
- * @param totals the results of all connections, including force-closed ones
+ * @param lateConnections how many of the connections were accepted during the drain
+ * @param counts a busy connection that is going to be switched later counts as kept
  */
 public record DrainReport(
-    SwitchMode mode,
-    int generation,
-    Instant startedAt,
-    Duration duration,
-    int connections,
-    int lateConnections,
-    int waitingConnections,
-    QuiesceReport totals) {
+    Instant startedAt, Duration duration, int lateConnections, DrainCounts counts) {
 
   /** Returns the number of connections that were force-closed. */
   public int forcedConnections() {
-    return totals.count(QuiesceOutcome.FORCED);
+    return counts.forceClosed();
   }
 }

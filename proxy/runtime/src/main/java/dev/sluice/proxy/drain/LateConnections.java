@@ -1,7 +1,6 @@
 package dev.sluice.proxy.drain;
 
-import dev.sluice.lifecycle.quiesce.DrainOrder;
-import dev.sluice.lifecycle.quiesce.QuiesceOptions;
+import dev.sluice.lifecycle.quiesce.DrainDeadline;
 import dev.sluice.proxy.connection.ClientConnection;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
@@ -64,8 +63,8 @@ final class LateConnections {
   }
 
   /** Makes sure that the ports close early enough to drain the late connections in time. */
-  void schedulePortClose(QuiesceOptions options) {
-    long availableNanos = DrainOrder.quiesceAllDeadline(options) - System.nanoTime();
+  void schedulePortClose(DrainDeadline deadline) {
+    long availableNanos = deadline.lastStart() - System.nanoTime();
     long delayNanos = initialConnections.isEmpty() ? 0 : Math.max(0, availableNanos / 2);
     timers.add(controlExecutor.schedule(this::closePorts, delayNanos, TimeUnit.NANOSECONDS));
   }

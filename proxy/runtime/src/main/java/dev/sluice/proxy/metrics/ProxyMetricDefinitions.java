@@ -1,6 +1,5 @@
 package dev.sluice.proxy.metrics;
 
-import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.metrics.MetricDefinition.Label;
 import java.util.Arrays;
@@ -55,8 +54,8 @@ public final class ProxyMetricDefinitions {
   private static final Label OUTCOME_LABEL =
       Label.of(
           "outcome",
-          "the result of draining the connection",
-          Arrays.stream(QuiesceOutcome.values()).map(ProxyMetricDefinitions::outcomeLabel));
+          "what happened to the connection",
+          Stream.of("kept", "closed", "force_closed"));
 
   static final MetricDefinition CONNECTIONS =
       MetricDefinition.gauge(
@@ -173,8 +172,8 @@ public final class ProxyMetricDefinitions {
   static final MetricDefinition DRAIN_CONNECTIONS =
       MetricDefinition.counter(
           "sluice.drain.connections",
-          "Connections drained or switched to a new configuration, by outcome.",
-          "After a drain, restart or reload. `force_closed` and `closed_unread` (closed without reading further requests) are visible to clients.",
+          "Connections that a drain, restart or reload kept, closed or force-closed.",
+          "After a drain, restart or reload. `force_closed` means that the timeout interrupted a client.",
           CLUSTER_LABEL,
           OUTCOME_LABEL);
   static final MetricDefinition DRAIN_LATE_CONNECTIONS =
@@ -183,34 +182,12 @@ public final class ProxyMetricDefinitions {
           "Connections accepted while the virtual cluster was draining. They are served and then drained too.",
           "Behind a load balancer, an increase means that it was still sending connections to this instance. Increase `shutdown.delay`.",
           CLUSTER_LABEL);
-  static final MetricDefinition DRAIN_REJECTED_REQUESTS =
+  static final MetricDefinition DRAIN_LOST_REQUESTS =
       MetricDefinition.counter(
-          "sluice.drain.rejected.requests",
-          "Requests rejected with a retriable error during a drain.",
-          "A drain was slow. Shows which requests clients kept sending.",
-          CLUSTER_LABEL,
-          API_LABEL);
-  static final MetricDefinition DRAIN_NOT_FORWARDED_REQUESTS =
-      MetricDefinition.counter(
-          "sluice.drain.not.forwarded.requests",
-          "Requests that were neither sent to Kafka nor answered because a drain closed their connection.",
-          "After a drain. Clients see a disconnect and can resend these requests without causing duplicates.",
-          CLUSTER_LABEL,
-          API_LABEL);
-  static final MetricDefinition DRAIN_UNANSWERED_REQUESTS =
-      MetricDefinition.counter(
-          "sluice.drain.unanswered.requests",
-          "Requests forwarded to Kafka whose connection closed during a drain before the response was delivered.",
-          "After a drain. Each request may have caused an application error.",
-          CLUSTER_LABEL,
-          API_LABEL);
-  static final MetricDefinition DRAIN_EARLY_RESPONSES =
-      MetricDefinition.counter(
-          "sluice.drain.early.responses",
-          "Long-polling fetch requests that received an early, empty response during a drain.",
-          "The fetch rate rises during a restart.",
-          CLUSTER_LABEL,
-          API_LABEL);
+          "sluice.drain.lost.requests",
+          "Requests that were in flight when their connection closed during a drain, restart or reload.",
+          "After a drain. Kafka may or may not have processed them, so a retry can cause a duplicate.",
+          CLUSTER_LABEL);
   static final MetricDefinition DRAIN_DURATION =
       MetricDefinition.summary(
           "sluice.drain.duration",
@@ -271,10 +248,7 @@ public final class ProxyMetricDefinitions {
           LATENCY,
           DRAIN_CONNECTIONS,
           DRAIN_LATE_CONNECTIONS,
-          DRAIN_REJECTED_REQUESTS,
-          DRAIN_NOT_FORWARDED_REQUESTS,
-          DRAIN_UNANSWERED_REQUESTS,
-          DRAIN_EARLY_RESPONSES,
+          DRAIN_LOST_REQUESTS,
           DRAIN_DURATION,
           CERTIFICATE_EXPIRATION,
           BROKER_PORT,
@@ -286,14 +260,4 @@ public final class ProxyMetricDefinitions {
       List.of(TIMEOUT, SNI_REJECTED_CONNECTIONS, ACCEPT_PAUSES, BUFFER_MEMORY, BUFFER_MEMORY_LIMIT);
 
   private ProxyMetricDefinitions() {}
-
-  /** Returns an outcome's label value in {@code sluice_drain_connections_total}. */
-  static String outcomeLabel(QuiesceOutcome outcome) {
-    return switch (outcome) {
-      case SWITCHED -> "in_place";
-      case FORCED -> "force_closed";
-      case QUIESCED, REJECTED_THEN_QUIESCED, CLOSED_UNREAD, UPSTREAM_LOST, CLIENT_CLOSED ->
-          outcome.label();
-    };
-  }
 }

@@ -1,7 +1,6 @@
 package dev.sluice.proxy.metrics;
 
-import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
-import dev.sluice.lifecycle.quiesce.QuiesceReport;
+import dev.sluice.lifecycle.quiesce.DrainCounts;
 import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.protocol.RemovedApiVersion;
 import dev.sluice.proxy.config.LimitType;
@@ -91,11 +90,7 @@ public final class VirtualClusterMetrics {
     for (var limit : LimitType.values()) {
       limitsReached.put(limit, counter(ProxyMetricDefinitions.LIMIT_REACHED, limit.label()));
     }
-    for (var outcome : QuiesceOutcome.values()) {
-      counter(
-          ProxyMetricDefinitions.DRAIN_CONNECTIONS, ProxyMetricDefinitions.outcomeLabel(outcome));
-    }
-    counter(ProxyMetricDefinitions.DRAIN_EARLY_RESPONSES, "Fetch");
+    recordDrained(DrainCounts.NONE);
     drainTimer();
     lateConnectionCounter();
     for (var cause : DisconnectCause.values()) {
@@ -184,34 +179,13 @@ public final class VirtualClusterMetrics {
     Objects.requireNonNull(disconnects.get(cause)).increment();
   }
 
-  public void recordQuiesced(QuiesceReport report) {
-    report
-        .outcomes()
-        .forEach(
-            (outcome, count) ->
-                counter(
-                        ProxyMetricDefinitions.DRAIN_CONNECTIONS,
-                        ProxyMetricDefinitions.outcomeLabel(outcome))
-                    .increment(count));
-    report
-        .rejected()
-        .forEach(
-            (api, count) ->
-                counter(ProxyMetricDefinitions.DRAIN_REJECTED_REQUESTS, api).increment(count));
-    report
-        .notForwarded()
-        .forEach(
-            (api, count) ->
-                counter(ProxyMetricDefinitions.DRAIN_NOT_FORWARDED_REQUESTS, api).increment(count));
-    report
-        .unanswered()
-        .forEach(
-            (api, count) ->
-                counter(ProxyMetricDefinitions.DRAIN_UNANSWERED_REQUESTS, api).increment(count));
-    if (report.earlyResponses() > 0) {
-      counter(ProxyMetricDefinitions.DRAIN_EARLY_RESPONSES, "Fetch")
-          .increment(report.earlyResponses());
-    }
+  public void recordDrained(DrainCounts counts) {
+    counter(ProxyMetricDefinitions.DRAIN_CONNECTIONS, "kept").increment(counts.kept());
+    counter(ProxyMetricDefinitions.DRAIN_CONNECTIONS, "closed").increment(counts.closed());
+    counter(ProxyMetricDefinitions.DRAIN_CONNECTIONS, "force_closed")
+        .increment(counts.forceClosed());
+    track(ProxyMetricDefinitions.DRAIN_LOST_REQUESTS.newCounter(virtualCluster).register(registry))
+        .increment(counts.lostRequests());
   }
 
   private Counter counter(MetricDefinition metric, String labelValue) {

@@ -113,19 +113,6 @@ public final class GracefulChannelCloser {
         : System.nanoTime() - flushedNanos >= TimeUnit.SECONDS.toNanos(LINGER_SECONDS);
   }
 
-  /** Stops waiting for the peer's EOF at the first interval that finds the output acknowledged. */
-  public void closeWhenAcknowledged(Duration interval) {
-    scheduleWhileOpen(
-        interval.toMillis(),
-        () -> {
-          if (isOutputAcknowledged()) {
-            SocketChannels.forceClose(channel);
-          } else {
-            closeWhenAcknowledged(interval);
-          }
-        });
-  }
-
   private void onFlushed() {
     flushed = true;
     flushedNanos = System.nanoTime();

@@ -4,11 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.lifecycle.TransitionReason;
+import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.GenerationChange;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
-import dev.sluice.lifecycle.quiesce.QuiesceLimits;
-import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.KafkaFrames;
@@ -56,9 +55,8 @@ class HandoverTest {
       assertThat(status.lifecycle().history().transitions())
           .allMatch(transition -> transition.to() == status.lifecycle().state().kind());
       var report = ProxyOperations.awaitDrainReport(proxy);
-      assertThat(report.mode()).isEqualTo(SwitchMode.HANDOVER);
-      assertThat(report.generation()).isEqualTo(1);
-      assertThat(report.totals().count(QuiesceOutcome.QUIESCED)).isEqualTo(1);
+
+      assertThat(report.counts().closed()).isEqualTo(1);
       assertThat(status.drain()).isEmpty();
     }
   }
@@ -88,8 +86,7 @@ class HandoverTest {
         assertThat(client.readFrame())
             .isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(2)));
         var progress = proxy.status().drain().orElseThrow();
-        assertThat(progress.mode()).isEqualTo(SwitchMode.HANDOVER);
-        assertThat(progress.initialConnections()).isEqualTo(1);
+        assertThat(progress.remainingConnections()).isEqualTo(1);
         assertThat(progress.remainingConnections()).isEqualTo(1);
         assertThat(proxy.status().connections()).isEqualTo(2);
         mayRespond.countDown();
@@ -249,9 +246,9 @@ class HandoverTest {
       ProxyOperations.awaitResult(
           proxy.proxy().restart(ProxyFixture.NAME, RestartMode.CLOSE_CONNECTIONS));
       ProxyOperations.awaitReloadComplete(proxy);
-      var counters = ProxyOperations.awaitDrainReport(proxy).totals();
-      assertThat(counters.count(QuiesceOutcome.FORCED)).isEqualTo(1);
-      assertThat(counters.unanswered()).containsEntry("Heartbeat", 1);
+      var counters = ProxyOperations.awaitDrainReport(proxy).counts();
+      assertThat(counters.forceClosed()).isEqualTo(1);
+      assertThat(counters.lostRequests()).isOne();
       client.disconnect();
     }
   }
@@ -277,7 +274,7 @@ class HandoverTest {
         client.write(KafkaFrames.heartbeat(2));
         await().until(broker::connectionCount, count -> count == 2);
         var _ = proxy.proxy().stop("now");
-        await().until(() -> proxy.status().drain().orElseThrow().mode(), SwitchMode.DRAIN::equals);
+        proxy.awaitState(ProxyFixture.NAME, VirtualClusterState.Draining.class);
         assertThat(proxy.status().drain().orElseThrow().remainingConnections()).isEqualTo(2);
         mayRespond.countDown();
         assertThat(oldClient.readToEnd())
@@ -297,9 +294,7 @@ class HandoverTest {
     try (var broker = StubBroker.echo();
         var proxy =
             ProxyFixture.servingWithDrain(
-                broker,
-                new DrainConfig(
-                    TestLimits.NEVER, QuiesceLimits.DEFAULT_THROTTLE_TIME, TestLimits.NEVER));
+                broker, new DrainConfig(TestLimits.NEVER, TestLimits.NEVER));
         var first = TestSocket.connect(proxy.node(1));
         var second = TestSocket.connect(proxy.node(2))) {
       first.write(KafkaFrames.heartbeat(1));
@@ -316,8 +311,7 @@ class HandoverTest {
         assertThat(second.readToEnd()).isEmpty();
         second.disconnect();
         ProxyOperations.awaitReloadComplete(proxy);
-        assertThat(ProxyOperations.awaitDrainReport(proxy).totals().reconnectWaitsExpired())
-            .isZero();
+        assertThat(ProxyOperations.awaitDrainReport(proxy).counts().closed()).isEqualTo(2);
       }
     }
   }

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.lifecycle.VirtualClusterState.Fallback;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
-import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
@@ -96,8 +95,7 @@ class InPlaceSwitchFallbackTest {
       assertThat(node2Client.readToEnd()).isEmpty();
       node2Client.disconnect();
       ProxyOperations.awaitReloadComplete(proxy);
-      assertThat(ProxyOperations.awaitDrainReport(proxy).totals().count(QuiesceOutcome.QUIESCED))
-          .isEqualTo(2);
+      assertThat(ProxyOperations.awaitDrainReport(proxy).counts().closed()).isEqualTo(2);
     }
   }
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
-import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
@@ -44,7 +43,7 @@ class InPlaceSwitchTest {
       assertThat(oldBroker.connectionCount()).isEqualTo(1);
       assertThat(newBroker.connectionCount()).isEqualTo(1);
       var report = ProxyOperations.awaitDrainReport(proxy);
-      assertThat(report.totals().count(QuiesceOutcome.SWITCHED)).isEqualTo(1);
+      assertThat(report.counts().kept()).isEqualTo(1);
       assertThat(proxy.status().connections()).isEqualTo(1);
       client.disconnect();
       proxy.awaitDisconnect(DisconnectCause.CLIENT_CLOSED);
@@ -111,8 +110,7 @@ class InPlaceSwitchTest {
       client.write(fetchRequest(2));
       proxy.awaitRequestsInFlight(1);
       switchTo(proxy, newBroker); // The old broker has not responded yet.
-      assertThat(ProxyOperations.awaitDrainReport(proxy).totals().count(QuiesceOutcome.SWITCHED))
-          .isEqualTo(1);
+      assertThat(ProxyOperations.awaitDrainReport(proxy).counts().kept()).isEqualTo(1);
       assertThat(KafkaFrames.correlationIdOfResponse(client.readFrame())).isEqualTo(2);
       mayRespond.countDown();
       assertRoundTrip(client, 3);
@@ -224,7 +222,7 @@ class InPlaceSwitchTest {
       client.write(KafkaFrames.produce(2, 0, 1_000));
       await().until(() -> proxy.metricValue("sluice.request.bytes"), bytes -> bytes > 1_000);
       ProxyOperations.switchTo(proxy, configWithUpstream(proxy, newBroker), SwitchMode.IN_PLACE);
-      awaitSwitchPending(proxy);
+      ProxyOperations.awaitReloadComplete(proxy);
       client.write(KafkaFrames.heartbeat(3));
       proxy.awaitPendingTasks();
       assertThat(newBroker.connectionCount()).isZero();

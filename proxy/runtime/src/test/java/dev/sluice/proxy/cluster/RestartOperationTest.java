@@ -5,8 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.lifecycle.TransitionReason;
 import dev.sluice.lifecycle.VirtualClusterState;
-import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
-import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
@@ -42,8 +40,8 @@ class RestartOperationTest {
       assertThat(status.drain()).isEmpty();
       assertThat(status.lifecycle().history().transitions())
           .allMatch(transition -> transition.to() == VirtualClusterState.Kind.SERVING);
-      assertThat(report.mode()).isEqualTo(SwitchMode.IN_PLACE);
-      assertThat(report.totals().count(QuiesceOutcome.SWITCHED)).isEqualTo(1);
+
+      assertThat(report.counts().kept()).isEqualTo(1);
       assertThat(proxy.disconnects()).isZero();
       client.disconnect();
     }
@@ -147,9 +145,9 @@ class RestartOperationTest {
       await().until(broker::connectionCount, count -> count == 1);
       ProxyOperations.awaitResult(
           proxy.proxy().restart(ProxyFixture.NAME, RestartMode.KEEP_CONNECTIONS));
-      assertThat(proxy.status().drain().orElseThrow().mode()).isEqualTo(SwitchMode.IN_PLACE);
+      assertThat(proxy.status().drain()).isPresent();
       var _ = proxy.proxy().stop("now");
-      await().until(() -> proxy.status().drain().orElseThrow().mode(), SwitchMode.DRAIN::equals);
+      proxy.awaitState(ProxyFixture.NAME, VirtualClusterState.Draining.class);
       mayRespond.countDown();
       assertThat(client.readToEnd()).isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)));
       client.disconnect();

@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.filter.ApiSelector;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState;
-import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.ConfigOverrides;
@@ -101,11 +100,7 @@ class SlowSwitchTest {
       }
 
       assertThat(client.tryReadFrame()).isEmpty();
-      await()
-          .until(
-              () ->
-                  proxy.status().lastDrain().orElseThrow().totals().count(QuiesceOutcome.FORCED)
-                      == 1);
+      await().until(() -> proxy.status().lastDrain().orElseThrow().counts().forceClosed() == 1);
       await().until(() -> filter.closeCount.get() >= 2);
     }
   }

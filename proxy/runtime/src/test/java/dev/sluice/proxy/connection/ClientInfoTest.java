@@ -36,26 +36,26 @@ class ClientInfoTest {
               .connect(peer.endpoint(), eventLoopGroup.next());
 
       var channel = (SocketChannel) connectFuture.get();
-      long roundTripNanos = clientInfo.traits(channel).roundTripNanos();
+      long roundTripNanos = ClientInfo.roundTripNanos(channel);
       assertThat(roundTripNanos).isPositive();
       channel.close().sync();
-      assertThat(clientInfo.traits(channel).roundTripNanos()).isZero();
+      assertThat(ClientInfo.roundTripNanos(channel)).isZero();
     }
   }
 
   @Test
   void shouldDetectShareConsumerFromAcknowledgement() {
     clientInfo.onRequest(ApiKeys.SHARE_GROUP_HEARTBEAT.id);
-    assertThat(clientInfo.isShareConsumer()).isFalse();
+    assertThat(clientInfo.hasBrokerSession()).isFalse();
     clientInfo.onRequest(ApiKeys.SHARE_ACKNOWLEDGE.id);
-    assertThat(clientInfo.isShareConsumer()).isTrue();
+    assertThat(clientInfo.hasBrokerSession()).isTrue();
   }
 
   @Test
-  void shouldTreatClientAsAuthenticatedAfterSaslHandshake() {
+  void shouldNoticeSaslHandshake() {
     clientInfo.onRequest(ApiKeys.PRODUCE.id);
-    assertThat(clientInfo.hasAuthenticated()).isFalse();
+    assertThat(clientInfo.hasSentSasl()).isFalse();
     clientInfo.onRequest(ApiKeys.SASL_HANDSHAKE.id);
-    assertThat(clientInfo.hasAuthenticated()).isTrue();
+    assertThat(clientInfo.hasSentSasl()).isTrue();
   }
 }

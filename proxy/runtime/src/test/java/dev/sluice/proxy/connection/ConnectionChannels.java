@@ -8,15 +8,18 @@ public final class ConnectionChannels {
   private ConnectionChannels() {}
 
   public static SocketChannel client(ClientConnection connection) {
-    return connection.clientChannel();
+    return connection.path().state().clientChannel();
   }
 
   public static SocketChannel broker(ClientConnection connection) {
-    return connection.brokerChannel();
+    return connection.path().broker().channel();
   }
 
-  /** Asks the connection's event loop whether it has begun to switch or close. */
+  /** Asks the connection's event loop whether it holds requests back for a switch. */
   public static boolean isQuiescing(ClientConnection connection) throws Exception {
-    return client(connection).eventLoop().submit(connection.quiescer()::isQuiescing).get();
+    return client(connection)
+        .eventLoop()
+        .submit(() -> connection.path().state().interceptor().defersRequests())
+        .get();
   }
 }

@@ -99,7 +99,9 @@ class MemoryLimitTest {
       await()
           .until(
               () ->
-                  connections(proxy).filter(next -> !next.clientChannel().isWritable()).count()
+                  connections(proxy)
+                          .filter(next -> !ConnectionChannels.client(next).isWritable())
+                          .count()
                       == readers);
       await().until(() -> used(proxy) >= SHARE);
       proxy.awaitPendingTasks();
@@ -130,7 +132,9 @@ class MemoryLimitTest {
       await()
           .until(
               () ->
-                  connections(proxy).filter(next -> !next.clientChannel().isWritable()).count()
+                  connections(proxy)
+                          .filter(next -> !ConnectionChannels.client(next).isWritable())
+                          .count()
                       == readers);
       proxy.awaitPendingTasks();
 
@@ -476,7 +480,7 @@ class MemoryLimitTest {
   }
 
   private static boolean isReadingBroker(ProxyFixture proxy) {
-    return proxy.onlyConnection().brokerChannel().config().isAutoRead();
+    return ConnectionChannels.broker(proxy.onlyConnection()).config().isAutoRead();
   }
 
   private static long used(ProxyFixture proxy) {

@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.lifecycle.quiesce.DrainCounts;
 import dev.sluice.lifecycle.quiesce.QuiesceLimits;
-import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
@@ -105,7 +105,7 @@ class CloseOperationTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void shouldCountConnectionInDrainReportOnlyIfDrainWasFirst(boolean drainFirst) throws Exception {
+  void shouldCountConnectionOnceIfDrainAndOperatorCloseIt(boolean drainFirst) throws Exception {
     try (var broker = new StubBroker(this::echoWithDelay);
         var proxy = ProxyFixture.serving(broker);
         var client = proxy.connect()) {
@@ -117,9 +117,8 @@ class CloseOperationTest {
       assertThat(close(proxy, id)).isEqualTo(1);
 
       assertRespondedAndClosed(client);
-      var totals = ProxyOperations.awaitDrainReport(proxy).totals();
-      assertThat(totals.outcomes()).hasSize(drainFirst ? 1 : 0);
-      assertThat(totals.lostRequests()).isZero();
+      var totals = ProxyOperations.awaitDrainReport(proxy).counts();
+      assertThat(totals).isEqualTo(DrainCounts.ofClosed(false, 0));
     }
   }
 
@@ -139,8 +138,8 @@ class CloseOperationTest {
       proxy.awaitPendingTasks();
       assertRespondedAndClosed(client);
       ProxyOperations.awaitReloadComplete(proxy);
-      assertThat(ProxyOperations.awaitDrainReport(proxy).totals().outcomes())
-          .doesNotContainKeys(QuiesceOutcome.SWITCHED, QuiesceOutcome.FORCED);
+      assertThat(ProxyOperations.awaitDrainReport(proxy).counts())
+          .isEqualTo(DrainCounts.ofClosed(false, 0));
     }
   }
 

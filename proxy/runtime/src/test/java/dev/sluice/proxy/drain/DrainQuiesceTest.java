@@ -1,13 +1,11 @@
 package dev.sluice.proxy.drain;
 
-import static dev.sluice.proxy.ConfigOverrides.withStrategy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.lifecycle.quiesce.DrainCounts;
+import dev.sluice.lifecycle.quiesce.DrainDeadline;
 import dev.sluice.lifecycle.quiesce.QuiesceLimits;
-import dev.sluice.lifecycle.quiesce.QuiesceOptions;
-import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
-import dev.sluice.lifecycle.quiesce.QuiesceReport;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
@@ -15,22 +13,23 @@ import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.DrainConfig;
-import dev.sluice.proxy.config.DrainStrategy;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.HeartbeatResponseData;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
-/** Tests throttling and local responses during a drain. */
+/** Tests throttling and early responses during a drain. */
 class DrainQuiesceTest {
 
   private static final int FETCH_VERSION = 12;
@@ -83,8 +82,7 @@ class DrainQuiesceTest {
               .readToEnd();
         };
     // A fetch that the proxy reads after the throttle time is answered shortly before this timeout.
-    var drain =
-        new DrainConfig(Duration.ofSeconds(30), QuiesceLimits.MAX_THROTTLE_TIME, Duration.ZERO);
+    var drain = DrainConfig.ofTimeout(Duration.ofSeconds(30));
     try (var broker = new StubBroker(answerFirstFetch);
         var proxy = ProxyFixture.servingWithDrain(broker, drain);
         var client = proxy.connect()) {
@@ -98,13 +96,14 @@ class DrainQuiesceTest {
       client.write(fetch);
       var response = client.tryReadFrame();
       if (response.isEmpty()
-          && System.nanoTime() - startNanos > QuiesceLimits.MAX_THROTTLE_TIME.toNanos() / 2) {
+          && System.nanoTime() - startNanos > QuiesceLimits.THROTTLE_TIME.toNanos() / 2) {
         return false;
       }
       assertThat(response).map(KafkaFrames::correlationIdOfResponse).hasValue(2);
       assertThat(client.readToEnd()).isEmpty();
       client.disconnect();
-      assertThat(ProxyOperations.awaitDrainReport(proxy).totals().earlyResponses()).isEqualTo(1);
+      assertThat(ProxyOperations.awaitDrainReport(proxy).counts())
+          .isEqualTo(DrainCounts.ofClosed(false, 0));
       assertThat(proxy.disconnects(DisconnectCause.DRAINED)).isEqualTo(1);
       return true;
     }
@@ -121,44 +120,36 @@ class DrainQuiesceTest {
   }
 
   @Test
-  void shouldUseConfiguredThrottleTime() throws Exception {
-    var drain = new DrainConfig(TestLimits.NEVER, QuiesceLimits.MAX_THROTTLE_TIME, Duration.ZERO);
+  void shouldThrottleClientBeforeClosing() throws Exception {
+    var response = drainWithRequestInFlight(TestLimits.DRAIN);
 
-    var response = drainWithRequestInFlight(drain);
-
-    assertThat(response.data().throttleTimeMs())
-        .isEqualTo((int) QuiesceLimits.MAX_THROTTLE_TIME.toMillis());
-    assertThat(response.counters().throttledResponses()).isEqualTo(1);
-    assertThat(response.counters().count(QuiesceOutcome.QUIESCED)).isEqualTo(1);
+    assertThat(Duration.ofMillis(response.data().throttleTimeMs()))
+        .isBetween(QuiesceLimits.THROTTLE_TIME, QuiesceLimits.MAX_THROTTLE_TIME);
+    assertThat(response.counts()).isEqualTo(DrainCounts.ofClosed(false, 0));
   }
 
   @Test
-  void shouldNotThrottleWithSuspendReadsStrategy() throws Exception {
-    var response =
-        drainWithRequestInFlight(withStrategy(TestLimits.DRAIN, DrainStrategy.SUSPEND_READS));
-
-    assertThat(response.data().throttleTimeMs()).isZero();
-    assertThat(response.counters().throttledResponses()).isZero();
-    assertThat(response.counters().count(QuiesceOutcome.CLOSED_UNREAD)).isEqualTo(1);
-  }
-
-  @Test
-  void shouldAbandonRequestsWithImmediateStrategy() throws Exception {
+  void shouldAnswerJoinGroupAtEndOfGracePeriod() throws Exception {
+    short version = ApiKeys.JOIN_GROUP.latestVersion();
     try (var broker = new StubBroker(TestSocket::readToEnd);
-        var proxy =
-            ProxyFixture.servingWithDrain(
-                broker, withStrategy(TestLimits.DRAIN, DrainStrategy.FORCE_CLOSE));
+        var proxy = ProxyFixture.serving(broker);
         var client = proxy.connect()) {
-      client.write(KafkaFrames.heartbeat(1));
+      client.write(KafkaFrames.request(ApiKeys.JOIN_GROUP, version, 1, new JoinGroupRequestData()));
       await().until(broker::connectionCount, count -> count == 1);
-      ProxyOperations.awaitResult(proxy.proxy().drain(ProxyFixture.NAME));
+
+      long now = System.nanoTime();
+      proxy
+          .onlyConnection()
+          .closeGracefully(new DrainDeadline(now, DrainDeadline.never(now).end()));
+
+      var body = KafkaFrames.responseBody(ApiKeys.JOIN_GROUP, version, client.readFrame());
+      assertThat(new JoinGroupResponseData(body, version).errorCode())
+          .isEqualTo(Errors.NOT_COORDINATOR.code());
       assertThat(client.readToEnd()).isEmpty();
-      var counters = ProxyOperations.awaitDrainReport(proxy).totals();
-      assertThat(counters.unanswered()).isEqualTo(Map.of("Heartbeat", 1));
     }
   }
 
-  private record DrainResult(HeartbeatResponseData data, QuiesceReport counters) {}
+  private record DrainResult(HeartbeatResponseData data, DrainCounts counts) {}
 
   /** The broker responds after the drain has started. */
   private static DrainResult drainWithRequestInFlight(DrainConfig drain) throws Exception {
@@ -177,7 +168,7 @@ class DrainQuiesceTest {
       client.disconnect();
       return new DrainResult(
           new HeartbeatResponseData(response, version),
-          ProxyOperations.awaitDrainReport(proxy).totals());
+          ProxyOperations.awaitDrainReport(proxy).counts());
     }
   }
 
@@ -201,7 +192,7 @@ class DrainQuiesceTest {
       ProxyOperations.awaitResult(proxy.proxy().drain(ProxyFixture.NAME));
 
       assertThat(KafkaFrames.correlationIdOfResponse(client.readFrame())).isEqualTo(2);
-      assertThat(KafkaFrames.correlationIdOfResponse(client.readFrame())).isEqualTo(3);
+      // The broker still holds the first Fetch, so the second is not forwarded.
       assertThat(client.readToEnd()).isEmpty();
       client.disconnect();
       proxy.awaitDisconnect(DisconnectCause.DRAINED);
@@ -229,12 +220,7 @@ class DrainQuiesceTest {
               KafkaFrames.heartbeat(1), KafkaFrames.heartbeat(2), KafkaFrames.heartbeat(3)));
       await().until(() -> proxy.limitReachedCount(LimitType.MAX_IN_FLIGHT_REQUESTS) > 0);
       var connection = proxy.onlyConnection();
-      connection.quiesce(
-          QuiesceOptions.of(
-              QuiesceOptions.QuiesceMode.THROTTLE_AND_CLOSE,
-              Duration.ofMillis(200),
-              System.nanoTime(),
-              TestLimits.NEVER));
+      connection.closeGracefully(DrainDeadline.never(System.nanoTime()));
       // Injected, because only some transports report the client's EOF while reads are paused.
       connection
           .eventLoop()

@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import ch.qos.logback.classic.Level;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.lifecycle.quiesce.DrainCounts;
 import dev.sluice.lifecycle.quiesce.QuiesceLimits;
-import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.ConfigOverrides;
@@ -35,7 +35,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -115,8 +114,7 @@ class IdleClientDrainTest {
 
       var report = ProxyOperations.awaitDrainReport(proxy);
 
-      assertThat(report.totals().outcomes())
-          .isEqualTo(Map.of(QuiesceOutcome.QUIESCED, clients.size()));
+      assertThat(report.counts()).isEqualTo(new DrainCounts(0, clients.size(), 0, 0));
       assertThat(proxy.disconnects(DisconnectCause.DRAINED)).isEqualTo(clients.size());
       assertThat(proxy.log().atLeast(Level.WARN)).isEmpty();
       assertThat(clients.getFirst().readToEnd()).isEmpty();
@@ -136,8 +134,7 @@ class IdleClientDrainTest {
 
       run(Operation.DRAIN, proxy);
 
-      assertThat(ProxyOperations.awaitDrainReport(proxy).totals().count(QuiesceOutcome.FORCED))
-          .isZero();
+      assertThat(ProxyOperations.awaitDrainReport(proxy).counts().forceClosed()).isZero();
     }
   }
 
@@ -173,8 +170,7 @@ class IdleClientDrainTest {
 
       proxy.stop(); // Moves the deadline to now.
 
-      assertThat(ProxyOperations.awaitDrainReport(proxy).totals().count(QuiesceOutcome.FORCED))
-          .isZero();
+      assertThat(ProxyOperations.awaitDrainReport(proxy).counts().forceClosed()).isZero();
       assertThat(proxy.log().atLeast(Level.INFO)).noneMatch(line -> line.contains("force-closed"));
     }
   }
@@ -189,8 +185,7 @@ class IdleClientDrainTest {
 
       run(Operation.DRAIN, proxy);
 
-      assertThat(ProxyOperations.awaitDrainReport(proxy).totals().outcomes())
-          .isEqualTo(Map.of(QuiesceOutcome.FORCED, 1));
+      assertThat(ProxyOperations.awaitDrainReport(proxy).counts().forceClosed()).isOne();
       proxy.awaitDisconnect(DisconnectCause.FORCED);
       assertThat(proxy.log().atLeast(Level.WARN))
           .singleElement()
@@ -219,8 +214,8 @@ class IdleClientDrainTest {
       client.write(KafkaFrames.heartbeat(2));
 
       assertThat(client.readToEnd()).isEqualTo(response);
-      assertThat(ProxyOperations.awaitDrainReport(proxy).totals().outcomes())
-          .isEqualTo(Map.of(QuiesceOutcome.QUIESCED, 1));
+      assertThat(ProxyOperations.awaitDrainReport(proxy).counts())
+          .isEqualTo(new DrainCounts(0, 1, 0, 0));
     }
   }
 
@@ -266,8 +261,8 @@ class IdleClientDrainTest {
       }
 
       var report = ProxyOperations.awaitDrainReport(proxy);
-      assertThat(report.totals().outcomes()).isEqualTo(Map.of(QuiesceOutcome.QUIESCED, 1));
-      assertThat(report.totals().lostRequests()).isZero();
+      assertThat(report.counts()).isEqualTo(new DrainCounts(0, 1, 0, 0));
+      assertThat(report.counts().lostRequests()).isZero();
       assertThatIOException().isThrownBy(() -> client.write(KafkaFrames.produce(0, 0, 100)));
     }
   }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.lifecycle.VirtualClusterState;
-import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
@@ -54,9 +53,9 @@ class LateConnectionsTest {
         late.disconnect();
       }
       var report = ProxyOperations.awaitDrainReport(proxy);
-      assertThat(report.connections()).isEqualTo(1);
+
       assertThat(report.lateConnections()).isEqualTo(1);
-      assertThat(report.totals().count(QuiesceOutcome.QUIESCED)).isEqualTo(2);
+      assertThat(report.counts().closed()).isEqualTo(2);
       assertThat(proxy.registry().get("sluice.drain.late.connections").counter().count()).isOne();
     }
   }

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Kind;
-import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
@@ -22,7 +21,6 @@ import java.io.UncheckedIOException;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
@@ -78,11 +76,10 @@ class ShutdownDrainTest {
   }
 
   private static void assertForceClosed(ProxyFixture proxy) {
-    var counters = proxy.status().lastDrain().orElseThrow().totals();
-    assertThat(counters.count(QuiesceOutcome.FORCED)).isEqualTo(1);
-    assertThat(counters.unanswered()).isEqualTo(Map.of("Heartbeat", 1));
-    assertThat(proxy.registry().get("sluice.drain.unanswered.requests").counter().count())
-        .isEqualTo(1);
+    var counters = proxy.status().lastDrain().orElseThrow().counts();
+    assertThat(counters.forceClosed()).isEqualTo(1);
+    assertThat(counters.lostRequests()).isOne();
+    assertThat(proxy.registry().get("sluice.drain.lost.requests").counter().count()).isEqualTo(1);
   }
 
   @Test
@@ -108,9 +105,9 @@ class ShutdownDrainTest {
       client.disconnect();
       stopped.get();
       await().untilAsserted(() -> assertThat(received).hasValue(sent.get()));
-      var counters = ProxyOperations.awaitDrainReport(proxy).totals();
-      assertThat(counters.count(QuiesceOutcome.FORCED)).as("force-closed connections").isZero();
-      assertThat(counters.acksZeroRequestsLost()).isZero();
+      var counters = ProxyOperations.awaitDrainReport(proxy).counts();
+      assertThat(counters.forceClosed()).as("force-closed connections").isZero();
+      assertThat(counters.lostRequests()).isZero();
     }
   }
 
@@ -249,7 +246,7 @@ class ShutdownDrainTest {
             .hasSize(3);
         assertThat(proxy.proxy().virtualClusters())
             .extracting(status -> status.lastDrain().orElseThrow())
-            .allSatisfy(drain -> assertThat(drain.totals().count(QuiesceOutcome.FORCED)).isOne());
+            .allSatisfy(drain -> assertThat(drain.counts().forceClosed()).isOne());
       }
     }
   }

@@ -4,18 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
-import dev.sluice.lifecycle.quiesce.QuiesceOptions;
-import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
+import dev.sluice.lifecycle.quiesce.DrainDeadline;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.StubBroker;
-import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -48,9 +45,9 @@ class SlowBrokerDrainTest {
 
       mayRespond.countDown();
 
-      var report = ProxyOperations.awaitDrainReport(proxy).totals();
-      assertThat(report.unanswered()).isEmpty();
-      assertThat(report.count(QuiesceOutcome.SWITCHED)).isEqualTo(1);
+      var report = ProxyOperations.awaitDrainReport(proxy).counts();
+      assertThat(report.lostRequests()).isZero();
+      assertThat(report.kept()).isEqualTo(1);
       mayExceedCapacity.countDown();
       for (int id = 0; id < PIPELINED_REQUESTS; id++) {
         assertThat(KafkaFrames.correlationIdOfResponse(client.readFrame())).isEqualTo(id);
@@ -65,14 +62,7 @@ class SlowBrokerDrainTest {
         var proxy = ProxyFixture.serving(broker);
         var client = proxy.connect()) {
       sendBacklog(proxy, client);
-      proxy
-          .onlyConnection()
-          .quiesce(
-              QuiesceOptions.of(
-                  QuiesceOptions.QuiesceMode.THROTTLE_AND_CLOSE,
-                  Duration.ofMillis(100),
-                  System.nanoTime(),
-                  TestLimits.NEVER));
+      proxy.onlyConnection().closeGracefully(DrainDeadline.never(System.nanoTime()));
       proxy.awaitPendingTasks();
 
       mayRespond.countDown();

@@ -3,8 +3,6 @@ package dev.sluice.proxy.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
-import dev.sluice.lifecycle.quiesce.QuiesceReport;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.RemovedApiVersion;
 import dev.sluice.proxy.KafkaFrames;
@@ -18,7 +16,6 @@ import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -56,9 +53,7 @@ class VirtualClusterMetricsTest {
     metrics.recordRequest(ApiKeys.FETCH.id, 100);
     metrics.recordLatency(ApiKeys.FETCH.id, 5);
     metrics.recordRemovedApiRequest(new RemovedApiVersion("Fetch", 3, 4));
-    for (var outcome : QuiesceOutcome.values()) {
-      metrics.recordQuiesced(quiesceReport(outcome));
-    }
+
     metrics.recordDrain(Duration.ofMillis(1));
     metrics.registerMemory(MemoryManager.forJvm().register(OptionalLong.empty()));
     new CertificateMetrics(registry, "one").update(Map.of("tls", Instant.EPOCH));
@@ -78,27 +73,7 @@ class VirtualClusterMetricsTest {
             ProxyMetricDefinitions.PER_CLUSTER.stream().map(MetricDefinition::name).toList());
     assertThat(registry.find("sluice.drain.connections").counters())
         .extracting(counter -> counter.getId().getTag("outcome"))
-        .containsExactlyInAnyOrder(
-            Arrays.stream(QuiesceOutcome.values())
-                .map(ProxyMetricDefinitions::outcomeLabel)
-                .toArray(String[]::new));
-  }
-
-  /** Returns a report for one connection that updates every drain metric. */
-  private static QuiesceReport quiesceReport(QuiesceOutcome outcome) {
-    var countsByApi = new TreeMap<>(Map.of("Fetch", 1));
-    return new QuiesceReport(
-        new TreeMap<>(Map.of(outcome, 1)),
-        0,
-        1,
-        0,
-        countsByApi,
-        countsByApi,
-        countsByApi,
-        0,
-        0,
-        0,
-        Duration.ZERO);
+        .containsExactlyInAnyOrder("kept", "closed", "force_closed");
   }
 
   @Test

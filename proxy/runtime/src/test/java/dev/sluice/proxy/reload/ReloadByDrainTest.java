@@ -49,7 +49,7 @@ class ReloadByDrainTest {
       }
       ProxyOperations.awaitReloadComplete(proxy);
       assertThat(proxy.status().lifecycle().generation()).isEqualTo(2);
-      assertThat(ProxyOperations.awaitDrainReport(proxy).mode()).isEqualTo(SwitchMode.DRAIN);
+      assertThat(ProxyOperations.awaitDrainReport(proxy).counts().kept()).isZero();
     }
   }
 

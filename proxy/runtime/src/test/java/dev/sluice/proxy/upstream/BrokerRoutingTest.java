@@ -204,7 +204,7 @@ class BrokerRoutingTest {
 
         assertThat(client.readToEnd()).isEqualTo(LOGIN_RESPONSE);
       }
-      assertThat(ProxyOperations.awaitDrainReport(proxy).totals().lostRequests()).isZero();
+      assertThat(ProxyOperations.awaitDrainReport(proxy).counts().lostRequests()).isZero();
     }
   }
 

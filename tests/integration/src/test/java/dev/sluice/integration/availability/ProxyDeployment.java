@@ -21,7 +21,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +33,6 @@ final class ProxyDeployment implements AutoCloseable {
   static final int BROKERS = 3;
 
   private static final ObjectMapper JSON = new ObjectMapper();
-  private static final Pattern FORCED = Pattern.compile("(?i)force\\w*=(\\d+)");
 
   /** Shorter than the drain timeout, which must never end a drain. */
   private static final Duration EXIT_TIMEOUT = Duration.ofMinutes(3);
@@ -241,10 +239,8 @@ final class ProxyDeployment implements AutoCloseable {
     for (var line : process.output().lines().toList()) {
       if (line.startsWith("{") && line.contains("Drained virtual cluster orders")) {
         var report = JSON.readTree(line);
-        var outcomes = report.findPath("connections").asText();
-        timeline.add("drained in " + report.findPath("durationMs").asText() + " ms: " + outcomes);
-        var forced = FORCED.matcher(outcomes);
-        forcedConnectionsByDrain.add(forced.find() ? Long.parseLong(forced.group(1)) : 0);
+        timeline.add(line);
+        forcedConnectionsByDrain.add(Long.parseLong(report.findPath("forceClosed").asText()));
       }
     }
     saveLogAndClose(process);

@@ -96,11 +96,11 @@ final class MatrixProxy implements AutoCloseable {
     send("POST", path(cell) + "/drain");
     awaitState(cell, "stopped");
     // The report is published after the state, and replaces that of the reload.
-    var status = awaitStatus(cell, "/lastDrain/mode", "drain");
+    var status = awaitStatus(cell, "/lastDrain/kept", "0");
     var report = status.path("lastDrain");
-    assertThat(report.path("connections").asInt()).as("drained connections").isPositive();
+    assertThat(report.path("closed").asInt()).as("drained connections").isPositive();
     assertThat(status.at("/reason/code").asText()).as("drain %s", report).isEqualTo("quiesced");
-    assertThat(report.at("/outcomes/forced").asInt()).as("force-closed in %s", report).isZero();
+    assertThat(report.required("forceClosed").asInt()).as("force-closed in %s", report).isZero();
     send("POST", path(cell) + "/start");
     awaitState(cell, "serving");
     return Duration.ofMillis(report.path("durationMs").asLong());

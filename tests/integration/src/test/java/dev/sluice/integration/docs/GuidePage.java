@@ -69,9 +69,7 @@ record GuidePage(List<CommandExample> examples) {
         .replaceAll("from \\S*/", "from ")
         .replaceAll("process # \\([a-z-]+\\)", "process #")
         .replaceAll("connections? in #s:.*", "connections in #s")
-        .replaceAll("(not forwarded #) \\(.*?\\)", "$1")
         .replaceAll("virtual clusters? affected", "virtual clusters affected")
-        .replaceAll("(unanswered #) .*", "$1")
         .replaceAll("\\s+", " ");
   }
 }

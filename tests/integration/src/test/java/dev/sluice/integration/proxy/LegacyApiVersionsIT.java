@@ -16,15 +16,14 @@ import dev.sluice.localcluster.LocalClusterConfig;
 import dev.sluice.localcluster.LocalNodeConfig;
 import dev.sluice.localcluster.ProcessRole;
 import dev.sluice.protocol.ApiRegistry;
+import dev.sluice.protocol.EarlyResponses;
 import dev.sluice.protocol.RemovedApiVersion;
-import dev.sluice.protocol.reject.RejectionResponses;
 import dev.sluice.proxy.ConfigOverrides;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.connection.ConnectionInfo;
 import io.netty.buffer.ByteBufUtil;
-import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.io.IOException;
 import java.net.URL;
@@ -57,10 +56,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("integration")
 class LegacyApiVersionsIT {
 
-  /** A Produce body with acks=1, partitions 0 and 5 of topic "a", and three bytes of records. */
-  private static final String PRODUCE_BODY =
-      "0001 00007530 00000001 000161 00000002 00000000 00000003abcdef 00000005 ffffffff";
-
   @AutoClose private final URLClassLoader kafka39;
 
   LegacyApiVersionsIT() throws IOException {
@@ -72,27 +67,12 @@ class LegacyApiVersionsIT {
   }
 
   @ParameterizedTest
-  @ValueSource(shorts = {0, 1, 2})
-  void shouldRejectProduceDuringDrainInFormatOfVersion(short version) throws Exception {
-    var body = HexFormat.of().parseHex(PRODUCE_BODY.replace(" ", ""));
-
-    var response = reject(frame(ApiKeys.PRODUCE, version, body)).orElseThrow();
-
-    assertThat(decode(ApiKeys.PRODUCE, version, response))
-        .contains("name='a'", "index=0, errorCode=6, baseOffset=-1", "index=5, errorCode=6")
-        .contains("throttleTimeMs=" + (version == 0 ? 0 : 250));
-    for (int length = 0; length < body.length; length++) {
-      var truncated = ByteBuffer.allocate(length).put(body, 0, length).array();
-      assertThat(reject(frame(ApiKeys.PRODUCE, version, truncated))).isEmpty();
-    }
-    body[1] = 0;
-    assertThat(reject(frame(ApiKeys.PRODUCE, version, body))).as("acks=0").isEmpty();
-  }
-
-  @ParameterizedTest
   @ValueSource(shorts = {0, 1, 2, 3})
   void shouldCompleteFetchDuringDrainInFormatOfVersion(short version) throws Exception {
-    var response = reject(minimalRequest(ApiKeys.FETCH, version)).orElseThrow();
+    var response =
+        ByteBufUtil.getBytes(
+            EarlyResponses.create(
+                ApiKeys.FETCH.id, version, 7, 250, 0, new UnpooledByteBufAllocator(false)));
 
     assertThat(decode(ApiKeys.FETCH, version, response))
         .contains("responses=[]", "throttleTimeMs=" + (version == 0 ? 0 : 250));
@@ -253,13 +233,6 @@ class LegacyApiVersionsIT {
     try (var client = TestSocket.connect(EmbeddedProxy.parseEndpoints(address).getFirst())) {
       return client.write(request).tryReadFrame().map(HexFormat.of()::formatHex);
     }
-  }
-
-  private static Optional<byte[]> reject(byte[] request) {
-    return Optional.ofNullable(
-            RejectionResponses.create(
-                Unpooled.wrappedBuffer(request), 250, new UnpooledByteBufAllocator(false)))
-        .map(ByteBufUtil::getBytes);
   }
 
   private byte[] minimalRequest(ApiKeys api, short version) throws Exception {

@@ -16,7 +16,6 @@ import dev.sluice.integration.fixture.DeliveryAudits;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.ReloadTestHarness;
 import dev.sluice.integration.fixture.SharedClusterExtension;
-import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.proxy.cluster.RestartMode;
 import dev.sluice.proxy.drain.DrainReport;
@@ -150,16 +149,13 @@ class ClientImpactIT {
   }
 
   private static void assertKept(DrainReport report, Audit audit) {
-    assertThat(report.totals().outcomes().keySet())
-        .as("%s", report)
-        .contains(QuiesceOutcome.SWITCHED)
-        .isSubsetOf(QuiesceOutcome.SWITCHED, QuiesceOutcome.CLIENT_CLOSED);
+    assertThat(report.counts().kept()).as("%s", report).isPositive();
     awaitProgress(audit);
   }
 
   /** Returns the clients' incidents once they have resumed. */
   private static Set<String> assertClosed(DrainReport report, Audit audit) {
-    assertThat(report.totals().count(QuiesceOutcome.QUIESCED)).as("%s", report).isPositive();
+    assertThat(report.counts().closed()).as("%s", report).isPositive();
     return awaitProgress(audit);
   }
 

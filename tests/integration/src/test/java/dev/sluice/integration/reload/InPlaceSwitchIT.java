@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.ReloadTestHarness;
 import dev.sluice.integration.fixture.SharedClusterExtension;
-import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.localcluster.LocalCluster;
 import java.time.Duration;
 import java.util.List;
@@ -56,10 +55,9 @@ class InPlaceSwitchIT {
                     return harness.ordersStatus().requestsInFlight() > 0;
                   });
 
-          var totals = harness.rotateBootstrapServers().totals();
+          var totals = harness.rotateBootstrapServers().counts();
 
-          assertThat(totals.outcomes()).containsOnlyKeys(QuiesceOutcome.SWITCHED);
-          assertThat(totals.earlyResponses()).isPositive();
+          assertThat(totals.kept()).isPositive().isEqualTo(totals.total());
           JavaClients.produce(producer, topic, 10);
           assertThat(JavaClients.consume(consumer, 10)).hasSize(10);
         }

@@ -19,7 +19,6 @@ import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.ReloadFixtures;
 import dev.sluice.integration.fixture.TlsProxyConfigs;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
-import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.lifecycle.reload.ReloadStrategy;
 import dev.sluice.localcluster.FreePorts;
@@ -101,8 +100,8 @@ class SniReloadIT {
     assertThat(cluster.drain())
         .hasValueSatisfying(
             drain -> {
-              assertThat(drain.connections()).as("connections under load").isPositive();
-              assertThat(drain.totals().count(QuiesceOutcome.FORCED)).as("cut").isZero();
+              assertThat(drain.counts().total()).as("connections under load").isPositive();
+              assertThat(drain.counts().forceClosed()).as("cut").isZero();
             });
   }
 

@@ -1,16 +1,13 @@
 package dev.sluice.simulation.quiesce;
 
-import dev.sluice.lifecycle.quiesce.ClientTraits;
 import dev.sluice.lifecycle.quiesce.ClientTraits.ThrottleBehavior;
-import dev.sluice.lifecycle.quiesce.QuiesceOptions.QuiesceMode;
-import dev.sluice.lifecycle.quiesce.RequestSummary.Kind;
-import dev.sluice.lifecycle.quiesce.RequestSummary.LateRequestPolicy;
+import dev.sluice.lifecycle.quiesce.RequestKind;
 import dev.sluice.simulation.SeededRandom;
 import java.time.Duration;
 import java.util.List;
 
 /**
- * The randomly chosen parameters of one quiesce simulation.
+ * The randomly chosen parameters of one simulation.
  *
  * @param honorsThrottle whether the client actually honors the throttle
  * @param assumedBehavior the throttle behavior that the proxy assumes
@@ -18,9 +15,10 @@ import java.util.List;
  * @param maxClientDelayMs the maximum delay of each client read and socket write
  * @param maxBrokerTimeMs the maximum processing time of an ordinary request
  * @param ignoresEof whether the client keeps sending for a while after EOF, and never closes
+ * @param switches whether the connection is switched first, and closed afterwards
  */
 record QuiesceScenario(
-    boolean faultFree,
+    Type type,
     boolean honorsThrottle,
     ThrottleBehavior assumedBehavior,
     Duration latency,
@@ -30,115 +28,93 @@ record QuiesceScenario(
     int maxBrokerTimeMs,
     List<RequestType> requestTypes,
     boolean supportsThrottle,
-    boolean clientCloses,
     boolean ignoresEof,
-    boolean upstreamFails,
-    boolean switchFails,
-    QuiesceMode mode,
-    Duration throttleTime,
+    boolean switches,
     Duration drainTimeout,
     Duration quiesceAfter,
     boolean idleWhileQuiescing) {
 
-  /** A type of request that the client sends. */
-  record RequestType(
-      String api, Kind kind, Duration maxWait, LateRequestPolicy latePolicy, boolean acksZero) {
-    static RequestType of(String api, Kind kind, int maxWaitMs, LateRequestPolicy latePolicy) {
-      return new RequestType(api, kind, Duration.ofMillis(maxWaitMs), latePolicy, false);
+  enum Type {
+    FAULT_FREE,
+    PERIODIC_COMMITS,
+    SLOW_BROKER,
+    LONG_POLL,
+    FAULTS
+  }
+
+  /** A type of request that the client sends, and how long the broker may delay it on purpose. */
+  record RequestType(RequestKind kind, int maxWaitMs) {
+    boolean acksZero() {
+      return kind == RequestKind.ACKS_ZERO;
     }
   }
 
-  private static final RequestType PRODUCE =
-      RequestType.of("produce", Kind.ORDINARY, 0, LateRequestPolicy.RESPOND_LOCALLY);
-  private static final RequestType ACKS_ZERO =
-      new RequestType("produce", Kind.ORDINARY, Duration.ZERO, LateRequestPolicy.FORWARD, true);
-  private static final RequestType FETCH =
-      RequestType.of("fetch", Kind.FETCH, 500, LateRequestPolicy.RESPOND_LOCALLY);
-  private static final RequestType LONG_FETCH =
-      RequestType.of("fetch", Kind.FETCH, 30_000, LateRequestPolicy.RESPOND_LOCALLY);
-  private static final RequestType METADATA =
-      RequestType.of("metadata", Kind.ORDINARY, 0, LateRequestPolicy.FORWARD);
-  private static final RequestType ADMIN =
-      RequestType.of("alter", Kind.ORDINARY, 0, LateRequestPolicy.CLOSE);
-  private static final RequestType JOIN_GROUP =
-      RequestType.of("join", Kind.GROUP_WAIT, 0, LateRequestPolicy.RESPOND_LOCALLY);
-  private static final RequestType SHARE_ACKNOWLEDGE =
-      RequestType.of("share fetch", Kind.ORDINARY, 0, LateRequestPolicy.FORWARD);
-  private static final RequestType SHARE_FETCH =
-      RequestType.of("share fetch", Kind.SHARE_FETCH, 500, LateRequestPolicy.RESPOND_LOCALLY);
+  static final RequestType ACKS_ZERO = new RequestType(RequestKind.ACKS_ZERO, 0);
+  private static final RequestType PRODUCE = new RequestType(RequestKind.ORDINARY, 0);
+  private static final RequestType FETCH = new RequestType(RequestKind.FETCH, 500);
+  private static final RequestType LONG_FETCH = new RequestType(RequestKind.FETCH, 30_000);
+  private static final RequestType JOIN_GROUP = new RequestType(RequestKind.GROUP_WAIT, 30_000);
+  private static final RequestType COMMIT = new RequestType(RequestKind.OFFSET_COMMIT, 0);
 
-  private static final RequestType OFFSET_COMMIT =
-      RequestType.of("commit", Kind.OFFSET_COMMIT, 0, LateRequestPolicy.FORWARD);
-
-  /** A switch counts twice, because it may keep or replace the broker connection. */
-  private static final List<QuiesceMode> MODES =
-      List.of(QuiesceMode.SWITCH, QuiesceMode.SWITCH, QuiesceMode.THROTTLE_AND_CLOSE);
-
-  /** Workloads without group or share group requests. */
   private static final List<List<RequestType>> FAULT_FREE_WORKLOADS =
       List.of(
           List.of(PRODUCE),
-          List.of(PRODUCE, PRODUCE, METADATA),
           List.of(FETCH),
-          List.of(FETCH, METADATA),
+          List.of(FETCH, PRODUCE),
           List.of(PRODUCE, ACKS_ZERO),
           List.of(ACKS_ZERO));
-
   private static final List<List<RequestType>> WORKLOADS =
       List.of(
           List.of(PRODUCE),
           List.of(PRODUCE, ACKS_ZERO),
           List.of(ACKS_ZERO),
-          List.of(FETCH, FETCH, METADATA),
-          List.of(LONG_FETCH, PRODUCE, METADATA),
+          List.of(LONG_FETCH, PRODUCE),
           List.of(LONG_FETCH),
-          List.of(JOIN_GROUP, METADATA, PRODUCE, PRODUCE),
-          List.of(SHARE_ACKNOWLEDGE, SHARE_FETCH),
-          List.of(ADMIN, METADATA),
-          List.of(PRODUCE, FETCH, METADATA, SHARE_FETCH, ACKS_ZERO, ADMIN));
+          List.of(JOIN_GROUP, PRODUCE, PRODUCE),
+          List.of(PRODUCE, FETCH, COMMIT, ACKS_ZERO));
 
   static QuiesceScenario of(SeededRandom random) {
-    return random.oneIn(2) ? withoutFaults(random) : withFaults(random);
+    return switch (random.between(0, 9)) {
+      case 0 -> periodicCommits(random);
+      case 1 -> slowBroker(random);
+      case 2 -> longPoll(random);
+      case 3, 4, 5 -> faultFree(random);
+      default -> withFaults(random);
+    };
   }
 
-  /** Returns a drain of a consumer that commits at a fixed interval and has done so twice. */
-  static QuiesceScenario periodicCommits(SeededRandom random) {
+  /** A consumer that commits at a fixed interval and has done so twice. */
+  private static QuiesceScenario periodicCommits(SeededRandom random) {
     var interval = random.durationMs(300, random.oneIn(4) ? 6_000 : 700);
     return new QuiesceScenario(
-        true,
+        Type.PERIODIC_COMMITS,
         true,
         ThrottleBehavior.HONORS,
-        Duration.ofMillis(random.between(0, 25)),
+        random.durationMs(0, 25),
         0,
         random.between(1, 5),
         interval,
         random.between(1, 15),
-        List.of(OFFSET_COMMIT),
+        List.of(COMMIT),
         true,
         false,
         false,
-        false,
-        false,
-        QuiesceMode.THROTTLE_AND_CLOSE,
-        random.durationMs(50, 200),
         random.durationMs(5_000, 12_000),
         interval.multipliedBy(3).plus(random.durationMs(0, (int) interval.toMillis())),
         random.oneIn(5));
   }
 
-  boolean commitsPeriodically() {
-    return requestTypes.equals(List.of(OFFSET_COMMIT));
-  }
-
-  /** Returns a producer that pipelines requests much faster than the broker answers them. */
-  static QuiesceScenario slowBroker(SeededRandom random) {
+  /** A producer that pipelines requests much faster than the broker answers them. */
+  private static QuiesceScenario slowBroker(SeededRandom random) {
     var behavior = random.oneOf(List.of(ThrottleBehavior.values()));
-    return new QuiesceScenario(
-        false,
+    boolean honors =
         behavior == ThrottleBehavior.HONORS
-            || (behavior == ThrottleBehavior.UNKNOWN && random.oneIn(2)),
+            || (behavior == ThrottleBehavior.UNKNOWN && random.oneIn(2));
+    return new QuiesceScenario(
+        Type.SLOW_BROKER,
+        honors,
         behavior,
-        Duration.ofMillis(random.between(0, 25)),
+        random.durationMs(0, 25),
         0,
         random.between(200, 400),
         random.durationMs(2, 5),
@@ -146,26 +122,39 @@ record QuiesceScenario(
         List.of(PRODUCE),
         !random.oneIn(4),
         false,
-        false,
-        false,
-        false,
-        random.oneOf(MODES),
-        random.durationMs(50, 200),
+        random.oneIn(2),
         Duration.ofSeconds(10),
         random.durationMs(100, 2_000),
         random.oneIn(5));
   }
 
-  boolean exceedsProxyInFlightLimit() {
-    return maxInFlightRequests > SimConnection.MAX_IN_FLIGHT_REQUESTS;
+  /** A client with one request in flight, which the broker may hold for longer than the drain. */
+  private static QuiesceScenario longPoll(SeededRandom random) {
+    var workload = random.oneIn(3) ? List.of(JOIN_GROUP) : List.of(LONG_FETCH, PRODUCE);
+    return new QuiesceScenario(
+        Type.LONG_POLL,
+        random.oneIn(2),
+        ThrottleBehavior.UNKNOWN,
+        random.durationMs(0, 25),
+        0,
+        1,
+        random.durationMs(1, 40),
+        random.between(1, 15),
+        workload,
+        !random.oneIn(4),
+        false,
+        false,
+        Duration.ofSeconds(10),
+        random.durationMs(100, 900),
+        false);
   }
 
-  private static QuiesceScenario withoutFaults(SeededRandom random) {
+  private static QuiesceScenario faultFree(SeededRandom random) {
     return new QuiesceScenario(
-        true,
+        Type.FAULT_FREE,
         true,
         random.oneOf(List.of(ThrottleBehavior.HONORS, ThrottleBehavior.UNKNOWN)),
-        Duration.ofMillis(random.between(0, 25)),
+        random.durationMs(0, 25),
         0,
         random.between(1, 5),
         random.durationMs(1, 40),
@@ -173,45 +162,30 @@ record QuiesceScenario(
         random.oneOf(FAULT_FREE_WORKLOADS),
         true,
         false,
-        false,
-        false,
-        false,
-        random.oneOf(MODES),
-        random.durationMs(50, 200),
+        random.oneIn(2),
         random.durationMs(5_000, 12_000),
         random.durationMs(100, 900),
         random.oneIn(5));
   }
 
   private static QuiesceScenario withFaults(SeededRandom random) {
-    boolean honorsThrottle = !random.oneIn(3);
+    boolean honors = !random.oneIn(3);
+    var known = honors ? ThrottleBehavior.HONORS : ThrottleBehavior.IGNORES;
     return new QuiesceScenario(
-        false,
-        honorsThrottle,
-        random.oneIn(2)
-            ? ThrottleBehavior.UNKNOWN
-            : honorsThrottle ? ThrottleBehavior.HONORS : ThrottleBehavior.IGNORES,
-        Duration.ofMillis(random.between(0, 60)),
-        random.oneIn(3) ? random.between(20, 400) : 0,
+        Type.FAULTS,
+        honors,
+        random.oneIn(2) ? ThrottleBehavior.UNKNOWN : known,
+        random.durationMs(0, 60),
+        random.oneIn(3) ? random.between(20, 900) : 0,
         random.between(1, 5),
         random.durationMs(1, random.oneIn(4) ? 2_000 : 60),
         random.oneIn(3) ? random.between(100, 3_000) : random.between(1, 40),
         random.oneOf(WORKLOADS),
         !random.oneIn(4),
-        random.oneIn(8),
-        random.oneIn(8),
-        random.oneIn(10),
-        random.oneIn(6),
-        random.oneOf(MODES),
-        random.durationMs(50, 200),
+        random.oneIn(3),
+        random.oneIn(2),
         random.oneIn(10) ? Duration.ZERO : random.durationMs(10, 8_000),
         random.durationMs(0, 900),
         random.oneIn(8));
-  }
-
-  /** Returns the proxy's view of the client, with a slightly overestimated round-trip time. */
-  ClientTraits clientTraits(boolean acksZeroProducer) {
-    return new ClientTraits(
-        assumedBehavior, latency.multipliedBy(2).plusMillis(3).toNanos(), acksZeroProducer);
   }
 }

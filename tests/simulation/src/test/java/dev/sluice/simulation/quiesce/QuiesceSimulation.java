@@ -1,23 +1,17 @@
 package dev.sluice.simulation.quiesce;
 
-import dev.sluice.lifecycle.quiesce.QuiesceOptions;
-import dev.sluice.lifecycle.quiesce.QuiesceOptions.QuiesceMode;
-import dev.sluice.lifecycle.quiesce.QuiescePhase;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.Simulation;
 import dev.sluice.simulation.Trace;
 import dev.sluice.simulation.VirtualTime;
-import java.time.Duration;
-import java.time.Instant;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * A seeded, single-threaded simulation of quiescing one connection. Throws {@code
+ * A seeded, single-threaded simulation of switching and closing one connection. Throws {@code
  * InvariantViolation} if a check fails.
  */
-public final class QuiesceSimulation implements Simulation {
-
-  private static final Duration SETTLE_TIME = Duration.ofSeconds(6);
+final class QuiesceSimulation implements Simulation {
 
   private final VirtualTime time = new VirtualTime();
   private final Trace trace = new Trace();
@@ -25,7 +19,7 @@ public final class QuiesceSimulation implements Simulation {
   private final SeededRandom random;
   private final boolean traced;
   private final QuiesceScenario scenario;
-  private final QuiesceInvariantChecker checker;
+
   private final SimClient client;
   private final SimBroker broker;
   private final SimConnection connection;
@@ -35,26 +29,19 @@ public final class QuiesceSimulation implements Simulation {
    *
    * @param traced whether to record a trace, which takes longer than the simulation itself
    */
-  public QuiesceSimulation(long seed, QuiesceUnderTest logic, boolean traced) {
+  QuiesceSimulation(long seed, QuiesceUnderTest logic, boolean traced) {
     this.logic = logic;
     this.traced = traced;
     random = new SeededRandom(seed);
-    scenario = chooseScenario(seed, random);
-    checker = new QuiesceInvariantChecker(this);
+    scenario = QuiesceScenario.of(random);
+
     client = new SimClient(this);
     broker = new SimBroker(this);
     connection = new SimConnection(this);
     log(scenario::toString);
   }
 
-  private static QuiesceScenario chooseScenario(long seed, SeededRandom random) {
-    if (seed % 50 == 8) {
-      return QuiesceScenario.slowBroker(random);
-    }
-    return seed % 10 == 9 ? QuiesceScenario.periodicCommits(random) : QuiesceScenario.of(random);
-  }
-
-  /** Runs until some time after the connection has closed or switched. */
+  /** Runs until the connection has closed. */
   @Override
   public void run() {
     client.start();
@@ -62,52 +49,29 @@ public final class QuiesceSimulation implements Simulation {
     if (scenario.idleWhileQuiescing()) {
       client.becomeIdle();
     }
-    scheduleFaults();
-    var options = quiesce(scenario.mode());
-    time.runUntil(time.now().plus(scenario.drainTimeout()).plus(SETTLE_TIME));
-    if (connection.state().phase() == QuiescePhase.SWITCHED && !scenario.faultFree()) {
-      options = quiesce(QuiesceMode.THROTTLE_AND_CLOSE);
-      time.runUntil(time.now().plus(scenario.drainTimeout()).plus(SETTLE_TIME));
+    if (scenario.switches()) {
+      connection.startSwitch();
+      if (scenario.type() == QuiesceScenario.Type.FAULTS && random.oneIn(3)) {
+        time.runUntil(time.now().plus(random.durationMs(0, 100))); // The close may overtake it.
+      } else {
+        awaitDeadline(() -> !connection.isSwitching());
+      }
     }
-    checker.checkFinalState(options);
-  }
-
-  private void scheduleFaults() {
-    int timeoutMs = (int) scenario.drainTimeout().toMillis();
-    if (scenario.clientCloses()) {
-      time.schedule(random.durationMs(0, timeoutMs), client::shutdownOutput);
-    }
-    if (scenario.upstreamFails()) {
-      time.schedule(random.durationMs(0, timeoutMs), connection::closeUpstream);
-    }
-    if (!scenario.faultFree() && scenario.mode().keepsClientConnection() && random.oneIn(3)) {
-      time.schedule(random.durationMs(0, timeoutMs), () -> tighten(QuiesceMode.THROTTLE_AND_CLOSE));
-    }
-  }
-
-  private QuiesceOptions quiesce(QuiesceMode mode) {
-    var options = options(mode);
-    connection.quiesce(options);
-    return options;
-  }
-
-  private void tighten(QuiesceMode mode) {
-    if (connection.state().phase() != QuiescePhase.SWITCHED && !connection.isClosed()) {
-      connection.tighten(options(mode));
-    }
-  }
-
-  private QuiesceOptions options(QuiesceMode mode) {
-    var options =
-        QuiesceOptions.of(mode, scenario.throttleTime(), connection.now(), scenario.drainTimeout());
     if (!connection.isClosed()) {
-      checker.onQuiesceRequested(toInstant(options.graceDeadline()), toInstant(options.deadline()));
+      connection.startClose();
+      awaitDeadline(connection::isClosed);
     }
-    return options;
+    // Without a throttle, a request can cross the EOF. Only one with acks=0 may do so here.
+    QuiesceInvariant.FAULT_FREE_DRAIN_IS_LOSSLESS.require(
+        scenario.type() != QuiesceScenario.Type.FAULT_FREE || client.cancelled() == 0,
+        () -> client.cancelled() + " requests were canceled");
   }
 
-  private Instant toInstant(long nanos) {
-    return time.now().plusNanos(nanos - connection.now());
+  private void awaitDeadline(BooleanSupplier done) {
+    var deadline = time.now().plus(scenario.drainTimeout());
+    while (!done.getAsBoolean() && time.runNext(deadline)) { // The tasks change the state.
+    }
+    QuiesceInvariant.CLOSED_BY_DEADLINE.require(done.getAsBoolean(), deadline::toString);
   }
 
   @Override
@@ -135,10 +99,6 @@ public final class QuiesceSimulation implements Simulation {
 
   QuiesceUnderTest logic() {
     return logic;
-  }
-
-  QuiesceInvariantChecker checker() {
-    return checker;
   }
 
   SimClient client() {

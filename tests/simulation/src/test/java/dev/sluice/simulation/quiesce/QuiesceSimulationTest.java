@@ -2,33 +2,42 @@ package dev.sluice.simulation.quiesce;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.simulation.Mutant;
 import dev.sluice.simulation.SeedRunner;
+import java.util.EnumSet;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Runs the quiesce simulation over many seeds. */
 class QuiesceSimulationTest {
 
-  private static final int DEFAULT_SEED_COUNT = 300;
+  private static final int DEFAULT_SEED_COUNT = 1_000;
 
-  private static final int ACCEPTANCE_SEED_COUNT = 4_000;
+  private static final int ACCEPTANCE_SEED_COUNT = 50_000;
 
-  private final SeedRunner<QuiesceSimulation> runner = runner(QuiesceUnderTest.REAL.get());
+  private final SeedRunner<QuiesceSimulation> runner = runner(QuiesceUnderTest.REAL);
 
   @Test
   void shouldHoldInvariantsForDefaultSeeds() {
     runner.runAll(LongStream.range(0, DEFAULT_SEED_COUNT));
   }
 
-  /**
-   * Replays past failures. In seed 74 a response overtook a held request, in 533 a switch failed,
-   * in 37553 output was shut down before a deferred request was read, and in 186419 a long throttle
-   * time delayed the close until just before a commit.
-   */
+  @ParameterizedTest
+  @MethodSource("dev.sluice.simulation.quiesce.QuiesceMutants#all")
+  void shouldDetectMutant(Mutant<QuiesceUnderTest> mutant) {
+    mutant.assertDetected(
+        DEFAULT_SEED_COUNT, seed -> new QuiesceSimulation(seed, mutant.logic(), false).run());
+  }
+
+  /** The order of responses is a property of the simulated path, which no decision can break. */
   @Test
-  void shouldHoldInvariantsForRegressionSeeds() {
-    runner.runAll(LongStream.of(74, 533, 37553, 186419));
+  void shouldHaveMutantForEveryInvariant() {
+    Mutant.assertCovered(
+        EnumSet.complementOf(EnumSet.of(QuiesceInvariant.RESPONSES_IN_ORDER)),
+        QuiesceMutants.all());
   }
 
   @Test

@@ -1,17 +1,43 @@
 package dev.sluice.simulation.quiesce;
 
-import dev.sluice.lifecycle.quiesce.QuiesceEvent;
-import dev.sluice.lifecycle.quiesce.QuiesceResult;
-import dev.sluice.lifecycle.quiesce.QuiesceState;
-import dev.sluice.lifecycle.quiesce.QuiesceStateMachine;
-import java.util.function.Supplier;
+import dev.sluice.lifecycle.quiesce.CloseState;
+import dev.sluice.lifecycle.quiesce.CloseStateMachine;
+import dev.sluice.lifecycle.quiesce.ConnectionSnapshot;
+import dev.sluice.lifecycle.quiesce.RequestKind;
+import dev.sluice.lifecycle.quiesce.Step;
+import dev.sluice.lifecycle.quiesce.SwitchState;
 
-/** Delegates to the production quiesce state machine. Mutants override it to inject a bug. */
-public interface QuiesceUnderTest {
+/** The real state machines, with methods that a mutant can override. */
+interface QuiesceUnderTest {
+  QuiesceUnderTest REAL = new QuiesceUnderTest() {};
 
-  Supplier<QuiesceUnderTest> REAL = () -> new QuiesceUnderTest() {};
+  default CloseState start(ConnectionSnapshot connection, boolean served) {
+    return CloseStateMachine.start(connection, served);
+  }
 
-  default QuiesceResult handle(QuiesceState state, QuiesceEvent event) {
-    return QuiesceStateMachine.handle(state, event);
+  default boolean forwards(CloseState state, ConnectionSnapshot connection, RequestKind kind) {
+    return CloseStateMachine.forwards(state, connection, kind);
+  }
+
+  default CloseState onRequest(CloseState state, ConnectionSnapshot connection, RequestKind kind) {
+    return CloseStateMachine.onRequest(state, connection, kind);
+  }
+
+  default CloseState onResponse(
+      CloseState state,
+      ConnectionSnapshot connection,
+      long position,
+      RequestKind kind,
+      boolean canThrottle) {
+    return CloseStateMachine.onResponse(state, connection, position, kind, canThrottle);
+  }
+
+  default Step<CloseState> advance(CloseState state, ConnectionSnapshot connection) {
+    return CloseStateMachine.advance(state, connection);
+  }
+
+  default Step<SwitchState> advance(
+      SwitchState state, ConnectionSnapshot connection, boolean connecting) {
+    return state.advance(connection, connecting);
   }
 }

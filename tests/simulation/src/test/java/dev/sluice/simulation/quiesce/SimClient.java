@@ -1,7 +1,6 @@
 package dev.sluice.simulation.quiesce;
 
-import dev.sluice.lifecycle.quiesce.RequestSummary.Kind;
-import dev.sluice.lifecycle.quiesce.RequestSummary.LateRequestPolicy;
+import dev.sluice.lifecycle.quiesce.RequestKind;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.VirtualTime;
 import dev.sluice.simulation.quiesce.QuiesceScenario.RequestType;
@@ -14,8 +13,7 @@ import java.util.Queue;
 /** A simulated client that sends requests, may honor throttling and counts cancelled requests. */
 final class SimClient {
 
-  private static final RequestType HANDSHAKE =
-      RequestType.of("api versions", Kind.HANDSHAKE, 0, LateRequestPolicy.FORWARD);
+  private static final RequestType HANDSHAKE = new RequestType(RequestKind.HANDSHAKE, 0);
 
   /** The Java client's {@code reconnect.backoff.ms}, including its jitter. */
   private static final Duration RECONNECT_BACKOFF = Duration.ofMillis(60);
@@ -36,7 +34,7 @@ final class SimClient {
   private boolean eofReceived;
   private boolean eofNoticed;
   private boolean idle;
-  private boolean closedWhileThrottled;
+
   private int cancelled;
   private int nextCorrelationId;
 
@@ -57,15 +55,6 @@ final class SimClient {
     sendQueue.clear();
   }
 
-  /** Stops sending but keeps reading responses. */
-  void shutdownOutput() {
-    if (!eofReceived) {
-      idle = true;
-      sendQueue.clear();
-      transmit(new Chunk.Eof());
-    }
-  }
-
   boolean hasReceivedEof() {
     return eofReceived;
   }
@@ -74,21 +63,13 @@ final class SimClient {
     return cancelled;
   }
 
-  boolean closedWhileThrottled() {
-    return closedWhileThrottled;
-  }
-
-  boolean hasInFlight() {
-    return !inFlight.isEmpty();
-  }
-
   private void generateRequest() {
     if (eofNoticed || idle) {
       return;
     }
     var next = random.oneOf(scenario.requestTypes());
     boolean fetchPending = inFlightFetchId != NONE || sendQueue.contains(next);
-    if (sendQueue.size() < MAX_QUEUED && (next.kind() != Kind.FETCH || !fetchPending)) {
+    if (sendQueue.size() < MAX_QUEUED && (next.kind() != RequestKind.FETCH || !fetchPending)) {
       sendQueue.add(next);
     }
     sendQueued();
@@ -118,7 +99,7 @@ final class SimClient {
     int id = nextCorrelationId++;
     if (!requestType.acksZero()) {
       inFlight.add(id);
-      inFlightFetchId = requestType.kind() == Kind.FETCH ? id : inFlightFetchId;
+      inFlightFetchId = requestType.kind() == RequestKind.FETCH ? id : inFlightFetchId;
     }
     transmit(new Chunk.Header(id, requestType));
     if (random.oneIn(3)) {
@@ -158,14 +139,14 @@ final class SimClient {
     }
     eofReceived = true;
     cancelled = inFlight.size();
-    if (scenario.commitsPeriodically() && !idle) {
+    if (scenario.type() == QuiesceScenario.Type.PERIODIC_COMMITS && !idle) {
       QuiesceInvariant.PERIODIC_COMMITS_SUCCEED.require(
           inFlight.isEmpty()
               && sendQueue.isEmpty()
               && nextRequestAt.isAfter(time.now().plus(RECONNECT_BACKOFF)),
           () -> "disconnected at " + time.now() + " with a commit due at " + nextRequestAt);
     }
-    closedWhileThrottled = time.now().isBefore(throttledUntil);
+
     if (scenario.ignoresEof()) {
       time.schedule(random.durationMs(0, 3_000), () -> eofNoticed = true);
     } else {

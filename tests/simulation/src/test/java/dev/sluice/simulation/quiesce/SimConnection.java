@@ -1,18 +1,14 @@
 package dev.sluice.simulation.quiesce;
 
-import dev.sluice.lifecycle.quiesce.CommitHistory;
-import dev.sluice.lifecycle.quiesce.PendingRequest;
-import dev.sluice.lifecycle.quiesce.PendingRequest.Stage;
-import dev.sluice.lifecycle.quiesce.QuiesceAction;
-import dev.sluice.lifecycle.quiesce.QuiesceEvent;
-import dev.sluice.lifecycle.quiesce.QuiesceOptions;
-import dev.sluice.lifecycle.quiesce.QuiescePhase;
-import dev.sluice.lifecycle.quiesce.QuiesceResult;
-import dev.sluice.lifecycle.quiesce.QuiesceState;
-import dev.sluice.lifecycle.quiesce.QuiesceStateMachine;
-import dev.sluice.lifecycle.quiesce.RequestSummary;
-import dev.sluice.lifecycle.quiesce.RequestSummary.Kind;
-import dev.sluice.simulation.SeededRandom;
+import dev.sluice.lifecycle.quiesce.ClientTraits;
+import dev.sluice.lifecycle.quiesce.CloseState;
+import dev.sluice.lifecycle.quiesce.ConnectionSnapshot;
+import dev.sluice.lifecycle.quiesce.DrainDeadline;
+import dev.sluice.lifecycle.quiesce.QuiesceLimits;
+import dev.sluice.lifecycle.quiesce.RequestKind;
+import dev.sluice.lifecycle.quiesce.Step;
+import dev.sluice.lifecycle.quiesce.SwitchState;
+import dev.sluice.lifecycle.quiesce.WaitingRequest;
 import dev.sluice.simulation.VirtualTime;
 import dev.sluice.simulation.quiesce.QuiesceScenario.RequestType;
 import dev.sluice.simulation.quiesce.SimClient.Chunk;
@@ -22,479 +18,335 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.Optional;
-import java.util.Queue;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/**
- * A simulated proxy connection that reports events to the state machine and executes its actions.
- */
+/** Plays the proxy's forwarding path for the state machines, and checks what they make it do. */
 final class SimConnection {
+  private static final int MAX_IN_FLIGHT_REQUESTS = 32;
 
-  /** The proxy's default {@code maxInFlightRequests}. */
-  static final int MAX_IN_FLIGHT_REQUESTS = 32;
-
-  /** A request that was read, and its progress. */
-  static final class TrackedRequest {
-    private final int id;
-    private final RequestType requestType;
-    private final long sequence;
-    private final Instant readAt;
-    boolean forwarded;
-    boolean held;
-    boolean answeredLocally;
-    boolean responding;
-    boolean responseQueued;
-    boolean written;
-    Duration throttle = Duration.ZERO;
-
-    TrackedRequest(int id, RequestType requestType, long sequence, Instant readAt) {
-      this.id = id;
-      this.requestType = requestType;
-      this.sequence = sequence;
-      this.readAt = readAt;
-    }
-
-    int id() {
-      return id;
-    }
-
-    RequestType requestType() {
-      return requestType;
-    }
-
-    Instant readAt() {
-      return readAt;
-    }
-
-    boolean isInFlight() {
-      return !written && (forwarded || held);
-    }
-  }
+  private record Request(int id, RequestType type, long readAt) {}
 
   private final QuiesceSimulation simulation;
+  private final QuiesceScenario scenario;
+  private final QuiesceUnderTest logic;
   private final VirtualTime time;
-  private final SeededRandom random;
-  private final QuiesceInvariantChecker checker;
-  private final List<TrackedRequest> requests = new ArrayList<>();
-  private final Deque<Chunk> receiveBuffer = new ArrayDeque<>();
-  private final Queue<QuiesceEvent> eventQueue = new ArrayDeque<>();
-  private QuiesceState state = QuiesceStateMachine.OPEN;
-  private Optional<TrackedRequest> current = Optional.empty();
-  private boolean beingRead;
-  private Instant nextWriteAt = Instant.MIN;
-  private Instant nextClientReadAt = Instant.MIN;
-  private Instant lastActivityAt = Instant.MIN;
-  private boolean dispatching;
-  private boolean reading = true;
-  private boolean withinFrame;
-  private boolean forwardingAcksZero;
-  private boolean outputShutdown;
-  private boolean requestDeferred;
-  private boolean closed;
-  private boolean established;
+  private final Instant origin;
+  private final Deque<Chunk> unread = new ArrayDeque<>();
 
+  /** The forwarded requests that have a response, by position. */
+  private final List<Request> requests = new ArrayList<>();
+
+  private int brokerPosition;
+  private int respondedPosition;
+  private int writtenPosition;
+  private int unwrittenAcksZero;
+  private @Nullable Request partial;
+  private boolean forwardingPartial;
+  private boolean discarded;
+  private boolean served;
   private boolean acksZeroProducer;
-  private CommitHistory commits = CommitHistory.EMPTY;
-  private int acksZeroCount;
-  private int inFlightCount;
+  private boolean clientInputClosed;
+  private long lastActivityAt;
+  private long lastCommitAt = -1;
+  private OptionalLong nextCommitAt = OptionalLong.empty();
+  private Instant lastWriteAt = Instant.MIN;
+  private Instant lastDeliveryAt = Instant.MIN;
 
-  /** The chunks that were read before a pause, and are parsed even if reads are suspended. */
-  private int bufferedChunks;
-
-  private int timerEpoch;
+  private DrainDeadline deadline = DrainDeadline.never(0);
+  private @Nullable CloseState closeState;
+  private @Nullable SwitchState switchState;
+  private long connectedAt;
+  private boolean closed;
+  private long timerId;
 
   SimConnection(QuiesceSimulation simulation) {
     this.simulation = simulation;
+    scenario = simulation.scenario();
+    logic = simulation.logic();
     time = simulation.time();
-    random = simulation.random();
-    checker = simulation.checker();
+    origin = time.now();
   }
 
-  QuiesceState state() {
-    return state;
-  }
-
-  List<TrackedRequest> requests() {
-    return requests;
+  private long now() {
+    return Duration.between(origin, time.now()).toNanos();
   }
 
   boolean isClosed() {
     return closed;
   }
 
-  boolean outputShutdown() {
-    return outputShutdown;
+  boolean isSwitching() {
+    return switchState != null;
   }
 
-  int acksZeroInFlight() {
-    return acksZeroCount;
+  void startSwitch() {
+    deadline = DrainDeadline.after(now(), scenario.drainTimeout());
+    switchState = new SwitchState.Connecting();
+    var connectTime = simulation.random().durationMs(0, 50);
+    connectedAt = now() + connectTime.toNanos();
+    time.schedule(connectTime, this::advance);
+    advance();
   }
 
-  boolean hasDeferredRequest() {
-    return requestDeferred;
-  }
-
-  /** Returns the time of the last client read or write. */
-  Instant lastActivityAt() {
-    return lastActivityAt;
-  }
-
-  long now() {
-    return nanos(time.now());
-  }
-
-  private static long nanos(Instant at) {
-    return at.getEpochSecond() * 1_000_000_000L + at.getNano();
-  }
-
-  void quiesce(QuiesceOptions options) {
-    if (closed) {
-      return;
-    }
-    var inFlight = new ArrayList<PendingRequest>();
-    for (var request : requests) {
-      if (request.isInFlight()) {
-        var stage =
-            request.responseQueued
-                ? Stage.RESPONSE_QUEUED
-                : request.responding ? Stage.RESPONDING : Stage.FORWARDED;
-        inFlight.add(PendingRequest.of(summarize(request), stage, nanos(request.readAt)));
-      }
-    }
-    handle(
-        new QuiesceEvent.QuiesceRequested(
-            now(),
-            options,
-            simulation
-                .scenario()
-                .clientTraits(acksZeroProducer)
-                .withNextCommitAt(commits.nextCommitAt()),
-            inFlight,
-            acksZeroCount,
-            nanos(lastActivityAt),
-            !withinFrame,
-            established));
-  }
-
-  void tighten(QuiesceOptions options) {
-    handle(new QuiesceEvent.OptionsTightened(now(), options));
-  }
-
-  void closeUpstream() {
-    if (!closed && state.phase() != QuiescePhase.SWITCHING) {
-      simulation.broker().close();
-      handle(new QuiesceEvent.UpstreamClosed(now()));
-      if (state.phase() == QuiescePhase.OPEN || state.phase() == QuiescePhase.SWITCHED) {
-        close();
-      }
-    }
-  }
-
-  private RequestSummary summarize(TrackedRequest request) {
-    return new RequestSummary(
-        request.sequence,
-        request.requestType.api(),
-        request.requestType.kind(),
-        request.requestType.maxWait().toNanos(),
-        request.requestType.latePolicy(),
-        SimBroker.supportsThrottle(request.requestType.kind(), simulation.scenario()));
-  }
-
-  private Optional<QuiesceAction> handle(QuiesceEvent newEvent) {
-    eventQueue.add(newEvent);
-    if (dispatching) {
-      return Optional.empty();
-    }
-    dispatching = true;
-    Optional<QuiesceAction> firstAction = Optional.empty();
-    boolean isFirst = true;
-    for (var next = eventQueue.poll(); next != null; next = eventQueue.poll()) {
-      var before = state;
-      var result = simulation.logic().handle(before, next);
-      var event = next;
-      simulation.log(() -> event + " -> " + result.state().phase() + result.actions());
-      state = result.state();
-      checker.onTransition(before, result);
-      if (isFirst) {
-        firstAction = result.actions().stream().findFirst();
-        isFirst = false;
-      }
-      execute(result);
-      checker.checkDeadline();
-    }
-    dispatching = false;
-    return firstAction;
-  }
-
-  private void execute(QuiesceResult result) {
-    for (var action : result.actions()) {
-      if (closed) {
-        return;
-      }
-      execute(action);
-    }
-  }
-
-  private void execute(QuiesceAction action) {
-    switch (action) {
-      case QuiesceAction.Forward _ -> {
-        forwardingAcksZero = true;
-        current.ifPresent(
-            request -> {
-              checker.onForward(request);
-              request.forwarded = true;
-            });
-      }
-      case QuiesceAction.Hold _ -> current.ifPresent(request -> request.held = true);
-      case QuiesceAction.Defer _, QuiesceAction.Discard _ -> forwardingAcksZero = false;
-      case QuiesceAction.RespondLocally(long sequence, long throttle) ->
-          respondLocally(findRequest(sequence), throttle);
-      case QuiesceAction.ForwardResponse(long sequence) ->
-          forwardResponse(findRequest(sequence), findRequest(sequence).throttle);
-      case QuiesceAction.ThrottleResponse(long sequence, long throttle) -> {
-        checker.onThrottle(findRequest(sequence), throttle);
-        forwardResponse(findRequest(sequence), Duration.ofNanos(throttle));
-      }
-      case QuiesceAction.DropResponse _ -> {}
-      case QuiesceAction.StopReading _ -> stopReading();
-      case QuiesceAction.ResumeReading _ -> {
-        reading = true;
-        time.schedule(Duration.ZERO, this::readAvailable);
-      }
-      case QuiesceAction.Switch _ -> {
-        checker.onSwitch();
-        time.schedule(random.durationMs(0, 10), this::completeSwitch);
-      }
-      case QuiesceAction.ShutdownOutput _ -> shutdownOutput();
-      case QuiesceAction.Close _ -> close();
-      case QuiesceAction.ScheduleTimer(long at) -> scheduleTimer(at);
-    }
-  }
-
-  private void stopReading() {
-    reading = false;
-    if (requestDeferred) {
-      // As in the runtime, a request that is still unread no longer counts as a partial frame.
-      handle(new QuiesceEvent.BytesRead(now(), true));
-    }
-  }
-
-  private TrackedRequest findRequest(long sequence) {
-    return requests.stream()
-        .filter(request -> request.sequence == sequence)
-        .findFirst()
-        .orElseThrow();
-  }
-
-  private void completeSwitch() {
-    if (simulation.scenario().switchFails()) {
-      handle(new QuiesceEvent.SwitchFailed(now()));
-    } else {
-      boolean reconnected = simulation.random().oneIn(2);
-      if (reconnected) {
-        simulation.broker().reconnect();
-      }
-      handle(new QuiesceEvent.SwitchCompleted(now(), reconnected));
-    }
-  }
-
-  private void scheduleTimer(long at) {
-    int epoch = ++timerEpoch;
-    time.schedule(
-        Duration.ofNanos(Math.max(0, at - now())),
-        () -> {
-          if (epoch == timerEpoch && !closed) {
-            handle(new QuiesceEvent.TimerExpired(now()));
-          }
-        });
-  }
-
-  private void respondLocally(TrackedRequest request, long throttle) {
-    checker.onLocalResponse(request, throttle);
-    checker.checkNotBeingRead(request, beingRead && current.filter(request::equals).isPresent());
-    request.answeredLocally = true;
-    request.throttle = Duration.ofNanos(throttle);
-    queueResponse(request);
-  }
-
-  private void forwardResponse(TrackedRequest request, Duration throttle) {
-    request.responding = true;
-    request.throttle = throttle;
-  }
-
-  private void shutdownOutput() {
-    outputShutdown = true;
-    reading = true;
-    time.schedule(Duration.ZERO, this::readAvailable);
-    nextWriteAt = SimClient.later(nextWriteAt, time.now());
-    nextClientReadAt =
-        SimClient.later(nextClientReadAt, nextWriteAt.plus(simulation.scenario().latency()))
-            .plus(clientDelay().multipliedBy(5)); // A slow reader's socket buffers hold a backlog.
-    time.scheduleAt(nextClientReadAt, () -> simulation.client().onEof());
-    time.scheduleAt(
-        nextClientReadAt.plus(simulation.scenario().latency()),
-        () -> {
-          checker.onOutputAcknowledged();
-          handle(new QuiesceEvent.OutputAcknowledged(now()));
-        });
-  }
-
-  private void close() {
-    if (!closed) {
-      closed = true;
-      nextClientReadAt =
-          SimClient.later(nextClientReadAt, time.now().plus(simulation.scenario().latency()));
-      time.scheduleAt(nextClientReadAt, () -> simulation.client().onEof());
-    }
+  /** Also replaces a pending switch, as a drain does. */
+  void startClose() {
+    deadline = DrainDeadline.after(now(), scenario.drainTimeout());
+    switchState = null;
+    closeState = logic.start(snapshot(), served);
+    advance();
+    read();
   }
 
   void onClientData(Chunk chunk) {
-    receiveBuffer.add(chunk);
-    readAvailable();
+    unread.add(chunk);
+    read();
   }
 
-  private void readAvailable() {
-    while (!closed && !receiveBuffer.isEmpty() && (reading || withinFrame || hasUnparsedChunks())) {
-      if (!withinFrame && isAtInFlightLimit()) {
-        bufferedChunks = reading ? receiveBuffer.size() : bufferedChunks;
-        return;
+  private void read() {
+    while (!closed
+        && !unread.isEmpty()
+        && (!(unread.peek() instanceof Chunk.Header) || mayStart())) {
+      switch (unread.remove()) {
+        case Chunk.Header(int id, var type) -> start(new Request(id, type, now()));
+        case Chunk.Body _ -> complete(Objects.requireNonNull(partial));
+        case Chunk.Eof _ -> clientInputClosed = true;
       }
-      bufferedChunks = Math.max(0, bufferedChunks - 1);
-      switch (receiveBuffer.removeFirst()) {
-        case Chunk.Header header -> readHeader(header);
-        case Chunk.Body _ -> readBody();
-        case Chunk.Eof _ -> handle(new QuiesceEvent.ClientInputClosed(now()));
-      }
-    }
-    if (closed) {
-      receiveBuffer.clear();
+      onProgress();
     }
   }
 
-  private boolean hasUnparsedChunks() {
-    return bufferedChunks > 0 && !requestDeferred;
+  /** While reads are stopped, only a request that has been received completely can start. */
+  private boolean mayStart() {
+    return requests.size() - writtenPosition < MAX_IN_FLIGHT_REQUESTS
+        && !(switchState instanceof SwitchState.AwaitingResponses)
+        && !(closeState instanceof CloseState.ReadsStopped && unread.size() < 2);
   }
 
-  private boolean isAtInFlightLimit() {
-    return inFlightCount >= MAX_IN_FLIGHT_REQUESTS;
-  }
-
-  private void readHeader(Chunk.Header header) {
-    requestDeferred = false;
-    lastActivityAt = time.now();
-    var requestType = header.requestType();
-    if (requestType.acksZero()) {
-      forwardingAcksZero = false;
-      current = Optional.empty();
-      var firstAction = handle(new QuiesceEvent.AcksZeroRead(now()));
-      if (maybeDefer(firstAction, header)) {
-        return;
-      }
+  private void start(Request request) {
+    var kind = request.type().kind();
+    partial = request;
+    forwardingPartial = true;
+    if (kind == RequestKind.OFFSET_COMMIT) {
+      nextCommitAt = lastCommitAt < 0 ? nextCommitAt : OptionalLong.of(2 * now() - lastCommitAt);
+      lastCommitAt = now();
+    }
+    var before = closeState;
+    if (before != null) {
+      forwardingPartial = logic.forwards(before, snapshot(), kind);
+      enter(logic.onRequest(before, snapshot(), kind));
+    }
+    simulation.log(() -> now() + " read " + request + (forwardingPartial ? "" : ", discarded"));
+    if (request.type().acksZero()) {
+      QuiesceInvariant.NO_ACKS_ZERO_LOSS.require(forwardingPartial, request::toString);
       acksZeroProducer = true;
-      checker.onAcksZeroRead(forwardingAcksZero);
-      acksZeroCount += forwardingAcksZero ? 1 : 0;
-    } else {
-      var request = new TrackedRequest(header.id(), requestType, requests.size(), time.now());
+      unwrittenAcksZero++;
+    } else if (forwardingPartial) {
+      QuiesceInvariant.NO_FORWARDING_AFTER_DISCARD.require(
+          !discarded && !(before instanceof CloseState.HalfClosed), request::toString);
       requests.add(request);
-      current = Optional.of(request);
-
-      if (requestType.kind() == Kind.OFFSET_COMMIT) {
-        commits = commits.withCommitAt(now());
-      }
-      beingRead = true;
-      var firstAction = handle(new QuiesceEvent.RequestRead(now(), summarize(request)));
-      beingRead = false;
-      if (maybeDefer(firstAction, header)) {
-        requests.removeLast();
-        return;
-      }
-      inFlightCount += request.isInFlight() ? 1 : 0;
-    }
-    withinFrame = true;
-    handle(new QuiesceEvent.BytesRead(now(), false));
-  }
-
-  private boolean maybeDefer(Optional<QuiesceAction> firstAction, Chunk.Header header) {
-    if (firstAction.filter(QuiesceAction.Defer.class::isInstance).isEmpty()) {
-      return false;
-    }
-    receiveBuffer.addFirst(header);
-    requestDeferred = !header.requestType().acksZero();
-    return true;
-  }
-
-  private void readBody() {
-    lastActivityAt = time.now();
-    withinFrame = false;
-    current.filter(request -> request.forwarded).ifPresent(simulation.broker()::onRequest);
-    if (current.isEmpty() && forwardingAcksZero) {
-      time.schedule(
-          Duration.ofNanos(random.between(0, 2_000_000)),
-          () -> {
-            acksZeroCount--;
-            established = true;
-            handle(new QuiesceEvent.AcksZeroWritten(now(), 1));
-          });
-    }
-    handle(new QuiesceEvent.BytesRead(now(), true));
-    if (current.isEmpty() && forwardingAcksZero) {
-      checker.onAcksZeroCompleted();
+    } else {
+      discarded = true;
     }
   }
 
-  void onResponseHeader(TrackedRequest request) {
-    if (!closed) {
-      boolean supportsThrottle =
-          SimBroker.supportsThrottle(request.requestType.kind(), simulation.scenario());
-      var brokerThrottle =
-          supportsThrottle ? simulation.broker().quotaThrottleTime() : Duration.ZERO;
-      if (!request.responseQueued) {
-        request.throttle = brokerThrottle;
-      }
-      handle(
-          new QuiesceEvent.ResponseReceived(
-              now(), request.sequence, supportsThrottle, brokerThrottle.toNanos()));
+  private void complete(Request request) {
+    partial = null;
+    if (request.type().acksZero()) {
+      unwrittenAcksZero--;
+      served = true;
+    } else if (forwardingPartial) {
+      simulation.broker().process(request.type(), this::onBrokerResponse);
     }
   }
 
-  void onResponseComplete(TrackedRequest request) {
-    if (!closed && request.responding) {
-      queueResponse(request);
+  private void onBrokerResponse() {
+    if (brokerPosition++ == respondedPosition && !closed) {
+      respond();
     }
   }
 
-  /** Passes the last byte of a response to the client channel. */
-  private void queueResponse(TrackedRequest request) {
-    if (request.responseQueued) {
-      throw QuiesceInvariant.RESPONSES_IN_ORDER.violation("duplicate response to " + request.id);
+  private void respond() {
+    int position = respondedPosition++;
+    var request = requests.get(position);
+    served = true;
+    if (closeState != null) {
+      enter(
+          logic.onResponse(
+              closeState,
+              snapshot(),
+              position,
+              request.type().kind(),
+              scenario.supportsThrottle()));
     }
-    request.responseQueued = true;
-    established |= request.sequence > 0;
-    nextWriteAt = SimClient.later(nextWriteAt, time.now()).plus(clientDelay());
-    time.scheduleAt(nextWriteAt, () -> onResponseWritten(request));
-    handle(new QuiesceEvent.ResponseQueued(now(), request.sequence));
-  }
-
-  private void onResponseWritten(TrackedRequest request) {
-    if (closed) {
-      return;
-    }
-    request.written = true;
-    inFlightCount--;
-    lastActivityAt = time.now();
-    checker.onResponseWritten(request);
-    nextClientReadAt =
-        SimClient.later(nextClientReadAt, time.now().plus(simulation.scenario().latency()))
-            .plus(clientDelay());
+    boolean throttles =
+        closeState instanceof CloseState.ThrottleQueued queued && queued.position() == position;
+    var throttle = Duration.ofNanos(throttles ? traits().throttleNanos() : 0);
+    simulation.log(() -> now() + " respond to " + request.id() + ", throttle " + throttle);
+    lastWriteAt = SimClient.later(lastWriteAt, time.now().plus(clientDelay()));
     time.scheduleAt(
-        nextClientReadAt, () -> simulation.client().onResponse(request.id, request.throttle));
-    handle(new QuiesceEvent.ResponsesWritten(now(), request.sequence + 1));
-    if (simulation.scenario().exceedsProxyInFlightLimit()) {
-      readAvailable();
-    }
+        lastWriteAt,
+        () -> {
+          writtenPosition++;
+          deliver(() -> simulation.client().onResponse(request.id(), throttle));
+          read();
+          onProgress();
+        });
   }
 
   private Duration clientDelay() {
-    return random.durationMs(0, simulation.scenario().maxClientDelayMs());
+    return simulation.random().durationMs(0, scenario.maxClientDelayMs());
+  }
+
+  private void deliver(Runnable onArrival) {
+    lastDeliveryAt =
+        SimClient.later(lastDeliveryAt, time.now().plus(scenario.latency()).plus(clientDelay()));
+    time.scheduleAt(lastDeliveryAt, onArrival);
+  }
+
+  private void onProgress() {
+    lastActivityAt = now();
+    if (clientInputClosed && writtenPosition == requests.size()) {
+      closed = true;
+    }
+    if (closeState != null || switchState != null) {
+      time.schedule(Duration.ZERO, this::advance);
+    }
+  }
+
+  private void advance() {
+    Step<?> step;
+    if (closed) {
+      return;
+    } else if (closeState != null) {
+      var closeStep = logic.advance(closeState, snapshot());
+      enter(closeStep.state());
+      step = closeStep;
+    } else if (switchState != null) {
+      var switchStep = logic.advance(switchState, snapshot(), now() < connectedAt);
+      enter(switchStep.state());
+      step = switchStep;
+    } else {
+      return;
+    }
+    long id = ++timerId;
+    time.schedule(
+        Duration.ofNanos(Math.max(1, step.wakeAt() - now())),
+        () -> {
+          if (id == timerId) {
+            advance();
+          }
+        });
+    if (step.respondEarly()) {
+      respond();
+      time.schedule(Duration.ZERO, this::advance);
+    }
+  }
+
+  private void enter(SwitchState next) {
+    switchState = next;
+    if (next instanceof SwitchState.Ready) {
+      QuiesceInvariant.NOTHING_IN_FLIGHT_AT_SWITCH.require(
+          !hasInFlight(), () -> snapshot().toString());
+      switchState = null;
+      read();
+    } else if (next instanceof SwitchState.TimedOut) {
+      switchState = null;
+      onClosed(true);
+    }
+  }
+
+  private void enter(CloseState next) {
+    var previous = closeState;
+    if (next.equals(previous)) {
+      return;
+    }
+    closeState = next;
+    simulation.log(() -> now() + " " + next);
+    if (next instanceof CloseState.HalfClosed) {
+      QuiesceInvariant.FORWARDED_REQUESTS_ARE_ANSWERED.require(
+          writtenPosition == requests.size(), () -> "half-closed " + snapshot());
+      boolean busyAcksZero =
+          scenario.type() == QuiesceScenario.Type.FAULT_FREE
+              && !scenario.idleWhileQuiescing()
+              && scenario.requestTypes().equals(List.of(QuiesceScenario.ACKS_ZERO));
+      QuiesceInvariant.HALF_CLOSE_FOLLOWS_ACKS_ZERO_REQUEST.require(
+          !busyAcksZero || lastActivityAt == now() || partial != null, () -> snapshot().toString());
+      deliver(simulation.client()::onEof);
+      time.schedule(Duration.ZERO, this::read);
+    } else if (next instanceof CloseState.Closed(boolean forced)) {
+      checkClose(previous, forced);
+      onClosed(forced);
+    }
+  }
+
+  private void checkClose(@Nullable CloseState previous, boolean forced) {
+    var silence = Duration.ofNanos(now() - lastActivityAt);
+    Supplier<String> details = () -> previous + " " + snapshot();
+    QuiesceInvariant.FORWARDED_REQUESTS_ARE_ANSWERED.require(forced || !hasInFlight(), details);
+    if (now() < deadline.end()) {
+      QuiesceInvariant.NO_CLOSE_BEFORE_DELIVERY.require(
+          simulation.client().hasReceivedEof(), details);
+      QuiesceInvariant.NO_CLOSE_WHILE_SENDING.require(
+          silence.compareTo(QuiesceLimits.HALF_CLOSE_TIMEOUT) >= 0, details);
+    } else if (previous instanceof CloseState.HalfClosed) {
+      boolean longGone =
+          silence.toSeconds() >= 2 && lastDeliveryAt.plusSeconds(2).isBefore(time.now());
+      QuiesceInvariant.SILENT_CLIENTS_ARE_CLOSED.require(!longGone, details);
+    }
+  }
+
+  private void onClosed(boolean forced) {
+    closed = true;
+    QuiesceInvariant.NO_AVOIDABLE_TIMEOUT.require(
+        !forced || scenario.type() == QuiesceScenario.Type.FAULTS, () -> snapshot().toString());
+  }
+
+  private boolean hasInFlight() {
+    return writtenPosition < requests.size() || unwrittenAcksZero > 0;
+  }
+
+  /** Overestimates the round-trip time slightly, as the kernel does. */
+  private ClientTraits traits() {
+    return new ClientTraits(
+        scenario.assumedBehavior(),
+        scenario.latency().multipliedBy(2).plusMillis(3).toNanos(),
+        acksZeroProducer,
+        nextCommitAt);
+  }
+
+  private ConnectionSnapshot snapshot() {
+    var waiting =
+        requests.subList(respondedPosition, requests.size()).stream()
+            .findFirst()
+            .filter(request -> !request.equals(partial))
+            .map(
+                request ->
+                    new WaitingRequest(
+                        request.type().kind(), request.readAt(), fetchWaitNanos(request)));
+    long brokerBusyUntil =
+        requests.subList(Math.min(brokerPosition, respondedPosition), respondedPosition).stream()
+            .mapToLong(request -> request.readAt() + fetchWaitNanos(request))
+            .reduce(now(), Math::max);
+    return new ConnectionSnapshot(
+        now(),
+        deadline,
+        traits(),
+        requests.size() - writtenPosition,
+        unwrittenAcksZero,
+        writtenPosition,
+        waiting,
+        brokerBusyUntil,
+        partial == null && unread.isEmpty(),
+        lastActivityAt,
+        simulation.client().hasReceivedEof());
+  }
+
+  private static long fetchWaitNanos(Request request) {
+    return request.type().kind() == RequestKind.FETCH
+        ? Duration.ofMillis(request.type().maxWaitMs()).toNanos()
+        : 0;
   }
 }

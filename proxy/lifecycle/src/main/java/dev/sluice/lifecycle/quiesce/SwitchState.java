@@ -1,0 +1,46 @@
+package dev.sluice.lifecycle.quiesce;
+
+/**
+ * The state of a connection that stays open and moves to another generation, with its transitions.
+ * They are pure functions.
+ *
+ * <p>The switch happens when nothing is in flight, so each request and its response are handled by
+ * one generation.
+ */
+public sealed interface SwitchState {
+
+  /** A new broker connection is being opened. Requests are forwarded on the old one meanwhile. */
+  record Connecting() implements SwitchState {}
+
+  /** No further request starts, so waiting for the switch gains a client nothing. */
+  record AwaitingResponses(long since) implements SwitchState {}
+
+  /** Nothing is in flight, and the switch must happen now. */
+  record Ready() implements SwitchState {}
+
+  /** The deadline has passed, and the connection must be closed now. */
+  record TimedOut() implements SwitchState {}
+
+  /**
+   * Returns the next step. Call after any traffic, and at {@link Step#wakeAt}.
+   *
+   * @param connecting whether the new broker connection is still being opened
+   */
+  default Step<SwitchState> advance(ConnectionSnapshot connection, boolean connecting) {
+    var alarm = new Alarm(connection);
+    return switch (this) {
+      case Connecting _ when !connecting ->
+          new AwaitingResponses(connection.now()).advance(connection, false);
+      case AwaitingResponses _ when connection.hasNothingInFlight() ->
+          alarm.step(new Ready(), false);
+      case Connecting _, AwaitingResponses _ when alarm.isPast(connection.deadline().end()) ->
+          alarm.step(new TimedOut(), false);
+      case AwaitingResponses(long since) ->
+          alarm.step(
+              this,
+              connection.needsEarlyResponse(
+                  alarm, since + QuiesceLimits.SUSPENDED_FETCH_TIMEOUT.toNanos()));
+      case Connecting _, Ready _, TimedOut _ -> alarm.step(this, false);
+    };
+  }
+}

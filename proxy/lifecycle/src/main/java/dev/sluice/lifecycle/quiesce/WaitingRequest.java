@@ -1,0 +1,28 @@
+package dev.sluice.lifecycle.quiesce;
+
+/**
+ * A forwarded request whose response is due next, but which the broker has not begun to answer.
+ *
+ * @param readAt when it was read, in nanoseconds
+ * @param maxWaitNanos how long the broker may delay a Fetch
+ */
+public record WaitingRequest(RequestKind kind, long readAt, long maxWaitNanos) {
+
+  /**
+   * Returns whether the proxy answers the request now. It does so only for the requests that a
+   * broker delays on purpose, and that have a response which clients retry silently.
+   *
+   * @param fetchEnd when a Fetch must have its response
+   */
+  boolean needsEarlyResponse(Alarm alarm, long fetchEnd, long graceEnd) {
+    long longFetchNanos = QuiesceLimits.LONG_FETCH_TIMEOUT.toNanos();
+    return switch (kind) {
+      case FETCH ->
+          readAt + maxWaitNanos - fetchEnd > 0
+              || alarm.isPast(fetchEnd)
+              || (maxWaitNanos > longFetchNanos && alarm.isPast(readAt + longFetchNanos));
+      case GROUP_WAIT -> alarm.isPast(graceEnd);
+      case ORDINARY, ACKS_ZERO, OFFSET_COMMIT, HANDSHAKE -> false;
+    };
+  }
+}
