@@ -1,6 +1,6 @@
 package dev.sluice.app.cli;
 
-import dev.sluice.app.cli.audit.AuditCommand;
+import dev.sluice.tools.audit.AuditCommand;
 import dev.sluice.app.cli.proxy.ConnectionsCommand;
 import dev.sluice.app.cli.proxy.DrainCommand;
 import dev.sluice.app.cli.proxy.ProxyCommand;
@@ -24,8 +24,8 @@ import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
-import dev.sluice.app.demo.DemoCommand;
-import dev.sluice.app.demo.UpCommand;
+import dev.sluice.tools.demo.DemoCommand;
+import dev.sluice.tools.demo.UpCommand;
 import java.util.Objects;
 import java.util.Optional;
 import picocli.CommandLine;

@@ -12,7 +12,7 @@ import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.reload.FileWatcher;
 import dev.sluice.app.proxy.reload.ReloadableConfigFile;
-import dev.sluice.app.proxy.takeover.TakeOverException;
+import dev.sluice.takeover.TakeOverException;
 import dev.sluice.proxy.cluster.ClusterIdLookup;
 import java.nio.file.Path;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.sluice.integration.roller;
 import static dev.sluice.integration.fixture.RollTestHarness.ROLL_TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.integration.fixture.CommandPlatformConfig;
+import dev.sluice.localcluster.CommandPlatformConfig;
 import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SluiceProcess;

@@ -5,7 +5,7 @@ import static dev.sluice.integration.fixture.RollTestHarness.ROLL_TIMEOUT;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.integration.fixture.CommandPlatformConfig;
+import dev.sluice.localcluster.CommandPlatformConfig;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SluiceProcess;

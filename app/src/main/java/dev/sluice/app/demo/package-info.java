@@ -1,5 +1,0 @@
-/** The {@code sluice up} and {@code sluice demo} commands, which start a local Kafka cluster. */
-@NullMarked
-package dev.sluice.app.demo;
-
-import org.jspecify.annotations.NullMarked;

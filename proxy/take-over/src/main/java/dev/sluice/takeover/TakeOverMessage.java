@@ -1,0 +1,82 @@
+package dev.sluice.takeover;
+
+import dev.sluice.proxy.config.RoutingSnapshot;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A message of the take-over protocol, sent as JSON after a four-byte length. Different releases
+ * exchange these messages, so fields may be added, but any other change needs a new {@link
+ * #VERSION}.
+ *
+ * @param token in a request, the management API's token, if the new process has one
+ * @param reason in a refusal, a sentence for the operator
+ */
+record TakeOverMessage(
+    int version,
+    MessageType type,
+    @Nullable String token,
+    @Nullable String reason,
+    @Nullable Offer offer) {
+
+  static final int VERSION = 1;
+
+  /** The messages in the order of a successful take-over. The processes take turns. */
+  enum MessageType {
+    /** The new process asks for the sockets. */
+    REQUEST,
+    /** The old process sends its state, the management socket and the other sockets. */
+    OFFER,
+    /** The new process has prepared all virtual clusters, and has not accepted a connection. */
+    PREPARED,
+    /** The old process confirms that it is still waiting. */
+    PROCEED,
+    /** The new process accepts connections on all sockets. */
+    SERVING,
+    /** The old process has closed its sockets and will drain. */
+    DONE,
+    /** Replaces any message of the old process, which then keeps its sockets. */
+    REFUSED
+  }
+
+  /**
+   * The state of the old process.
+   *
+   * @param socketCount the number of descriptors that follow the management socket
+   * @param ready whether {@code /readyz} returns 200
+   * @param readyClusters the virtual clusters for which {@code /readyz/NAME} returns 200
+   * @param connectedClusters the virtual clusters that can reach at least one broker
+   * @param drained the virtual clusters that the operator has stopped
+   */
+  record Offer(
+      int socketCount,
+      boolean ready,
+      List<String> readyClusters,
+      List<String> connectedClusters,
+      List<RoutingSnapshot> routing,
+      Map<String, String> clusterIds,
+      List<String> drained) {}
+
+  static TakeOverMessage of(MessageType type) {
+    return new TakeOverMessage(VERSION, type, null, null, null);
+  }
+
+  static TakeOverMessage of(Offer offer) {
+    return new TakeOverMessage(VERSION, MessageType.OFFER, null, null, offer);
+  }
+
+  static TakeOverMessage request(@Nullable String token) {
+    return new TakeOverMessage(VERSION, MessageType.REQUEST, token, null, null);
+  }
+
+  static TakeOverMessage refused(String reason) {
+    return new TakeOverMessage(VERSION, MessageType.REFUSED, null, reason, null);
+  }
+
+  /** Omits the token. */
+  @Override
+  public String toString() {
+    return String.valueOf(type);
+  }
+}

@@ -1,0 +1,5 @@
+/** The {@code sluice audit} command. */
+@NullMarked
+package dev.sluice.tools.audit;
+
+import org.jspecify.annotations.NullMarked;

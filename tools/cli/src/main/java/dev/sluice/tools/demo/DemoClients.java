@@ -1,0 +1,48 @@
+package dev.sluice.tools.demo;
+
+import dev.sluice.audit.ledger.AuditMetric;
+import dev.sluice.audit.ledger.AuditThresholds;
+import java.util.List;
+
+/**
+ * The audit clients of one virtual cluster in a demo scenario, and their thresholds.
+ *
+ * @param clients the selection, in the syntax of {@code sluice audit --clients}
+ * @param description the explanation printed with their report
+ */
+record DemoClients(String cluster, String clients, AuditThresholds thresholds, String description) {
+
+  /** Tolerates client exceptions, but no lost, duplicated, reordered or corrupted records. */
+  private static final AuditThresholds DATA_INTEGRITY_ONLY =
+      AuditThresholds.DEFAULT.withMaxCount(AuditMetric.EXCEPTIONS, Long.MAX_VALUE);
+
+  /** Returns clients for one virtual cluster that keeps serving and one that is stopped briefly. */
+  static List<DemoClients> forProxyScenario() {
+    // A non-idempotent producer with five requests in flight is the most sensitive client. Both
+    // group protocols are covered.
+    return List.of(
+        new DemoClients(
+            "orders",
+            "java-classic,java-idempotent",
+            // Exceptions and cancellations are allowed: the Java client reports a retriable
+            // failure for a commit during its reconnect backoff, and retries a cancelled fetch.
+            DATA_INTEGRITY_ONLY
+                .withMaxCount(AuditMetric.REBOOTSTRAPS, 0)
+                .withMaxCount(AuditMetric.REBALANCES, 0),
+            "served throughout; retries are reported but allowed"),
+        new DemoClients(
+            "payments",
+            "java-consumer,java-plain",
+            DATA_INTEGRITY_ONLY,
+            "stopped briefly; client errors are expected, data loss is not"));
+  }
+
+  /** Returns clients for a rolling restart of the brokers. */
+  static List<DemoClients> forRollScenario() {
+    // Without idempotence, Kafka itself may duplicate a record when the leader changes.
+    var description = "brokers restarted; only data integrity is checked";
+    return List.of(
+        new DemoClients("orders", "java-idempotent", DATA_INTEGRITY_ONLY, description),
+        new DemoClients("payments", "java-consumer", DATA_INTEGRITY_ONLY, description));
+  }
+}

@@ -1,0 +1,121 @@
+package dev.sluice.tools.demo;
+
+import dev.sluice.app.cli.proxy.ProxyCommand;
+import dev.sluice.app.cli.proxy.ProxyConfigOption;
+import dev.sluice.app.console.CommandFailedException;
+import dev.sluice.app.console.ExitStatus;
+import dev.sluice.app.console.OutputOption;
+import dev.sluice.app.console.Terminal;
+import dev.sluice.app.http.Json;
+import dev.sluice.app.logging.ConsoleLogOutput;
+import dev.sluice.app.proxy.ProxyServer;
+import dev.sluice.app.proxy.config.ProxyServerConfig;
+import dev.sluice.app.proxy.reload.ReloadableConfigFile;
+import dev.sluice.localcluster.LocalCluster;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Implements {@code sluice demo}. */
+@Command(
+    name = "demo",
+    description = {
+      "Reconfigure a proxy and roll a local Kafka cluster under load, then verify every record.",
+      "Exits with status 0 if every step behaves as expected, no record is lost, duplicated,"
+          + " reordered or corrupted, and the proxy changes cause no rebootstrap or rebalance on"
+          + " the virtual cluster that keeps serving."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  sluice demo",
+      "  sluice demo --keep      # keep running until Ctrl-C",
+      "  sluice demo -o json > demo.json"
+    })
+public final class DemoCommand implements Callable<Integer> {
+
+  private final Terminal terminal;
+  private final ProxyConfigOption.LoaderFactory loaderFactory;
+  private final InProcessCommandRunner commandRunner;
+  @Mixin private final PlaygroundMixin playground = new PlaygroundMixin();
+  @Mixin private final OutputOption output = new OutputOption();
+
+  @Option(names = "--keep", description = "Keep Kafka and the proxy running until Ctrl-C.")
+  private boolean keep;
+
+  @Option(
+      names = {"-v", "--verbose"},
+      description =
+          "Show command output, per-client reports and logged warnings. Also set"
+              + " SLUICE_LOG_LEVEL=INFO to see the full proxy log.")
+  private boolean verbose;
+
+  public DemoCommand(
+      Terminal terminal,
+      ProxyConfigOption.LoaderFactory loaderFactory,
+      InProcessCommandRunner commandRunner) {
+    this.terminal = terminal;
+    this.loaderFactory = loaderFactory;
+    this.commandRunner = commandRunner;
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    var demoOutput = new DemoOutput(progressTerminal(), verbose);
+    return playground.run(terminal, (kafka, config) -> run(kafka, config, demoOutput));
+  }
+
+  private int run(LocalCluster kafka, ProxyServerConfig config, DemoOutput demoOutput)
+      throws InterruptedException {
+    var file = UpCommand.writeConfig(kafka, config);
+    var configFile = new ReloadableConfigFile(loaderFactory.create(), Optional.of(file));
+    try (var server = ProxyServer.start(config, configFile)) {
+      var env = new DemoEnvironment(server, config, kafka, demoOutput.details(), commandRunner);
+
+      demoOutput.println("Dashboard: " + env.managementUrl());
+      int status = runScenarios(env, demoOutput);
+      if (keep) {
+        server.installSignalHandlers();
+        demoOutput.println("");
+        demoOutput.println("Still running at " + env.managementUrl() + ". Press Ctrl-C to stop.");
+      } else {
+        server.proxy().stop("the demo finished");
+      }
+      ProxyCommand.awaitExitStatus(server);
+      return status;
+    } catch (IOException e) {
+      throw new CommandFailedException("Cannot bind a port for the demo: " + e.getMessage(), e);
+    }
+  }
+
+  /** Sends progress to standard error when standard output carries JSON or YAML. */
+  private Terminal progressTerminal() {
+    return output.format() == OutputOption.Format.table
+        ? new Terminal(terminal.out(), terminal.out(), terminal.interactive())
+        : new Terminal(terminal.err(), terminal.err(), false);
+  }
+
+  private int runScenarios(DemoEnvironment env, DemoOutput demoOutput)
+      throws IOException, InterruptedException {
+    var runner = new DemoRunner(env, demoOutput);
+    boolean passed = false;
+    try (var _ = ConsoleLogOutput.redirectTo(demoOutput.details().err())) {
+      for (var scenario : DemoScenario.all()) {
+        runner.run(scenario);
+      }
+      passed = runner.passed();
+    } finally {
+      if (!passed) {
+        demoOutput.printBufferedDetails();
+      }
+    }
+    runner.printSummary();
+    if (output.format() != OutputOption.Format.table) {
+      terminal.out().println(output.serialize(Json.toTree(runner.result())));
+    }
+    return passed ? ExitStatus.SUCCESS : ExitStatus.FAILURE;
+  }
+}

@@ -1,0 +1,175 @@
+package dev.sluice.tools.demo;
+
+import dev.sluice.app.console.TableFormatter;
+import dev.sluice.audit.ledger.AuditMetric;
+import dev.sluice.audit.ledger.AuditPhase;
+import dev.sluice.audit.ledger.AuditReport;
+import dev.sluice.audit.report.ReportJson;
+import dev.sluice.audit.report.ReportTable;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Runs demo scenarios and collects their results. Not thread-safe. */
+final class DemoRunner {
+
+  /** Time under load before the first step and after each step. */
+  private static final Duration STEP_INTERVAL = Duration.ofSeconds(4);
+
+  /** Explains the report columns. Printed after the first report. */
+  private static final List<String> LEGEND =
+      List.of(
+          "",
+          "LOST, DUP, REORD, CORR: lost, duplicated, reordered and corrupted records.",
+          "EXC: exceptions seen by the application. CANC: canceled in-flight requests.",
+          "WARN, ERR: client log lines. DISC: disconnects. REBOOT: rebootstraps. REBAL: rebalances.",
+          "PAUSE: longest time without a record, with the baseline in parentheses.");
+
+  private final DemoEnvironment env;
+  private final DemoOutput output;
+  private final List<String> violations = new ArrayList<>();
+  private final List<ScenarioResult> scenarios = new ArrayList<>();
+  private final List<AuditResult> auditResults = new ArrayList<>();
+  private int stepNumber;
+  private boolean stepsSucceeded = true;
+
+  DemoRunner(DemoEnvironment env, DemoOutput output) {
+    this.env = env;
+    this.output = output;
+  }
+
+  /** Returns whether all steps succeeded and all clients stayed within their thresholds. */
+  boolean passed() {
+    return stepsSucceeded && violations.isEmpty();
+  }
+
+  Result result() {
+    return new Result(List.copyOf(scenarios), stepsSucceeded, passed());
+  }
+
+  void run(DemoScenario scenario) throws IOException, InterruptedException {
+    output.println("");
+    output.println(scenario.description());
+    try (var load =
+        output.withProgress("  Starting clients", () -> DemoLoad.start(scenario.clients(), env))) {
+      output.withProgress("  Measuring a baseline", () -> sustain(load));
+      load.startEventPhase();
+      for (var step : scenario.steps()) {
+        runStep(step, load);
+      }
+      reportAudits(scenario, output.withProgress("  Verifying every record", load::finish));
+    }
+  }
+
+  private void runStep(DemoStep step, DemoLoad load) throws IOException, InterruptedException {
+    var result =
+        output.withProgress(
+            "  %d. %s".formatted(++stepNumber, step.description()),
+            () -> {
+              var stepResult = step.action().run(env);
+              env.printDetail("     %d records sent so far".formatted(sustain(load)));
+              return stepResult;
+            });
+    stepsSucceeded &= result.succeeded();
+    output.println("     " + (result.succeeded() ? "OK: " : "FAILED: ") + result.summary());
+  }
+
+  /** Lets the load run for one interval and returns the total number of records sent. */
+  private static long sustain(DemoLoad load) throws InterruptedException {
+    Thread.sleep(STEP_INTERVAL);
+    return load.recordsSent();
+  }
+
+  private void reportAudits(DemoScenario scenario, Map<DemoClients, AuditReport> reports) {
+    var audits = new LinkedHashMap<String, ReportJson>();
+    scenarios.add(new ScenarioResult(scenario.name(), audits));
+    for (var entry : reports.entrySet()) {
+      var clients = entry.getKey();
+      var verdict = clients.thresholds().evaluate(entry.getValue());
+      verdict
+          .violations()
+          .forEach(
+              violation ->
+                  violations.add(
+                      "%s, %s: %s".formatted(scenario.name(), clients.cluster(), violation)));
+      audits.put(clients.cluster(), ReportJson.of(entry.getValue(), verdict));
+      env.printDetail("");
+      env.printDetail("Clients of %s (%s):".formatted(clients.cluster(), clients.description()));
+      ReportTable.format(entry.getValue(), verdict).forEach(env::printDetail);
+      if (auditResults.isEmpty()) {
+        LEGEND.forEach(env::printDetail);
+      }
+      auditResults.add(new AuditResult(clients, scenario, entry.getValue()));
+    }
+  }
+
+  void printSummary() {
+    var rows = new ArrayList<List<String>>();
+    rows.add(
+        List.of(
+            "PART",
+            "CLUSTER",
+            "ACKED",
+            "LOST",
+            "DUPLICATED",
+            "REORDERED",
+            "CORRUPTED",
+            "EXCEPTIONS",
+            "MAX PAUSE"));
+    auditResults.forEach(audit -> rows.add(audit.toRow()));
+    output.println("");
+    TableFormatter.format(rows).forEach(output::println);
+    output.println(
+        "Steps 3 to 5 take payments offline, so its clients pause and may see exceptions.");
+    output.println("");
+    violations.forEach(violation -> output.println("FAILED: " + violation));
+    if (!stepsSucceeded) {
+      output.println("FAILED: At least one step did not behave as expected.");
+    }
+    if (passed()) {
+      output.println("PASSED: No records were lost, duplicated, reordered or corrupted.");
+    }
+  }
+
+  /** The output of {@code sluice demo -o json}. */
+  record Result(List<ScenarioResult> scenarios, boolean stepsAsExpected, boolean passed) {}
+
+  record ScenarioResult(String name, Map<String, ReportJson> audits) {}
+
+  /** The audit report of one virtual cluster in one scenario. */
+  private record AuditResult(DemoClients clients, DemoScenario scenario, AuditReport report) {
+
+    List<String> toRow() {
+      var row = new ArrayList<>(List.of(scenario.name(), clients.cluster()));
+      for (var metric :
+          List.of(
+              AuditMetric.ACKNOWLEDGED,
+              AuditMetric.LOST,
+              AuditMetric.DUPLICATED,
+              AuditMetric.REORDERED,
+              AuditMetric.CORRUPTED,
+              AuditMetric.EXCEPTIONS)) {
+        row.add(Long.toString(sum(metric)));
+      }
+      row.add(longestPause().toMillis() + "ms");
+      return row;
+    }
+
+    long sum(AuditMetric metric) {
+      return report.clients().stream()
+          .filter(client -> client.hasMetric(metric))
+          .mapToLong(client -> client.total(metric))
+          .sum();
+    }
+
+    Duration longestPause() {
+      return report.clients().stream()
+          .map(client -> client.longestPause(AuditPhase.EVENT))
+          .max(Duration::compareTo)
+          .orElse(Duration.ZERO);
+    }
+  }
+}

@@ -1,0 +1,28 @@
+package dev.sluice.tools.demo;
+
+import java.util.List;
+
+/**
+ * A sequence of demo steps with its own clients and audit result.
+ *
+ * @param name the identifier in JSON output
+ * @param clients the clients of each virtual cluster
+ */
+record DemoScenario(
+    String name, String description, List<DemoClients> clients, List<DemoStep> steps) {
+
+  /** Returns the scenarios in execution order. */
+  static List<DemoScenario> all() {
+    return List.of(
+        new DemoScenario(
+            "proxy",
+            "Part 1: Reconfigure the proxy while clients produce and consume",
+            DemoClients.forProxyScenario(),
+            DemoStep.proxySteps()),
+        new DemoScenario(
+            "kafka",
+            "Part 2: Restart Kafka under load (idempotent producers)",
+            DemoClients.forRollScenario(),
+            DemoStep.rollSteps()));
+  }
+}

@@ -1,0 +1,40 @@
+package dev.sluice.tools.demo;
+
+import dev.sluice.localcluster.LocalCluster;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** Writes the roll configuration for the playground's Kafka cluster. */
+public final class PlaygroundRollConfigWriter {
+
+  private PlaygroundRollConfigWriter() {}
+
+  /**
+   * Writes the file to the cluster's directory and returns its path. With the default {@code
+   * minReadyTime}, the roll would hold each idle broker for almost a minute.
+   */
+  public static Path write(LocalCluster kafka) {
+    try {
+      return Files.writeString(
+          kafka.dir().resolve("roll.yaml"),
+          """
+          platform: { process: { dir: %s } }
+          kafka: { bootstrapServers: "%s", bootstrapControllers: "%s" }
+          stateDir: rolls
+          policy: { minReadyTime: 3s }
+          """
+              .formatted(
+                  quote(kafka.dir().toString()),
+                  kafka.bootstrapServers(),
+                  kafka.controllerBootstrapServers()));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static String quote(String text) {
+    return "'" + text.replace("'", "''") + "'";
+  }
+}

@@ -1,0 +1,93 @@
+package dev.sluice.tools.demo;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import dev.sluice.app.LoopbackPorts;
+import dev.sluice.app.config.ConfigSchema;
+import dev.sluice.app.proxy.PortInUseException;
+import dev.sluice.app.proxy.PortInUseException.RequiredPort;
+import dev.sluice.app.proxy.config.ProxyConfigLoader;
+import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class PlaygroundTest {
+
+  @Test
+  void shouldRequireDocumentedPorts() {
+    assertThat(new Playground(9192, 9190).requiredPorts())
+        .extracting(RequiredPort::port)
+        .containsExactly(9190, 9192, 9193, 9194, 9195, 9292, 9293, 9294, 9295);
+  }
+
+  @Test
+  void shouldRejectOutOfRangePorts() {
+    assertThat(new Playground(9192, 9190).validate()).isEmpty();
+    assertThat(new Playground(65_432, 0).validate()).isEmpty();
+    assertThat(new Playground(65_433, 0).validate())
+        .contains("Invalid --base-port 65433: must be between 1 and 65432.");
+    assertThat(new Playground(0, 0).validate()).isPresent();
+    assertThat(new Playground(9192, -1).validate()).isPresent();
+    assertThat(new Playground(9192, 65_536).validate()).isPresent();
+  }
+
+  @Test
+  void shouldRejectManagementPortUsedByVirtualCluster() {
+    assertThat(new Playground(9190, 9190).validate().orElseThrow())
+        .contains("9190 is also used by virtual cluster orders, bootstrap");
+    assertThat(new Playground(9192, 9293).validate().orElseThrow())
+        .contains("virtual cluster payments, node 1");
+  }
+
+  @Test
+  void shouldUseSameTargetForBothVirtualClusters() {
+    var clusters = new Playground(9192, 0).proxyConfig("127.0.0.1:1,127.0.0.1:2").proxy();
+
+    assertThat(clusters.virtualClusters())
+        .extracting(cluster -> cluster.bootstrapServers().toString())
+        .containsExactly("[127.0.0.1:1, 127.0.0.1:2]", "[127.0.0.1:1, 127.0.0.1:2]");
+  }
+
+  @Test
+  void shouldRoundTripConfigThroughYaml() {
+    var config = new Playground(9192, 0).proxyConfig("127.0.0.1:1,127.0.0.1:2");
+
+    var result =
+        new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.empty())
+            .load(PlaygroundConfigFormatter.toYaml(config), Path.of(""));
+
+    assertThat(result.issues()).isEmpty();
+    assertThat(result)
+        .isInstanceOfSatisfying(
+            Accepted.class, accepted -> assertThat(accepted.config()).isEqualTo(config));
+  }
+
+  @Test
+  void shouldNameOwnerOfPortInUse() throws IOException {
+    var port = LoopbackPorts.consecutive(1);
+    try (var _ = LoopbackPorts.occupy(port)) {
+      assertThatExceptionOfType(PortInUseException.class)
+          .isThrownBy(
+              () ->
+                  PortInUseException.checkAvailable(
+                      List.of(new RequiredPort("127.0.0.1", port, "the management API"))))
+          .withMessageContaining(port + " (the management API)");
+    }
+  }
+
+  @Test
+  void shouldDistinguishNonLocalAddressFromPortInUse() {
+    assertThatExceptionOfType(PortInUseException.class)
+        .isThrownBy(
+            () ->
+                PortInUseException.checkAvailable(
+                    List.of(new RequiredPort("192.0.2.1", 0, "the management API"))))
+        .withMessageContaining("bind address is local")
+        .withMessageContaining("192.0.2.1")
+        .withMessageNotContaining("in use");
+  }
+}

@@ -1,0 +1,59 @@
+package dev.sluice.localcluster;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Collectors;
+
+/** Configures the roller's {@code command} platform to manage the nodes of a local cluster. */
+public final class CommandPlatformConfig {
+
+  /** Implements the commands by calling the cluster's supervisor. */
+  private static final String SCRIPT =
+      """
+      #!/bin/bash
+      set -eu
+      folder=$1 verb=$2 id=$3
+      value() { sed -n "s/^$1=//p" "$folder/supervisor.properties"; }
+      question="facts -1 0 -1"
+      case $verb in restart | stop | start) question="$verb $id 60000 -1" ;; esac
+      exec 3<>"/dev/tcp/127.0.0.1/$(value port)"
+      printf '%s\\n%s\\n' "$(value token)" "$question" >&3
+      read -r answer <&3
+      if [ "$answer" != ok ]; then echo "$answer" >&2; exit 1; fi
+      while read -r server _ alive _ _ started ended _ running desired <&3; do
+        if [ "$server" != "$id" ]; then continue; fi
+        case "$verb $alive" in
+          "status true") echo "state=running"; echo "since=$started" ;;
+          "status false") echo "state=failed"; echo "since=$ended" ;;
+          "revision "*) echo "running=$running"; echo "desired=$desired" ;;
+        esac
+      done
+      """;
+
+  private CommandPlatformConfig() {}
+
+  /** Writes the script to the directory and returns the {@code platform} and {@code nodes} keys. */
+  public static String yaml(LocalCluster kafka, Path directory) throws IOException {
+    var script = Files.writeString(directory.resolve("server.sh"), SCRIPT);
+    var nodes =
+        kafka.nodes().stream()
+            .map(
+                node ->
+                    "  - { id: %d, roles: [%s] }"
+                        .formatted(node.id(), node.properties().getProperty("process.roles")))
+            .collect(Collectors.joining("\n"));
+    return """
+        platform:
+          command:
+            status: [bash, '%1$s', '%2$s', status, "{id}"]
+            restart: [bash, '%1$s', '%2$s', restart, "{id}"]
+            revision: [bash, '%1$s', '%2$s', revision, "{id}"]
+            log: [tail, '-n', '20', '%2$s/server-{id}/server.log']
+            statusTimeout: 1m
+        nodes:
+        %3$s
+        """
+        .formatted(script, kafka.dir(), nodes);
+  }
+}
