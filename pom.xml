@@ -24,12 +24,14 @@
     <module>proxy/filters</module>
     <module>proxy/example-filter</module>
     <module>proxy/runtime</module>
+    <module>proxy/take-over</module>
     <module>roller/runtime</module>
     <module>roller/kubernetes</module>
     <module>tools/local-cluster</module>
     <module>tools/local-cluster/kafka-3.9</module>
     <module>tools/audit</module>
     <module>app</module>
+    <module>tools/cli</module>
     <module>tests/simulation</module>
     <module>tests/architecture</module>
     <module>tests/integration</module>
@@ -55,6 +57,8 @@
     <netty.version>4.2.18.Final</netty.version>
     <picocli.version>4.7.7</picocli.version>
     <snakeyaml.version>2.5</snakeyaml.version>
+    <!-- The version that Micrometer uses. -->
+    <prometheus.version>1.7.0</prometheus.version>
     <re2j.version>1.8</re2j.version>
     <servlet.version>6.0.0</servlet.version>
     <slf4j.version>2.0.20</slf4j.version>
@@ -179,6 +183,22 @@
         <groupId>io.javalin</groupId>
         <artifactId>javalin</artifactId>
         <version>${javalin.version}</version>
+        <exclusions>
+          <exclusion>
+            <!-- Also removes JNDI, CDI and ASM. Javalin detects that WebSockets are unavailable. -->
+            <groupId>org.eclipse.jetty.ee10.websocket</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>org.jetbrains</groupId>
+            <artifactId>annotations</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>io.prometheus</groupId>
+        <artifactId>prometheus-metrics-exposition-textformats</artifactId>
+        <version>${prometheus.version}</version>
       </dependency>
       <dependency>
         <groupId>org.webjars.npm</groupId>
@@ -214,6 +234,18 @@
         <groupId>com.networknt</groupId>
         <artifactId>json-schema-validator</artifactId>
         <version>${json-schema-validator.version}</version>
+        <exclusions>
+          <exclusion>
+            <!-- The validator gets parsed documents. -->
+            <groupId>com.fasterxml.jackson.dataformat</groupId>
+            <artifactId>jackson-dataformat-yaml</artifactId>
+          </exclusion>
+          <exclusion>
+            <!-- The schemas have no date-time format. -->
+            <groupId>com.ethlo.time</groupId>
+            <artifactId>itu</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>org.yaml</groupId>
@@ -303,6 +335,11 @@
       </dependency>
       <dependency>
         <groupId>dev.sluice</groupId>
+        <artifactId>take-over</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.sluice</groupId>
         <artifactId>roller</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -324,6 +361,11 @@
       <dependency>
         <groupId>dev.sluice</groupId>
         <artifactId>app</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.sluice</groupId>
+        <artifactId>tools-cli</artifactId>
         <version>${project.version}</version>
       </dependency>
     </dependencies>

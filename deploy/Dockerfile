@@ -10,8 +10,8 @@ ARG BASE_IMAGE=debian:stable-slim
 FROM ${JDK_IMAGE} AS build
 COPY . /opt/sluice
 WORKDIR /opt/sluice
-# Only `sluice up` and `sluice demo` need lib/kafka. The AOT caches are specific to the JDK that created them.
-RUN rm -rf lib/kafka lib/*.aot bin/warm-up systemd && chmod -R a+rX,go-w .
+# The AOT caches are specific to the JDK that created them.
+RUN rm -rf lib/*.aot bin/warm-up systemd && chmod -R a+rX,go-w .
 # jdeps does not find the modules that are loaded by reflection, or those for diagnosing a running process.
 RUN modules=$(jdeps --multi-release 25 --ignore-missing-deps --print-module-deps --class-path 'lib/*' lib/*.jar) && \
     jlink --add-modules "$(echo "$modules" | tail -n 1)" \

@@ -32,12 +32,12 @@ jobs:
         with:
           distribution: temurin
           java-version: "25"
-      - name: Build and test the archive
+      - name: Build and test the archives
         run: |
           git ls-files -z '*pom.xml' | xargs -0 sed -i "s/>[0-9.]*-SNAPSHOT</>$VERSION</"
           mvn --batch-mode -Pchecks,archive verify
           mkdir -p target/release
-          cp "app/target/sluice-$VERSION.tar.gz" target/release/
+          cp "app/target/sluice-$VERSION.tar.gz" "tools/cli/target/sluice-tools-$VERSION.tar.gz" target/release/
       - name: Build the image
         run: |
           CONTAINER_ENGINE=docker SLUICE_DISTRIBUTION="app/target/sluice-$VERSION" tools/build/image --tag "$IMAGE:$VERSION"

@@ -93,6 +93,18 @@
       </exclusions>
     </dependency>
     <dependency>
+      <!-- Build order only: the tools run in separate processes. -->
+      <groupId>dev.sluice</groupId>
+      <artifactId>tools-cli</artifactId>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <!-- Build order only: Kafka 3.9 brokers and clients run in separate processes. -->
       <groupId>dev.sluice</groupId>
       <artifactId>kafka-3.9</artifactId>

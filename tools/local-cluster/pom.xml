@@ -23,18 +23,6 @@
       <artifactId>kafka-clients</artifactId>
     </dependency>
 
-    <!-- For LocalClusterRollPlatform. Optional, so that tests of the proxy do not inherit the roller. -->
-    <dependency>
-      <groupId>dev.sluice</groupId>
-      <artifactId>planner</artifactId>
-      <optional>true</optional>
-    </dependency>
-    <dependency>
-      <groupId>dev.sluice</groupId>
-      <artifactId>roller</artifactId>
-      <optional>true</optional>
-    </dependency>
-
     <!-- Used only by the node JVMs. -->
     <dependency>
       <groupId>org.apache.kafka</groupId>
@@ -75,7 +63,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- The provided scope keeps it and Bouncy Castle out of the distribution. -->
+      <!-- The provided scope keeps it and Bouncy Castle out of the tools archive. -->
       <groupId>io.netty</groupId>
       <artifactId>netty-pkitesting</artifactId>
       <scope>provided</scope>
@@ -84,7 +72,7 @@
 
   <build>
     <plugins>
-      <!-- Copies the nodes' class path for lib/kafka in the distribution. -->
+      <!-- Copies the nodes' class path for lib/kafka in the tools archive. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
@@ -124,14 +112,10 @@
                 <configuration>
                   <rules>
                     <bannedDependencies>
-                      <message>local-cluster may depend on no Sluice modules other than planner and roller.</message>
+                      <message>local-cluster must not depend on other Sluice modules.</message>
                       <excludes>
                         <exclude>dev.sluice:*</exclude>
                       </excludes>
-                      <includes>
-                        <include>dev.sluice:planner</include>
-                        <include>dev.sluice:roller</include>
-                      </includes>
                     </bannedDependencies>
                   </rules>
                 </configuration>

@@ -31,13 +31,6 @@
       </includes>
     </fileSet>
     <fileSet>
-      <directory>${project.basedir}/../tools/local-cluster/target/kafka</directory>
-      <outputDirectory>lib/kafka</outputDirectory>
-      <includes>
-        <include>*.jar</include>
-      </includes>
-    </fileSet>
-    <fileSet>
       <directory>${project.basedir}/../deploy/systemd</directory>
       <outputDirectory>systemd</outputDirectory>
     </fileSet>

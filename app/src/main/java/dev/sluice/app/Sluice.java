@@ -4,17 +4,25 @@ import dev.sluice.app.cli.CommandLineFactory;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.logging.StandardStreams;
 import java.security.Security;
+import java.util.function.Function;
+import picocli.CommandLine;
 
 /** Entry point of the {@code sluice} command. */
 public final class Sluice {
 
   private Sluice() {}
 
-  /** Runs one command and exits with its status. */
   public static void main(String[] arguments) {
+    run(CommandLineFactory::create, arguments);
+  }
+
+  /**
+   * Prepares this process, runs one command of the given command line and exits with its status.
+   */
+  public static void run(Function<Terminal, CommandLine> commandLineFactory, String[] arguments) {
     StandardStreams.install();
     limitDnsCache();
-    System.exit(CommandLineFactory.create(Terminal.system()).execute(arguments));
+    System.exit(commandLineFactory.apply(Terminal.system()).execute(arguments));
   }
 
   /**

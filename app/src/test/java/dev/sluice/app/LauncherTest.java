@@ -27,14 +27,14 @@ class LauncherTest {
       echo '[INFO] Building Sluice app 0.1.0-SNAPSHOT      [2/9]'
       echo '[INFO] Building jar: app/target/app.jar'
       sleep 0.3
-      mkdir -p app/target/sluice-1/bin app/target/sluice-1/lib app/target/sluice-1/conf
-      cat > app/target/sluice-1/bin/sluice <<'END'
+      mkdir -p tools/cli/target/sluice-tools-1/bin
+      cat > tools/cli/target/sluice-tools-1/bin/sluice <<'END'
       #!/bin/sh
       [ "$1" = validate ] && exit 0
       echo "args:$#:$1"
       exit 7
       END
-      chmod +x app/target/sluice-1/bin/sluice
+      chmod +x tools/cli/target/sluice-tools-1/bin/sluice
       """;
 
   @TempDir private Path root;

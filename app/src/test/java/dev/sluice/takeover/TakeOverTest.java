@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.app.LoopbackPorts;
 import dev.sluice.app.config.ConfigSchema;
-import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.PortInUseException;
 import dev.sluice.app.proxy.ProxyServer;
 import dev.sluice.app.proxy.api.ManagementConnector;
@@ -17,7 +16,6 @@ import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.app.proxy.reload.ReloadableConfigFile;
-import dev.sluice.takeover.TakeOverMessage.MessageType;
 import dev.sluice.lifecycle.ProxyState;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterState;
@@ -25,6 +23,7 @@ import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.net.Transport;
+import dev.sluice.takeover.TakeOverMessage.MessageType;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -61,7 +60,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs both sides of a take-over in one JVM, with real sockets. */
+/**
+ * Runs both sides of a take-over in one JVM, with real sockets. It is in this module because it
+ * needs the management API.
+ */
 @Timeout(180)
 class TakeOverTest {
 
@@ -255,7 +257,7 @@ class TakeOverTest {
                 new ConfigReloader(proxy, noFile, config, clock),
                 () -> "");
         var server =
-            new TakeOverServer(proxy, management, config.management(), Duration.ofMillis(500))) {
+            new TakeOverServer(proxy, management, "127.0.0.1", _ -> true, Duration.ofMillis(500))) {
       await().atMost(TIMEOUT).until(() -> proxy.state() == ProxyState.SERVING);
       server.start();
       try (var client = connect(orders)) {
@@ -339,7 +341,7 @@ class TakeOverTest {
             Map.of(7, new Endpoint("kafka-7", 9092)),
             Map.of("local", Map.of(9200, 7)));
 
-    assertThat(Json.deserialize(json, TakeOverMessage.class))
+    assertThat(TakeOverMessage.parse(json))
         .isEqualTo(
             TakeOverMessage.of(
                 new TakeOverMessage.Offer(

@@ -1,6 +1,5 @@
 package dev.sluice.app.cli;
 
-import dev.sluice.tools.audit.AuditCommand;
 import dev.sluice.app.cli.proxy.ConnectionsCommand;
 import dev.sluice.app.cli.proxy.DrainCommand;
 import dev.sluice.app.cli.proxy.ProxyCommand;
@@ -12,20 +11,14 @@ import dev.sluice.app.cli.proxy.StartCommand;
 import dev.sluice.app.cli.proxy.StatusCommand;
 import dev.sluice.app.cli.proxy.StopCommand;
 import dev.sluice.app.cli.proxy.ValidateCommand;
-import dev.sluice.app.cli.roller.RollCheckCommand;
 import dev.sluice.app.cli.roller.RollCommand;
-import dev.sluice.app.cli.roller.RollExecCommand;
-import dev.sluice.app.cli.roller.RollForgetCommand;
-import dev.sluice.app.cli.roller.RollPlanCommand;
-import dev.sluice.app.cli.roller.RollRunCommand;
-import dev.sluice.app.cli.roller.RollServeCommand;
-import dev.sluice.app.cli.roller.RollStatusCommand;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
-import dev.sluice.tools.demo.DemoCommand;
-import dev.sluice.tools.demo.UpCommand;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import picocli.CommandLine;
@@ -40,27 +33,30 @@ public final class CommandLineFactory {
 
   /** Creates the root command and its subcommands, all writing to the given terminal. */
   public static CommandLine create(Terminal terminal) {
+    return create(
+        terminal,
+        List.of(new CommandLine(new MissingToolCommand()).setUnmatchedArgumentsAllowed(true)));
+  }
+
+  /** Creates the root command with the given commands ahead of the product's own. */
+  public static CommandLine create(Terminal terminal, List<?> toolCommands) {
     var root = new RootCommand();
     var commandLine = new CommandLine(root);
-    var loaderFactory =
-        new ProxyConfigOption.LoaderFactory(
-            ConfigSchema::loadProxy, CommandLineFactory::environment);
+    var loaderFactory = loaderFactory();
+    toolCommands.forEach(commandLine::addSubcommand);
     commandLine
-        .addSubcommand(new UpCommand(terminal, loaderFactory))
         .addSubcommand(new ProxyCommand(terminal, loaderFactory))
         .addSubcommand(new ValidateCommand(terminal, loaderFactory))
         .addSubcommand(new SchemaCommand(terminal))
         .addSubcommand(new StatusCommand(terminal))
         .addSubcommand(new ConnectionsCommand(terminal))
         .addSubcommand(new ReloadCommand(terminal))
-        .addSubcommand(new DemoCommand(terminal, loaderFactory, CommandLineFactory::execute))
         .addSubcommand(new RetryCommand(terminal))
         .addSubcommand(new DrainCommand(terminal))
         .addSubcommand(new StartCommand(terminal))
         .addSubcommand(new RestartCommand(terminal))
         .addSubcommand(new StopCommand(terminal))
-        .addSubcommand(new AuditCommand(terminal))
-        .addSubcommand(createRollCommand(terminal))
+        .addSubcommand(RollCommand.create(terminal))
         .addSubcommand(new CompletionCommand(terminal));
     configureHelp(commandLine);
     return commandLine
@@ -79,19 +75,10 @@ public final class CommandLineFactory {
         .setExecutionExceptionHandler((e, _, _) -> handleFailure(e, root.debug(), terminal));
   }
 
-  private static int execute(Terminal terminal, String... arguments) {
-    return create(terminal).execute(arguments);
-  }
-
-  private static CommandLine createRollCommand(Terminal terminal) {
-    return new CommandLine(new RollCommand())
-        .addSubcommand(new RollPlanCommand(terminal, CommandLineFactory::environment))
-        .addSubcommand(new RollCheckCommand(terminal, CommandLineFactory::environment))
-        .addSubcommand(new RollRunCommand(terminal, CommandLineFactory::environment))
-        .addSubcommand(new RollExecCommand(terminal, CommandLineFactory::environment))
-        .addSubcommand(new RollServeCommand(terminal, CommandLineFactory::environment))
-        .addSubcommand(new RollStatusCommand(terminal, CommandLineFactory::environment))
-        .addSubcommand(new RollForgetCommand(terminal, CommandLineFactory::environment));
+  /** Returns the source of configuration loaders that read this process's environment. */
+  public static ProxyConfigOption.LoaderFactory loaderFactory() {
+    return new ProxyConfigOption.LoaderFactory(
+        ConfigSchema::loadProxy, name -> Optional.ofNullable(System.getenv(name)));
   }
 
   private static void configureHelp(CommandLine commandLine) {
@@ -111,10 +98,6 @@ public final class CommandLineFactory {
     };
   }
 
-  private static Optional<String> environment(String name) {
-    return Optional.ofNullable(System.getenv(name));
-  }
-
   private static int handleUsageError(ParameterException e) {
     var commandLine = e.getCommandLine();
     commandLine.getErr().println(e.getMessage());
@@ -125,12 +108,16 @@ public final class CommandLineFactory {
     return ExitStatus.USAGE_ERROR;
   }
 
+  /** The roller reports what the user can fix as an I/O exception. */
   private static int handleFailure(Exception e, boolean debug, Terminal terminal) {
-    var message = e instanceof CommandFailedException ? e.getMessage() : "Unexpected error: " + e;
-    terminal.err().println(message);
+    boolean expected =
+        e instanceof CommandFailedException
+            || e instanceof IOException
+            || e instanceof UncheckedIOException;
+    terminal.err().println(expected ? e.getMessage() : "Unexpected error: " + e);
     if (debug) {
       e.printStackTrace(terminal.err());
-    } else if (!(e instanceof CommandFailedException)) {
+    } else if (!expected) {
       terminal.err().println("Run the command again with --debug to print the stack trace.");
     }
     return ExitStatus.FAILURE;

@@ -3,7 +3,9 @@ package dev.sluice.app.cli;
 import dev.sluice.app.console.Terminal;
 import picocli.AutoComplete;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /** Implements {@code sluice completion}. */
 @Command(
@@ -13,25 +15,26 @@ import picocli.CommandLine.Parameters;
       "",
       "Examples:",
       "  source <(sluice completion)               # bash",
-      "  source <(sluice completion zsh)",
-      "  sluice completion fish > ~/.config/fish/completions/sluice.fish"
+      "  source <(sluice completion zsh)"
     })
 final class CompletionCommand implements Runnable {
 
   /** The supported shells. Bash and zsh share one script. */
   private enum Shell {
     bash,
-    zsh,
-    fish
+    zsh
   }
 
   private final Terminal terminal;
+
+  @Spec private CommandSpec spec = CommandSpec.create();
 
   @Parameters(
       arity = "0..1",
       paramLabel = "SHELL",
       defaultValue = "bash",
       description = "One of ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
+  @SuppressWarnings("UnusedVariable") // Only rejects other shells.
   private Shell shell = Shell.bash;
 
   CompletionCommand(Terminal terminal) {
@@ -40,14 +43,7 @@ final class CompletionCommand implements Runnable {
 
   @Override
   public void run() {
-    var commandLine = CommandLineFactory.create(terminal);
-    terminal
-        .out()
-        .print(
-            switch (shell) {
-              case bash, zsh -> AutoComplete.bash("sluice", commandLine);
-              case fish -> FishCompletion.generate(commandLine);
-            });
+    terminal.out().print(AutoComplete.bash("sluice", spec.root().commandLine()));
     terminal.out().flush();
   }
 }

@@ -16,7 +16,6 @@ import picocli.CommandLine.Spec;
     footer = {
       "",
       "Examples:",
-      "  sluice up                       Start a local Kafka cluster and a proxy",
       "  sluice validate -c proxy.yaml   Check a proxy configuration",
       "  sluice proxy -c proxy.yaml      Run the proxy in the foreground",
       "  sluice status --watch           Watch the status of a running proxy",
@@ -52,7 +51,7 @@ final class RootCommand implements Runnable {
   public void run() {
     throw new ParameterException(
         commandSpec.commandLine(),
-        "Missing command. Run 'sluice demo' for a demonstration, or 'sluice up' to start a local cluster and proxy.");
+        "Missing command. To start a proxy, run 'sluice proxy --bootstrap-server HOST:PORT'.");
   }
 
   boolean debug() {

@@ -1,6 +1,7 @@
 package dev.sluice.app.proxy;
 
 import dev.sluice.app.console.Signals;
+import dev.sluice.app.http.ManagementAuthorizer;
 import dev.sluice.app.logging.StandardStreams;
 import dev.sluice.app.proxy.api.FailureWebhook;
 import dev.sluice.app.proxy.api.LifecycleStateMetrics;
@@ -11,14 +12,14 @@ import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.app.proxy.reload.FileWatcher;
 import dev.sluice.app.proxy.reload.ReloadMetrics;
 import dev.sluice.app.proxy.reload.ReloadableConfigFile;
-import dev.sluice.takeover.TakeOverClient;
-import dev.sluice.takeover.TakeOverException;
-import dev.sluice.takeover.TakeOverServer;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.cluster.LifecycleListener;
 import dev.sluice.proxy.cluster.ShutdownResult;
 import dev.sluice.proxy.metrics.MetricDefinition;
 import dev.sluice.proxy.metrics.MetricDefinition.Label;
+import dev.sluice.takeover.TakeOverClient;
+import dev.sluice.takeover.TakeOverException;
+import dev.sluice.takeover.TakeOverServer;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmInfoMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
@@ -126,7 +127,14 @@ public final class ProxyServer implements AutoCloseable {
             connector, config.proxy().maxShutdownDuration(), proxy, reloader, registry::scrape);
     configFile.path().ifPresent(file -> watchers.add(watchConfigFile(file, configFile, reloader)));
     watchers.add(watchReferencedFiles(reloader));
-    this.takeOverServer = new TakeOverServer(proxy, management, config.management());
+    var tokenFile = config.management().tokenFile();
+    this.takeOverServer =
+        new TakeOverServer(
+            proxy,
+            management,
+            config.management().bindAddress(),
+            token ->
+                tokenFile.isEmpty() || new ManagementAuthorizer(tokenFile).isValidToken(token));
   }
 
   private void onStarted() {
@@ -193,8 +201,10 @@ public final class ProxyServer implements AutoCloseable {
    */
   public static ProxyServer beginTakeOver(ProxyServerConfig config, ReloadableConfigFile configFile)
       throws InterruptedException {
-    var connector = ManagementConnector.create(config.management());
-    var client = TakeOverClient.request(config.management());
+    var management = config.management();
+    var connector = ManagementConnector.create(management);
+    var token = new ManagementAuthorizer(management.tokenFile()).readToken();
+    var client = TakeOverClient.request(management.bindAddress(), management.port(), token);
     connector.inherit(client.managementSocket());
     return new ProxyServer(config, configFile, connector, Optional.of(client));
   }

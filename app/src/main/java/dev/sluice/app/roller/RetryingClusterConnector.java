@@ -1,6 +1,5 @@
 package dev.sluice.app.roller;
 
-import static java.util.Objects.requireNonNull;
 
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
@@ -50,7 +49,7 @@ public final class RetryingClusterConnector {
       try {
         return ConfiguredRollEnvironment.openSession(config);
       } catch (IOException e) {
-        reportWaiting(requireNonNull(String.valueOf(e.getMessage())));
+        reportWaiting(String.valueOf(e.getMessage()));
       }
       Thread.sleep(RETRY_BACKOFF);
     }

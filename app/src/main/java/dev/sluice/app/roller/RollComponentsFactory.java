@@ -1,12 +1,10 @@
 package dev.sluice.app.roller;
 
 import dev.sluice.app.roller.config.RollConfig;
-import dev.sluice.app.roller.config.RollConfig.ComparisonConfig;
 import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
 import dev.sluice.app.roller.config.RollConfig.RecoveryConfig;
 import dev.sluice.kubernetes.KubernetesRollContext;
 import dev.sluice.kubernetes.KubernetesRollStore;
-import dev.sluice.localcluster.LocalClusterRollPlatform;
 import dev.sluice.roller.FileRollStore;
 import dev.sluice.roller.LogRecoveryProbe;
 import dev.sluice.roller.Placeholders;
@@ -17,9 +15,7 @@ import dev.sluice.roller.RollStore;
 import dev.sluice.roller.cluster.AdminClients;
 import dev.sluice.roller.cluster.ClusterObserver;
 import dev.sluice.roller.cluster.ColdStart;
-import dev.sluice.roller.cluster.ConfigKeyCatalogLoader;
 import dev.sluice.roller.cluster.DesiredConfigSource;
-import dev.sluice.roller.cluster.DiscoveredNodes;
 import dev.sluice.roller.cluster.RollRunner;
 import dev.sluice.roller.platform.CommandPlatform;
 import dev.sluice.roller.platform.ExecPlatform;
@@ -31,8 +27,6 @@ import dev.sluice.roller.session.RollEnvironment;
 import dev.sluice.roller.session.RollNodeResolver;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
@@ -83,115 +77,63 @@ final class RollComponentsFactory implements RollEnvironment.Components {
 
   @Override
   public ColdStart planColdStart(IntPredicate selected) throws IOException, InterruptedException {
-    var timeout = config.observationTimeout();
-    return switch (config.platform()) {
-      case PlatformConfig.LocalProcess(var dir, var shutdownTimeout) -> {
-        var platform = new LocalClusterRollPlatform(dir, shutdownTimeout, _ -> false);
-        yield new ColdStart(platform, platform.listNodes(), selected, timeout);
-      }
-      case PlatformConfig.Command(var commands) ->
-          new ColdStart(
-              new CommandPlatform(
-                  commands, config.variables(), config.stateDir().resolve(clusterId)),
-              nodeResolver.offline(),
-              selected,
-              timeout);
-      case PlatformConfig.Kubernetes _ -> {
-        var cluster = kubernetes.orElseThrow();
-        yield new ColdStart(cluster.platform(), cluster.listNodes(), selected, timeout);
-      }
-      case PlatformConfig.None _ -> throw new IOException("No platform is configured.");
-    };
+    if (config.platform() instanceof PlatformConfig.None) {
+      throw new IOException("No platform is configured.");
+    }
+    var nodes = kubernetes.isPresent() ? kubernetes.get().listNodes() : nodeResolver.offline();
+    return new ColdStart(createPlatform(), nodes, selected, config.observationTimeout());
   }
 
   private ClusterObserver.Context createContext(AdminClients adminClients)
       throws IOException, InterruptedException {
-    return switch (config.platform()) {
-      case PlatformConfig.LocalProcess(var dir, var shutdownTimeout) -> {
-        var catalog = ConfigKeyCatalogLoader.load();
-        var comparisonEnabled = config.comparison().enabled();
-        var platform =
-            new LocalClusterRollPlatform(
-                dir,
-                shutdownTimeout,
-                key ->
-                    comparisonEnabled
-                        && ConfigKeyCatalogLoader.isDynamicallyUpdatable(catalog, key));
-        yield createContext(
-            adminClients,
-            platform,
-            nodeResolver.compare(platform.listNodes(), adminClients),
-            localAgentProbe(dir),
-            localConfigSource(dir));
-      }
-      case PlatformConfig.Command(var commands) ->
-          createContext(
-              adminClients,
-              new CommandPlatform(
-                  commands, config.variables(), config.stateDir().resolve(clusterId)),
-              nodeResolver.discover(adminClients),
-              LogRecoveryProbe.NONE,
-              DesiredConfigSource.NONE);
-      case PlatformConfig.None _ ->
-          createContext(
-              adminClients,
-              new ReadOnlyPlatform(),
-              nodeResolver.discover(adminClients),
-              LogRecoveryProbe.NONE,
-              DesiredConfigSource.NONE);
-      case PlatformConfig.Kubernetes _ -> {
-        var cluster = kubernetes.orElseThrow();
-        yield createContext(
-            adminClients,
-            cluster.platform(),
-            nodeResolver.compare(cluster.listNodes(), adminClients),
-            LogRecoveryProbe.NONE,
-            cluster.desiredConfigSource(config.comparison().ignoredKeys()));
-      }
-    };
-  }
-
-  /**
-   * Uses the platform's default probe and config source unless the configuration overrides them.
-   */
-  private ClusterObserver.Context createContext(
-      AdminClients adminClients,
-      Platform platform,
-      DiscoveredNodes nodes,
-      LogRecoveryProbe defaultProbe,
-      DesiredConfigSource defaultSource)
-      throws IOException {
+    var nodes =
+        kubernetes.isPresent()
+            ? nodeResolver.compare(kubernetes.get().listNodes(), adminClients)
+            : nodeResolver.discover(adminClients);
+    var platform = createPlatform();
+    if (config.restartCommand().isPresent()) {
+      platform =
+          new ExecPlatform(
+              platform,
+              config.restartCommand().get(),
+              config.variables(),
+              stateDir(),
+              adminClients::refusesConnections);
+    }
     return new ClusterObserver.Context(
         clusterId,
         adminClients,
-        config
-            .restartCommand()
-            .<Platform>map(
-                command ->
-                    new ExecPlatform(
-                        platform,
-                        command,
-                        config.variables(),
-                        config.stateDir().resolve(clusterId),
-                        adminClients::refusesConnections))
-            .orElse(platform),
-        recoveryProbe(defaultProbe),
-        desiredConfigSource(defaultSource),
+        platform,
+        recoveryProbe(),
+        desiredConfigSource(),
         nodes.nodes(),
         Optional.empty(),
         config.observationTimeout(),
         nodes.unmanaged());
   }
 
+  private Platform createPlatform() {
+    return switch (config.platform()) {
+      case PlatformConfig.Command(var commands) ->
+          new CommandPlatform(commands, config.variables(), stateDir());
+      case PlatformConfig.Kubernetes _ -> kubernetes.orElseThrow().platform();
+      case PlatformConfig.None _ -> new ReadOnlyPlatform();
+    };
+  }
+
+  private Path stateDir() {
+    return config.stateDir().resolve(clusterId);
+  }
+
   /** Returns the same probe each time, because it holds the last usable credentials. */
-  LogRecoveryProbe recoveryProbe(LogRecoveryProbe defaultProbe) throws IOException {
+  LogRecoveryProbe recoveryProbe() throws IOException {
     if (recoveryProbe == null) {
-      recoveryProbe = createRecoveryProbe(defaultProbe);
+      recoveryProbe = createRecoveryProbe();
     }
     return recoveryProbe;
   }
 
-  private LogRecoveryProbe createRecoveryProbe(LogRecoveryProbe defaultProbe) throws IOException {
+  private LogRecoveryProbe createRecoveryProbe() throws IOException {
     return switch (config.recovery()) {
       case RecoveryConfig.Agent(var address, var timeout, var security) ->
           new HttpAgentProbe(
@@ -204,46 +146,23 @@ final class RollComponentsFactory implements RollEnvironment.Components {
               timeout,
               new ProbeCredentialsLoader(security),
               registryTls);
-      case RecoveryConfig.PlatformDefault _ -> defaultProbe;
+      case RecoveryConfig.PlatformDefault _ -> LogRecoveryProbe.NONE;
     };
   }
 
-  /** Reads the agent's port from the file that each local node writes next to its properties. */
-  private LogRecoveryProbe localAgentProbe(Path dir) {
-    return new HttpAgentProbe(
-        node -> {
-          var file =
-              LocalClusterRollPlatform.propertiesFile(dir, node.id()).resolveSibling("agent.port");
-          try {
-            return URI.create("http://127.0.0.1:" + Files.readString(file).strip());
-          } catch (NoSuchFileException e) {
-            throw new IOException("the recovery agent is not listening yet", e);
-          }
-        },
-        config.recovery().timeout());
-  }
-
-  private DesiredConfigSource desiredConfigSource(DesiredConfigSource defaultSource) {
-    ComparisonConfig comparison = config.comparison();
+  private DesiredConfigSource desiredConfigSource() {
+    var comparison = config.comparison();
     if (!comparison.enabled()) {
       return DesiredConfigSource.NONE;
     }
-    return comparison
-        .file()
-        .<DesiredConfigSource>map(
-            name ->
-                new FileDesiredConfigSource(
-                    node -> Path.of(expandVariables(name, node)),
-                    Optional.empty(),
-                    comparison.ignoredKeys()))
-        .orElse(defaultSource);
-  }
-
-  private DesiredConfigSource localConfigSource(Path dir) {
-    return new FileDesiredConfigSource(
-        node -> LocalClusterRollPlatform.propertiesFile(dir, node.id()),
-        Optional.of(node -> LocalClusterRollPlatform.startedPropertiesFile(dir, node.id())),
-        config.comparison().ignoredKeys());
+    if (comparison.file().isPresent()) {
+      var template = comparison.file().get();
+      return new FileDesiredConfigSource(
+          node -> Path.of(expandVariables(template, node)), comparison.ignoredKeys());
+    }
+    return kubernetes.isPresent()
+        ? kubernetes.get().desiredConfigSource(comparison.ignoredKeys())
+        : DesiredConfigSource.NONE;
   }
 
   private String expandVariables(String template, RollNode node) throws IOException {

@@ -45,7 +45,7 @@ class CommandLineFactoryTest {
   @TempDir private Path directory;
 
   static Stream<String> commands() {
-    return CommandLineFactory.create(silentTerminal()).getSubcommands().keySet().stream();
+    return CommandLineFactory.create(silentTerminal()).getHelp().subcommands().keySet().stream();
   }
 
   @ParameterizedTest
@@ -65,11 +65,11 @@ class CommandLineFactoryTest {
   @Test
   void shouldReportPositionOfRollConfigError() throws IOException {
     var file =
-        writeConfig("platform: { process: {} }\nkafka: { bootstrapServers: 'localhost:1' }\n");
+        writeConfig("platform: { command: {} }\nkafka: { bootstrapServers: 'localhost:1' }\n");
 
     assertThat(run("roll", "plan", "-c", file)).isEqualTo(ExitStatus.FAILURE);
     assertThat(err.toString())
-        .contains(file + ":1:22: platform.process: missing required key 'dir'");
+        .contains(file + ":1:22: platform.command: missing required key 'status'");
   }
 
   @ParameterizedTest
@@ -253,13 +253,11 @@ class CommandLineFactoryTest {
     assertThat(err.toString()).contains("--config").contains("Try 'sluice validate --help'.");
   }
 
-  @Test
-  void shouldReportUsageErrorWhenPortIsOutOfRange() {
-    assertThat(run("up", "--base-port", "70000")).isEqualTo(ExitStatus.USAGE_ERROR);
-    assertThat(err.toString())
-        .contains("Invalid --base-port 70000")
-        .contains("Try 'sluice up --help'.")
-        .doesNotContain("Unexpected error");
+  @ParameterizedTest
+  @ValueSource(strings = {"demo", "up --no-traffic", "audit --bootstrap-server k:1"})
+  void shouldSayWhereToolsAre(String command) {
+    assertThat(run(command.split(" ", -1))).isEqualTo(ExitStatus.FAILURE);
+    assertThat(err.toString()).contains("sluice-tools archive").doesNotContain("Unexpected error");
   }
 
   @Test
@@ -298,16 +296,6 @@ class CommandLineFactoryTest {
   }
 
   @Test
-  void shouldGenerateFishCompletion() {
-    assertThat(run("completion", "fish")).isEqualTo(ExitStatus.SUCCESS);
-    assertThat(out.toString())
-        .contains("-n '__sluice_at roll' -a plan -d 'Show the state of each node")
-        .contains("-n '__sluice_in roll plan' -s c -l config -r -F")
-        .contains("-n '__sluice_in status' -s o -l output -x -a 'table json yaml'")
-        .contains("-n '__sluice_at' -a validate");
-  }
-
-  @Test
   void shouldRejectEmptyReloadFileWithoutCallingProxy() throws IOException {
     var file = writeConfig("");
 
@@ -325,7 +313,7 @@ class CommandLineFactoryTest {
 
   @Test
   void shouldPointToOtherCommandForWrongKindOfConfig() throws IOException {
-    assertThat(run("validate", "-c", writeConfig("platform: { process: {} }")))
+    assertThat(run("validate", "-c", writeConfig("platform: { command: {} }")))
         .isEqualTo(ExitStatus.FAILURE);
     assertThat(out.toString()).contains("sluice roll plan", "not valid, 1 error");
     assertThat(run("roll", "plan", "-c", writeConfig(VALID_CONFIG))).isEqualTo(ExitStatus.FAILURE);
@@ -424,7 +412,7 @@ class CommandLineFactoryTest {
   private String writeRollConfig(String jaasConfig) throws IOException {
     return writeConfig(
         """
-        platform: { process: { dir: kafka } }
+        platform: { command: { status: [a], restart: [b] } }
         stateDir: '%s'
         kafka:
           bootstrapServers: "127.0.0.1:1"

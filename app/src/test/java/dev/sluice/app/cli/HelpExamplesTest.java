@@ -25,6 +25,7 @@ class HelpExamplesTest {
 
   static Stream<CommandHelp> commands() {
     return withSubcommands(commandLine())
+        .filter(command -> !command.getCommandSpec().usageMessage().hidden())
         .map(command -> new CommandHelp(name(command), examples(command)));
   }
 

@@ -4,8 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.sluice.app.cli.roller.RollPlanCommand;
-import dev.sluice.app.cli.roller.RollRunCommand;
+import dev.sluice.app.cli.roller.RollCommand;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.roller.config.RollConfigLoader;
@@ -32,7 +31,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import picocli.CommandLine;
 
 /** Uses an unresolvable bootstrap server, and nodes that fail as soon as they are started. */
 class ClusterStarterTest {
@@ -71,7 +69,7 @@ class ClusterStarterTest {
 
   @Test
   void shouldPlanColdStartWithoutStartingNodes() {
-    assertThat(execute(new RollPlanCommand(terminal, _ -> Optional.empty()))).isEqualTo(3);
+    assertThat(execute("plan")).isEqualTo(3);
 
     assertThat(output.toString()).contains("Stopped nodes to start: [1], then [2, 3]");
     assertThat(dir).isDirectoryNotContaining("glob:**/started-*");
@@ -81,8 +79,7 @@ class ClusterStarterTest {
   void shouldOmitNodeInMaintenanceFromDryRun() throws IOException {
     journalUnfinished(MaintenanceStep.WHILE_STOPPED);
 
-    var command = new RollRunCommand(terminal, _ -> Optional.empty());
-    assertThat(execute(command, "--dry-run", "-o", "json")).isEqualTo(3);
+    assertThat(execute("run", "--dry-run", "-o", "json")).isEqualTo(3);
 
     assertThat(new ObjectMapper().readTree(output.toString()).findValues("targets"))
         .hasToString("[{\"1\":\"start\"}, {\"3\":\"start\"}]");
@@ -132,10 +129,10 @@ class ClusterStarterTest {
     assertThat(omission.isEmpty()).isEqualTo(hasReason);
   }
 
-  private int execute(Object command, String... arguments) {
-    return new CommandLine(command)
+  private int execute(String command, String... arguments) {
+    return RollCommand.create(terminal)
         .execute(
-            Stream.concat(Stream.of("--config=" + file), Stream.of(arguments))
+            Stream.concat(Stream.of(command, "--config=" + file), Stream.of(arguments))
                 .toArray(String[]::new));
   }
 

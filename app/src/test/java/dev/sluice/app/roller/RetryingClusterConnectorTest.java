@@ -54,7 +54,7 @@ class RetryingClusterConnectorTest {
     var connector =
         createConnector(
             """
-            platform: { process: { dir: kafka } }
+            platform: { command: { status: [a], restart: [b] } }
             kafka: { bootstrapServers: "kafka.invalid:9092" }
             """);
 

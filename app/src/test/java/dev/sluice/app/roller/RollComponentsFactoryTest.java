@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.app.roller.config.RollConfigLoader;
-import dev.sluice.roller.LogRecoveryProbe;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.session.RollNodeResolver;
 import java.nio.file.Files;
@@ -49,11 +48,11 @@ class RollComponentsFactoryTest {
     var token = Files.writeString(dir.resolve("token"), "secret");
     var factory =
         factory(load("", "recovery: { agent: 'http://a', token: { passwordFile: token } }"));
-    var probe = factory.recoveryProbe(LogRecoveryProbe.NONE);
+    var probe = factory.recoveryProbe();
 
     Files.delete(token);
 
-    assertThat(factory.recoveryProbe(LogRecoveryProbe.NONE)).isSameAs(probe);
+    assertThat(factory.recoveryProbe()).isSameAs(probe);
   }
 
   private static RollComponentsFactory factory(RollConfig config) {

@@ -23,7 +23,7 @@ class RollSessionTest {
         new RollConfigLoader(ConfigSchema.loadRoll(), _ -> Optional.empty())
             .load(
                 """
-    platform: { process: { dir: kafka } }
+    platform: { command: { status: [a], restart: [b] } }
     kafka:
       bootstrapServers: "127.0.0.1:1"
       properties: { client.id: interrupted-session }

@@ -215,7 +215,7 @@ class SecuredRecoveryProbeTest {
   private RollConfigLoader.Result load(String yaml) {
     return new RollConfigLoader(ConfigSchema.loadRoll(), _ -> Optional.of("changeit"))
         .load(
-            "{platform: {process: {dir: a}}, kafka: {bootstrapServers: 'a:1'}, recovery: {"
+            "{platform: {command: { status: [a], restart: [b] }}, kafka: {bootstrapServers: 'a:1'}, recovery: {"
                 + yaml
                 + "}}",
             dir);

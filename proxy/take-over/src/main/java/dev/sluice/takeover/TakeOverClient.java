@@ -1,10 +1,5 @@
 package dev.sluice.takeover;
 
-import dev.sluice.app.http.ManagementAuthorizer;
-import dev.sluice.app.proxy.api.ManagementServer;
-import dev.sluice.app.proxy.config.ManagementConfig;
-import dev.sluice.takeover.TakeOverMessage.MessageType;
-import dev.sluice.takeover.TakeOverMessage.Offer;
 import dev.sluice.lifecycle.Readiness;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.TakeOverControl;
@@ -12,6 +7,8 @@ import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.net.Transport;
 import dev.sluice.proxy.upstream.BrokerHealth;
+import dev.sluice.takeover.TakeOverMessage.MessageType;
+import dev.sluice.takeover.TakeOverMessage.Offer;
 import io.netty.channel.unix.FileDescriptor;
 import java.io.EOFException;
 import java.io.IOException;
@@ -76,17 +73,20 @@ public final class TakeOverClient implements AutoCloseable {
    *
    * @throws TakeOverException if the platform is unsupported, there is no such proxy, or it refuses
    */
-  public static TakeOverClient request(ManagementConfig config) throws InterruptedException {
+  public static TakeOverClient request(String bindAddress, int port, Optional<String> token)
+      throws InterruptedException {
     if (!Transport.canPassSockets()) {
       throw new TakeOverException(
           "--take-over requires Linux on x86-64 or AArch64 with Netty's native epoll transport. Stop the running proxy and start the new one instead.");
     }
-    var connection = connect(config);
+    var connection = connect(bindAddress, port);
     var received = new ArrayList<FileDescriptor>();
     try {
       LOG.atInfo().log("Taking over from process {}", connection.peerPid());
-      var token = new ManagementAuthorizer(config.tokenFile()).readToken().orElse(null);
-      var offer = exchange(connection, TakeOverMessage.request(token), MessageType.OFFER).offer();
+
+      var offer =
+          exchange(connection, TakeOverMessage.request(token.orElse(null)), MessageType.OFFER)
+              .offer();
       if (offer == null) {
         throw new IOException("Invalid message");
       }
@@ -106,13 +106,14 @@ public final class TakeOverClient implements AutoCloseable {
   }
 
   /** Sends nothing to the sockets of other users, which could be waiting for the token. */
-  private static TakeOverConnection connect(ManagementConfig config) throws InterruptedException {
-    var address = new InetSocketAddress(config.bindAddress(), config.port());
-    if (address.isUnresolved() || config.port() == 0) {
+  private static TakeOverConnection connect(String bindAddress, int port)
+      throws InterruptedException {
+    var address = new InetSocketAddress(bindAddress, port);
+    if (address.isUnresolved() || port == 0) {
       throw new TakeOverException(
           "--take-over finds the running proxy by its management address, which must be a local address with a port other than 0.");
     }
-    var name = "management address " + config.bindAddress() + ":" + config.port();
+    var name = "management address " + bindAddress + ":" + port;
     var problem =
         "No proxy is running with "
             + name
@@ -160,10 +161,7 @@ public final class TakeOverClient implements AutoCloseable {
       throw new TakeOverException(
           "Process " + connection.peerPid() + " refused: " + response.reason());
     }
-    if (response.type() != expected) {
-      throw new IOException("Expected " + expected + " but received " + response);
-    }
-    return response;
+    return response.expect(expected);
   }
 
   /** Returns the management API's socket. The management server must take ownership of it. */
@@ -182,7 +180,7 @@ public final class TakeOverClient implements AutoCloseable {
    *
    * @throws TakeOverException if the old process keeps its ports; the caller must stop the proxy
    */
-  public void complete(Proxy proxy, ManagementServer management) throws InterruptedException {
+  public void complete(Proxy proxy, ManagementEndpoint management) throws InterruptedException {
     var unusedPorts = await(proxy.takeOver().whenPrepared());
     checkBrokerPorts(await(proxy.takeOver().routing()));
     checkTargetClusters(proxy);
@@ -286,7 +284,7 @@ public final class TakeOverClient implements AutoCloseable {
   }
 
   /** Readiness may depend on the brokers, and a load balancer must not see it change. */
-  private void awaitReady(Proxy proxy, ManagementServer management) throws InterruptedException {
+  private void awaitReady(Proxy proxy, ManagementEndpoint management) throws InterruptedException {
     long deadlineNanos = System.nanoTime() + READY_TIMEOUT.toNanos();
     while (!proxy.isStopping()) {
       var unready = findNewlyUnready(proxy, management);
@@ -303,7 +301,7 @@ public final class TakeOverClient implements AutoCloseable {
     throw new TakeOverException("This process was asked to stop.");
   }
 
-  private Optional<Readiness> findNewlyUnready(Proxy proxy, ManagementServer management) {
+  private Optional<Readiness> findNewlyUnready(Proxy proxy, ManagementEndpoint management) {
     var clusters =
         offer.readyClusters().stream()
             .filter(name -> proxy.virtualCluster(name).isPresent())

@@ -1,6 +1,5 @@
 package dev.sluice.takeover;
 
-import dev.sluice.app.http.Json;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.channel.unix.Errors;
 import io.netty.channel.unix.FileDescriptor;
@@ -73,7 +72,7 @@ final class TakeOverConnection implements AutoCloseable {
   }
 
   void send(TakeOverMessage message) throws IOException {
-    var json = Json.serialize(message).getBytes(StandardCharsets.UTF_8);
+    var json = message.serialize();
     var frame = ByteBuffer.allocateDirect(Integer.BYTES + json.length);
     frame.putInt(json.length).put(json);
     for (int sent = 0; sent < frame.limit(); ) {
@@ -107,11 +106,7 @@ final class TakeOverConnection implements AutoCloseable {
       throw new IOException("Invalid message length " + length);
     }
     var json = StandardCharsets.UTF_8.decode(read(length, whileWaiting)).toString();
-    try {
-      return Json.deserialize(json, TakeOverMessage.class);
-    } catch (IOException _) {
-      throw new IOException("Invalid message"); // The parser's message may quote the token.
-    }
+    return TakeOverMessage.parse(json);
   }
 
   /** Reads no more than requested, because a plain read discards a descriptor that follows. */

@@ -1,6 +1,12 @@
 package dev.sluice.takeover;
 
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.proxy.config.RoutingSnapshot;
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +27,8 @@ record TakeOverMessage(
     @Nullable Offer offer) {
 
   static final int VERSION = 1;
+
+  private static final ObjectMapper MAPPER = createMapper();
 
   /** The messages in the order of a successful take-over. The processes take turns. */
   enum MessageType {
@@ -72,6 +80,35 @@ record TakeOverMessage(
 
   static TakeOverMessage refused(String reason) {
     return new TakeOverMessage(VERSION, MessageType.REFUSED, null, reason, null);
+  }
+
+  static TakeOverMessage parse(String json) throws IOException {
+    try {
+      return MAPPER.readValue(json, TakeOverMessage.class);
+    } catch (JsonProcessingException _) {
+      throw new IOException("Invalid message"); // The parser's message may quote the token.
+    }
+  }
+
+  byte[] serialize() throws IOException {
+    return MAPPER.writeValueAsBytes(this);
+  }
+
+  /** Ignores the fields that a later release adds, and reads missing collections as empty. */
+  private static ObjectMapper createMapper() {
+    var mapper = new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+    var nullAsEmpty = JsonSetter.Value.forValueNulls(Nulls.AS_EMPTY);
+    mapper.configOverride(List.class).setSetterInfo(nullAsEmpty);
+    mapper.configOverride(Map.class).setSetterInfo(nullAsEmpty);
+    return mapper;
+  }
+
+  /** Returns this message, and fails if it is of another type. */
+  TakeOverMessage expect(MessageType expected) throws IOException {
+    if (type != expected) {
+      throw new IOException("Expected " + expected + " but received " + type);
+    }
+    return this;
   }
 
   /** Omits the token. */

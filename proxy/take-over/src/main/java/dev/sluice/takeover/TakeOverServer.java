@@ -1,14 +1,11 @@
 package dev.sluice.takeover;
 
-import dev.sluice.app.http.ManagementAuthorizer;
-import dev.sluice.app.proxy.api.ManagementServer;
-import dev.sluice.app.proxy.config.ManagementConfig;
-import dev.sluice.takeover.TakeOverMessage.MessageType;
-import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.TakeOverControl;
+import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.net.Transport;
+import dev.sluice.takeover.TakeOverMessage.MessageType;
 import io.netty.channel.unix.FileDescriptor;
 import io.netty.channel.unix.Socket;
 import java.io.IOException;
@@ -16,9 +13,11 @@ import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,8 +44,9 @@ public final class TakeOverServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TakeOverServer.class);
 
   private final Proxy proxy;
-  private final ManagementServer management;
-  private final ManagementConfig config;
+  private final ManagementEndpoint management;
+  private final String bindAddress;
+  private final Predicate<String> isAuthorized;
   private final Duration timeout;
 
   /** The take-over that is in progress or has succeeded. */
@@ -55,15 +55,30 @@ public final class TakeOverServer implements AutoCloseable {
   private volatile @Nullable Socket listener;
   private long nextWarningNanos = System.nanoTime();
 
-  public TakeOverServer(Proxy proxy, ManagementServer management, ManagementConfig config) {
-    this(proxy, management, config, TIMEOUT);
+  /**
+   * Creates a server that is not listening yet.
+   *
+   * @param bindAddress the address of the management API
+   * @param isAuthorized tests the token of a request, which is empty if it has none
+   */
+  public TakeOverServer(
+      Proxy proxy,
+      ManagementEndpoint management,
+      String bindAddress,
+      Predicate<String> isAuthorized) {
+    this(proxy, management, bindAddress, isAuthorized, TIMEOUT);
   }
 
   TakeOverServer(
-      Proxy proxy, ManagementServer management, ManagementConfig config, Duration timeout) {
+      Proxy proxy,
+      ManagementEndpoint management,
+      String bindAddress,
+      Predicate<String> isAuthorized,
+      Duration timeout) {
     this.proxy = proxy;
     this.management = management;
-    this.config = config;
+    this.bindAddress = bindAddress;
+    this.isAuthorized = isAuthorized;
     this.timeout = timeout;
   }
 
@@ -90,7 +105,7 @@ public final class TakeOverServer implements AutoCloseable {
   }
 
   private InetSocketAddress managementAddress() {
-    return new InetSocketAddress(config.bindAddress(), management.port());
+    return new InetSocketAddress(bindAddress, management.port());
   }
 
   private void acceptAll(Socket socket) {
@@ -152,9 +167,7 @@ public final class TakeOverServer implements AutoCloseable {
               + TakeOverMessage.VERSION
               + " of the take-over protocol. Stop it and start the new release instead.");
     }
-    if (config.tokenFile().isPresent()
-        && !new ManagementAuthorizer(config.tokenFile())
-            .isValidToken(Objects.requireNonNullElse(request.token(), ""))) {
+    if (!isAuthorized.test(Objects.requireNonNullElse(request.token(), ""))) {
       throw new TakeOverException(
           "The token is missing or invalid. Set management.tokenFile to a file that contains the running proxy's token.");
     }
@@ -164,10 +177,10 @@ public final class TakeOverServer implements AutoCloseable {
     LOG.atInfo().log("Process {} is taking over; still serving", connection.peerPid());
     try {
       sendOffer(connection, suspend());
-      expect(MessageType.PREPARED, connection.receive(this::checkNotStopping));
+      connection.receive(this::checkNotStopping).expect(MessageType.PREPARED);
       checkNotStopping();
       connection.send(TakeOverMessage.of(MessageType.PROCEED));
-      expect(MessageType.SERVING, connection.receive());
+      connection.receive().expect(MessageType.SERVING);
     } catch (IOException | InterruptedException | RuntimeException | OutOfMemoryError e) {
       proxy.takeOver().resume();
       active.set(null);
@@ -200,20 +213,10 @@ public final class TakeOverServer implements AutoCloseable {
   private void sendOffer(TakeOverConnection connection, TakeOverControl.State state)
       throws IOException {
     var drained =
-        proxy.lifecycles().stream()
-            .filter(lifecycle -> lifecycle.state() instanceof VirtualClusterState.Stopped)
-            .map(VirtualClusterLifecycle::name)
-            .toList();
+        clusterNames(status -> status.lifecycle().state() instanceof VirtualClusterState.Stopped);
     var readyClusters =
-        proxy.lifecycles().stream()
-            .map(VirtualClusterLifecycle::name)
-            .filter(name -> management.readiness(name).ready())
-            .toList();
-    var connectedClusters =
-        proxy.virtualClusters().stream()
-            .filter(status -> status.upstream().isAnyReachable())
-            .map(status -> status.lifecycle().name())
-            .toList();
+        clusterNames(status -> management.readiness(status.lifecycle().name()).ready());
+    var connectedClusters = clusterNames(status -> status.upstream().isAnyReachable());
     var copies = new ArrayList<FileDescriptor>();
     try {
       copies.add(SocketDescriptors.duplicate(SocketDescriptors.findListener(managementAddress())));
@@ -240,10 +243,11 @@ public final class TakeOverServer implements AutoCloseable {
     }
   }
 
-  private static void expect(MessageType type, TakeOverMessage message) throws IOException {
-    if (message.type() != type) {
-      throw new IOException("Expected " + type + " but received " + message);
-    }
+  private List<String> clusterNames(Predicate<VirtualClusterStatus> condition) {
+    return proxy.virtualClusters().stream()
+        .filter(condition)
+        .map(status -> status.lifecycle().name())
+        .toList();
   }
 
   private static void refuse(TakeOverConnection connection, Throwable failure) {

@@ -15,7 +15,7 @@ import java.util.Set;
  */
 public interface Platform {
 
-  /** Returns a human-readable name, such as {@code local processes}. */
+  /** Returns a human-readable name, such as {@code using systemd unit kafka}. */
   String name();
 
   /**

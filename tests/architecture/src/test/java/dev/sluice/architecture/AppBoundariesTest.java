@@ -27,6 +27,7 @@ class AppBoundariesTest {
   private static final DescribedPredicate<JavaClass> PROXY_MODULES =
       resideInAnyPackage(
           "dev.sluice.proxy..",
+          "dev.sluice.takeover..",
           "dev.sluice.protocol..",
           "dev.sluice.lifecycle..",
           "dev.sluice.filter..",

@@ -38,6 +38,8 @@ class ArchitectureRulesTest {
             "dev.sluice.kubernetes",
             "dev.sluice.localcluster",
             "dev.sluice.audit",
+            "dev.sluice.takeover",
+            "dev.sluice.tools",
             "dev.sluice.bench",
             "dev.sluice.app");
   }

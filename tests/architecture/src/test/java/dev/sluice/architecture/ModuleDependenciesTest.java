@@ -24,6 +24,8 @@ class ModuleDependenciesTest {
   private static final String LOCAL_CLUSTER = "dev.sluice.localcluster..";
   private static final String AUDIT = "dev.sluice.audit..";
   private static final String APP = "dev.sluice.app..";
+  private static final String TAKE_OVER = "dev.sluice.takeover..";
+  private static final String TOOLS = "dev.sluice.tools..";
 
   private static final String KAFKA_CLIENTS = "org.apache.kafka.clients..";
   private static final String NETTY = "io.netty..";
@@ -60,29 +62,19 @@ class ModuleDependenciesTest {
       dependsOnlyOn(FILTERS, FILTERS, FILTER_API);
 
   @ArchTest
-  static final ArchRule LOCAL_CLUSTER_DEPENDS_ONLY_ON_ROLLER_MODULES =
-      dependsOnlyOn(LOCAL_CLUSTER, LOCAL_CLUSTER, ROLLER, PLANNER);
+  static final ArchRule LOCAL_CLUSTER_IS_INDEPENDENT = dependsOnlyOn(LOCAL_CLUSTER, LOCAL_CLUSTER);
 
   @ArchTest
-  static final ArchRule ONLY_PROCESS_PLATFORM_CONNECTS_LOCAL_CLUSTER_TO_ROLLER =
-      noClasses()
-          .that()
-          .resideInAPackage(LOCAL_CLUSTER)
-          .and()
-          .doNotHaveSimpleName("LocalClusterRollPlatform")
-          .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage(ROLLER, PLANNER)
-          .because("the supervisor and the nodes run without the roller on their class path")
-          .allowEmptyShould(true);
+  static final ArchRule TAKE_OVER_DEPENDS_ONLY_ON_PROXY_MODULES =
+      dependsOnlyOn(TAKE_OVER, TAKE_OVER, PROXY, LIFECYCLE, PROTOCOL);
 
   @ArchTest static final ArchRule AUDIT_IS_INDEPENDENT = dependsOnlyOn(AUDIT, AUDIT);
 
   @ArchTest
-  static final ArchRule NOTHING_DEPENDS_ON_APP =
+  static final ArchRule ONLY_TOOLS_DEPEND_ON_APP =
       noClasses()
           .that()
-          .resideOutsideOfPackage(APP)
+          .resideOutsideOfPackages(APP, TOOLS)
           .should()
           .dependOnClassesThat()
           .resideInAPackage(APP)

@@ -49,10 +49,11 @@ class PackageStructureTest {
 
           kubernetes: . > restart > observe coordination > client > model
 
-          app: . > cli > demo > cli.proxy cli.roller cli.audit > cli.client > proxy roller > proxy.takeover > proxy.api roller.api > proxy.reload > proxy.config roller.config > config http console > logging
+          app: . > cli > cli.proxy cli.roller > cli.client > proxy roller > proxy.api roller.api > proxy.reload > proxy.config roller.config > config http console > logging
 
           audit: . > report client.jvm client.external > client > config > ledger
 
+          tools: . > demo audit
           bench: . micro roll > report scenario > process > load > stub > model
           """)
   void shouldDependOnlyOnLowerPackages(String module, String layers) {

@@ -38,6 +38,13 @@ class RepositoryLayoutTest {
   }
 
   @Test
+  void shouldUseToolsOnlyInTestsOfApp() throws Exception {
+    assertThat(select("app", DEPENDENCIES + "[not(scope='test')]"))
+        .isNotEmpty()
+        .doesNotContainAnyElementsOf(select("tools/", "/project"));
+  }
+
+  @Test
   void shouldSimulateOnlyPureModules() throws Exception {
     assertThat(select("tests/simulation", DEPENDENCIES)).containsOnly("lifecycle", "planner");
   }

@@ -14,9 +14,14 @@ public final class CommandPlatformConfig {
       #!/bin/bash
       set -eu
       folder=$1 verb=$2 id=$3
+      if [ "$verb" = log ]; then
+        tail -n 20 "$folder/server-$id/server.log" || true
+        grep -E 'Exception|^Error' "$folder/server-$id/server.out" | tail -n 3
+        exit
+      fi
       value() { sed -n "s/^$1=//p" "$folder/supervisor.properties"; }
-      question="facts -1 0 -1"
-      case $verb in restart | stop | start) question="$verb $id 60000 -1" ;; esac
+      question="facts -1 0"
+      case $verb in restart | stop | start) question="$verb $id 60000" ;; esac
       exec 3<>"/dev/tcp/127.0.0.1/$(value port)"
       printf '%s\\n%s\\n' "$(value token)" "$question" >&3
       read -r answer <&3
@@ -35,7 +40,10 @@ public final class CommandPlatformConfig {
 
   /** Writes the script to the directory and returns the {@code platform} and {@code nodes} keys. */
   public static String yaml(LocalCluster kafka, Path directory) throws IOException {
-    var script = Files.writeString(directory.resolve("server.sh"), SCRIPT);
+    var script = directory.resolve("server.sh");
+    if (!Files.exists(script)) { // A roller may be running it.
+      Files.writeString(script, SCRIPT);
+    }
     var nodes =
         kafka.nodes().stream()
             .map(
@@ -49,11 +57,15 @@ public final class CommandPlatformConfig {
             status: [bash, '%1$s', '%2$s', status, "{id}"]
             restart: [bash, '%1$s', '%2$s', restart, "{id}"]
             revision: [bash, '%1$s', '%2$s', revision, "{id}"]
-            log: [tail, '-n', '20', '%2$s/server-{id}/server.log']
+            log: [bash, '%1$s', '%2$s', log, "{id}"]
             statusTimeout: 1m
         nodes:
         %3$s
         """
-        .formatted(script, kafka.dir(), nodes);
+        .formatted(escape(script), escape(kafka.dir()), nodes);
+  }
+
+  private static String escape(Path path) {
+    return path.toString().replace("'", "''");
   }
 }

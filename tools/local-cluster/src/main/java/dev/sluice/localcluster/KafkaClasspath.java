@@ -39,7 +39,7 @@ public record KafkaClasspath(List<Path> entries) {
             .toList());
   }
 
-  /** Returns all JARs in a directory, such as {@code lib/kafka} in the distribution. */
+  /** Returns all JARs in a directory, such as {@code lib/kafka} in the tools archive. */
   public static KafkaClasspath of(Path libDir) {
     try (Stream<Path> files = Files.list(libDir)) {
       return new KafkaClasspath(

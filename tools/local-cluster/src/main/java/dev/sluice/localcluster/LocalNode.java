@@ -140,6 +140,11 @@ public final class LocalNode {
     return send(SupervisorCommand.RESUME, Duration.ZERO);
   }
 
+  /** Returns the file that configures the node at its next start. */
+  public Path propertiesFile() {
+    return dir.propertiesFile();
+  }
+
   /** Returns the properties on disk, which apply at the next start. */
   public Properties properties() {
     return PropertiesFile.read(dir.propertiesFile());

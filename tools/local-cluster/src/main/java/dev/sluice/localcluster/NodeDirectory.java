@@ -6,7 +6,6 @@ import java.nio.channels.Channels;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
@@ -51,26 +50,9 @@ record NodeDirectory(int id, Path root) {
     return root.resolve("server.out");
   }
 
-  /** Returns the copy of the properties with which the latest JVM started. */
-  Path startedPropertiesFile() {
-    return root.resolve("started.properties");
-  }
-
-  Path startedArgumentsFile() {
-    return root.resolve("started.args");
-  }
-
   /** Returns the file to which the agent writes its port once it is listening. */
   Path agentPortFile() {
     return root.resolve("agent.port");
-  }
-
-  /** Copies the properties and arguments before a start and returns their revision. */
-  String recordStartupFiles() throws IOException {
-    Files.deleteIfExists(agentPortFile());
-    Files.copy(argumentsFile(), startedArgumentsFile(), StandardCopyOption.REPLACE_EXISTING);
-    Files.copy(propertiesFile(), startedPropertiesFile(), StandardCopyOption.REPLACE_EXISTING);
-    return revision();
   }
 
   void updateProperties(Map<String, String> changes) {
@@ -88,7 +70,7 @@ record NodeDirectory(int id, Path root) {
     }
   }
 
-  static String hash(byte[] arguments, byte[] properties) {
+  private static String hash(byte[] arguments, byte[] properties) {
     try {
       MessageDigest digest = MessageDigest.getInstance("SHA-256");
       digest.update(arguments);

@@ -2,6 +2,7 @@ package dev.sluice.localcluster;
 
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.OptionalInt;
@@ -55,7 +56,8 @@ final class SupervisedNode {
       if (closed || (current != null && current.process.isAlive())) {
         return;
       }
-      String revision = dir.recordStartupFiles();
+      Files.deleteIfExists(dir.agentPortFile());
+      String revision = dir.revision();
       Process process =
           new ProcessBuilder(JavaArguments.javaExecutable(), "@" + dir.argumentsFile())
               .directory(dir.root().toFile())
@@ -96,16 +98,10 @@ final class SupervisedNode {
     }
   }
 
-  /** Restarts the node unless its start count differs from the expected one. */
-  void restart(Duration timeout, int expectedStartCount) throws IOException, InterruptedException {
+  void restart(Duration timeout) throws IOException, InterruptedException {
     commandLock.lock();
     try {
-      Incarnation current = incarnation;
-      int startCount = current == null ? 0 : current.startCount;
-      if (expectedStartCount != SupervisorRequest.ANY_START_COUNT
-          && expectedStartCount != startCount) {
-        return;
-      }
+
       stop(timeout);
       start();
     } finally {

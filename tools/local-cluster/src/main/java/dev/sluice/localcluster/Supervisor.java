@@ -59,8 +59,7 @@ final class Supervisor {
     switch (request.command()) {
       case START -> node.start();
       case STOP -> node.stop(Duration.ofMillis(request.timeoutMs()));
-      case RESTART ->
-          node.restart(Duration.ofMillis(request.timeoutMs()), request.expectedStartCount());
+      case RESTART -> node.restart(Duration.ofMillis(request.timeoutMs()));
       case KILL -> node.kill();
       case PAUSE -> node.pause();
       case RESUME -> node.resume();

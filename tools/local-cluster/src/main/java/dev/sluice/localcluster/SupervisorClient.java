@@ -21,17 +21,9 @@ final class SupervisorClient {
   private static final int NO_NODE_ID = -1;
 
   private final SupervisorAddress address;
-  private final Duration connectTimeout;
-  private final Duration responseTimeout;
 
   SupervisorClient(SupervisorAddress address) {
-    this(address, CONNECT_TIMEOUT, RESPONSE_TIMEOUT);
-  }
-
-  SupervisorClient(SupervisorAddress address, Duration connectTimeout, Duration responseTimeout) {
     this.address = address;
-    this.connectTimeout = connectTimeout;
-    this.responseTimeout = responseTimeout;
   }
 
   long pid() {
@@ -49,17 +41,6 @@ final class SupervisorClient {
         send(new SupervisorRequest(command, nodeId, timeout.toMillis())).getFirst());
   }
 
-  /**
-   * Restarts a node unless its start count has changed. The supervisor completes the restart even
-   * if this process exits.
-   */
-  ProcessStatus restart(int nodeId, Duration timeout, int expectedStartCount) {
-    var request =
-        new SupervisorRequest(
-            SupervisorCommand.RESTART, nodeId, timeout.toMillis(), expectedStartCount);
-    return ProcessStatus.parse(send(request).getFirst());
-  }
-
   void shutdown() {
     send(new SupervisorRequest(SupervisorCommand.END, NO_NODE_ID, NO_TIMEOUT_MS));
   }
@@ -68,9 +49,9 @@ final class SupervisorClient {
     try (Socket socket = new Socket()) {
       socket.connect(
           new InetSocketAddress(InetAddress.getLoopbackAddress(), address.port()),
-          (int) connectTimeout.toMillis());
+          (int) CONNECT_TIMEOUT.toMillis());
       socket.setSoTimeout(
-          (int) Math.min(Integer.MAX_VALUE, request.timeoutMs() + responseTimeout.toMillis()));
+          (int) Math.min(Integer.MAX_VALUE, request.timeoutMs() + RESPONSE_TIMEOUT.toMillis()));
       String payload = address.token() + "\n" + request.serialize() + "\n";
       socket.getOutputStream().write(payload.getBytes(StandardCharsets.US_ASCII));
       String response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -7,28 +7,13 @@ import java.util.Locale;
  *
  * @param nodeId the target node; ignored by cluster-wide commands
  * @param timeoutMs how long a node may take to stop
- * @param expectedStartCount the start count that the node must have for a restart to run, which
- *     makes retries idempotent, or {@link #ANY_START_COUNT}
  */
-record SupervisorRequest(
-    SupervisorCommand command, int nodeId, long timeoutMs, int expectedStartCount) {
+record SupervisorRequest(SupervisorCommand command, int nodeId, long timeoutMs) {
 
-  static final int ANY_START_COUNT = -1;
-
-  private static final int FIELD_COUNT = 4;
-
-  SupervisorRequest(SupervisorCommand command, int nodeId, long timeoutMs) {
-    this(command, nodeId, timeoutMs, ANY_START_COUNT);
-  }
+  private static final int FIELD_COUNT = 3;
 
   String serialize() {
-    return command.name().toLowerCase(Locale.ROOT)
-        + " "
-        + nodeId
-        + " "
-        + timeoutMs
-        + " "
-        + expectedStartCount;
+    return command.name().toLowerCase(Locale.ROOT) + " " + nodeId + " " + timeoutMs;
   }
 
   static SupervisorRequest parse(String line) {
@@ -39,7 +24,6 @@ record SupervisorRequest(
     return new SupervisorRequest(
         SupervisorCommand.valueOf(parts[0].toUpperCase(Locale.ROOT)),
         Integer.parseInt(parts[1]),
-        Long.parseLong(parts[2]),
-        Integer.parseInt(parts[3]));
+        Long.parseLong(parts[2]));
   }
 }

@@ -42,7 +42,7 @@ class LocalClusterModelTest {
 
   @Test
   void shouldRoundTripSupervisorRequest() {
-    var request = new SupervisorRequest(SupervisorCommand.RESTART, 3, 1_500, 7);
+    var request = new SupervisorRequest(SupervisorCommand.RESTART, 3, 1_500);
 
     assertThat(SupervisorRequest.parse(request.serialize())).isEqualTo(request);
     assertThatThrownBy(() -> SupervisorRequest.parse("stop 3"))

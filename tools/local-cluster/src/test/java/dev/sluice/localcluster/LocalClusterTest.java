@@ -166,7 +166,7 @@ class LocalClusterTest {
         .isEqualTo("rw-------");
     assertThatThrownBy(unauthorizedClient::statuses)
         .isInstanceOf(UncheckedIOException.class)
-        .hasRootCauseMessage("Unexpected response to 'facts -1 0 -1': (empty)");
+        .hasRootCauseMessage("Unexpected response to 'facts -1 0': (empty)");
   }
 
   @Test
@@ -176,7 +176,7 @@ class LocalClusterTest {
             SupervisorAddress.read(cluster.dir().resolve("supervisor.properties")));
 
     assertThatThrownBy(() -> client.send(SupervisorCommand.START, 77, Duration.ZERO))
-        .hasRootCauseMessage("Unexpected response to 'start 77 0 -1': failed Unknown node ID 77");
+        .hasRootCauseMessage("Unexpected response to 'start 77 0': failed Unknown node ID 77");
   }
 
   @Test

@@ -1,6 +1,5 @@
 package dev.sluice.app.cli.roller;
 
-import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.DurationConverter;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.OutputOption;
@@ -12,10 +11,8 @@ import dev.sluice.planner.model.StopCheckResult;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -33,12 +30,12 @@ import picocli.CommandLine.Option;
       "  sluice roll check --bootstrap-server kafka-1:9092 --node 3",
       "  sluice roll check -c roll.yaml --node 3,4 --wait 10m -o json"
     })
-public final class RollCheckCommand implements Callable<Integer> {
+final class RollCheckCommand implements Callable<Integer> {
 
   private final Terminal terminal;
   private List<String> lastBlockingRules = List.of();
 
-  @Mixin private final RollClusterOptions clusterOptions;
+  @Mixin private final RollClusterOptions clusterOptions = new RollClusterOptions();
   @Mixin private final ForbidOutagesOption forbidOutages = new ForbidOutagesOption();
   @Mixin private final OutputOption output = new OutputOption();
 
@@ -60,13 +57,12 @@ public final class RollCheckCommand implements Callable<Integer> {
           "Repeat the check until it passes, for at most this long (30m without a value).")
   private Duration maxWait = Duration.ZERO;
 
-  public RollCheckCommand(Terminal terminal, Function<String, Optional<String>> environment) {
+  RollCheckCommand(Terminal terminal) {
     this.terminal = terminal;
-    this.clusterOptions = new RollClusterOptions(environment);
   }
 
   @Override
-  public Integer call() throws InterruptedException {
+  public Integer call() throws IOException, InterruptedException {
     try (var session =
         ConfiguredRollEnvironment.openSession(
             forbidOutages.applyTo(clusterOptions.loadConfig(terminal)))) {
@@ -77,8 +73,6 @@ public final class RollCheckCommand implements Callable<Integer> {
         terminal.out().println(output.serialize(Json.toTree(StopCheckJson.of(result))));
       }
       return result.isSafe() ? ExitStatus.SUCCESS : ExitStatus.HALTED_FOR_SAFETY;
-    } catch (IOException e) {
-      throw new CommandFailedException(String.valueOf(e.getMessage()), e);
     }
   }
 

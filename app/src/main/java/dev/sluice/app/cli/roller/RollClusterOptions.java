@@ -15,7 +15,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -25,8 +24,6 @@ import picocli.CommandLine.Spec.Target;
 
 /** Options that select a cluster with a configuration file, the flags of Kafka's tools, or both. */
 final class RollClusterOptions {
-
-  private final Function<String, Optional<String>> environment;
 
   @Spec(Target.MIXEE)
   private CommandSpec commandSpec = CommandSpec.create();
@@ -69,10 +66,6 @@ final class RollClusterOptions {
           "Directory for journals and locks. Default: sluice/rolls in XDG_STATE_HOME or ~/.local/state.")
   private @Nullable Path stateDir;
 
-  RollClusterOptions(Function<String, Optional<String>> environment) {
-    this.environment = environment;
-  }
-
   boolean selectsCluster() {
     return file != null || bootstrapServers != null;
   }
@@ -88,7 +81,9 @@ final class RollClusterOptions {
     }
     var loader =
         new RollConfigLoader(
-            ConfigSchema.loadRoll(), environment, otherOverrides.andThen(this::override));
+            ConfigSchema.loadRoll(),
+            name -> Optional.ofNullable(System.getenv(name)),
+            otherOverrides.andThen(this::override));
     var result = file == null ? loader.load("{}", Path.of("")) : loader.load(file);
     for (var issue : result.issues()) {
       terminal.err().println(format(issue));

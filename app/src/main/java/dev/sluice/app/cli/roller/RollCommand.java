@@ -1,5 +1,7 @@
 package dev.sluice.app.cli.roller;
 
+import dev.sluice.app.console.Terminal;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
@@ -22,6 +24,20 @@ import picocli.CommandLine.Spec;
 public final class RollCommand implements Runnable {
 
   @Spec private CommandSpec commandSpec = CommandSpec.create();
+
+  private RollCommand() {}
+
+  /** Creates this command with its subcommands. */
+  public static CommandLine create(Terminal terminal) {
+    return new CommandLine(new RollCommand())
+        .addSubcommand(new RollPlanCommand(terminal))
+        .addSubcommand(new RollCheckCommand(terminal))
+        .addSubcommand(new RollRunCommand(terminal))
+        .addSubcommand(new RollExecCommand(terminal))
+        .addSubcommand(new RollServeCommand(terminal))
+        .addSubcommand(new RollStatusCommand(terminal))
+        .addSubcommand(new RollForgetCommand(terminal));
+  }
 
   @Override
   public void run() {

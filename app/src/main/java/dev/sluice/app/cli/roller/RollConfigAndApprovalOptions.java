@@ -4,17 +4,15 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.planner.config.ConfigApprovals;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Options that select the cluster and approve risky config changes. */
 final class RollConfigAndApprovalOptions {
 
-  @Mixin private final RollClusterOptions clusterOptions;
+  @Mixin private final RollClusterOptions clusterOptions = new RollClusterOptions();
 
   @Option(
       names = "--overwrite-dynamic-config",
@@ -33,10 +31,6 @@ final class RollConfigAndApprovalOptions {
           "Allow changes to these keys that can delete data or weaken durability, such as"
               + " shorter retention.")
   private Set<String> destructiveKeys = Set.of();
-
-  RollConfigAndApprovalOptions(Function<String, Optional<String>> environment) {
-    this.clusterOptions = new RollClusterOptions(environment);
-  }
 
   /** Loads the configuration and prints its issues. Fails the command if any is an error. */
   RollConfig loadConfig(Terminal terminal, Consumer<ObjectNode> overrides) {

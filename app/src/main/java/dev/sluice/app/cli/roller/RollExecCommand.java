@@ -15,14 +15,12 @@ import dev.sluice.roller.cluster.RollRunner;
 import dev.sluice.roller.platform.CommandTemplate;
 import dev.sluice.roller.platform.StepCommand;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -44,14 +42,12 @@ import picocli.CommandLine.Spec;
       "  sluice roll exec --bootstrap-server kafka-1:9092 --node 3 -- systemctl restart kafka",
       "  sluice roll exec -c roll.yaml --node 3 --expect-version 4.4 -- ssh {host} ./upgrade-kafka"
     })
-public final class RollExecCommand implements Callable<Integer> {
+final class RollExecCommand implements Callable<Integer> {
   private static final Duration LOCK_RETRY_INTERVAL = Duration.ofSeconds(2);
 
   private final Terminal terminal;
 
-  @Mixin private final RollConfigAndApprovalOptions configOptions;
-  @Mixin private final ForbidOutagesOption forbidOutages = new ForbidOutagesOption();
-  @Mixin private final ExpectVersionOption expectVersion = new ExpectVersionOption();
+  @Mixin private final RollPolicyOptions policyOptions = new RollPolicyOptions();
   @Mixin private final RollExecutionOptions execution = new RollExecutionOptions();
 
   @Spec private CommandSpec commandSpec = CommandSpec.create();
@@ -77,13 +73,12 @@ public final class RollExecCommand implements Callable<Integer> {
           "The program and its arguments, after '--'. It must stop the node and start it again. {id} and {host} are replaced.")
   private List<String> command = List.of();
 
-  public RollExecCommand(Terminal terminal, Function<String, Optional<String>> environment) {
+  RollExecCommand(Terminal terminal) {
     this.terminal = terminal;
-    this.configOptions = new RollConfigAndApprovalOptions(environment);
   }
 
   @Override
-  public Integer call() throws InterruptedException {
+  public Integer call() throws IOException, InterruptedException {
     if (command.getFirst().isBlank()) {
       throw new ParameterException(
           commandSpec.commandLine(), "The command must start with the name of a program.");
@@ -91,8 +86,7 @@ public final class RollExecCommand implements Callable<Integer> {
     if (!timeout.isPositive()) {
       throw new ParameterException(commandSpec.commandLine(), "--timeout must be positive.");
     }
-    var config =
-        expectVersion.applyTo(forbidOutages.applyTo(configOptions.loadConfig(terminal, _ -> {})));
+    var config = policyOptions.loadConfig(terminal, _ -> {});
     if (config.platform() instanceof RollConfig.PlatformConfig.Kubernetes) {
       throw new CommandFailedException(
           "'roll exec' does not support Kubernetes. Use 'roll run', or the eviction webhook.");
@@ -104,8 +98,6 @@ public final class RollExecCommand implements Callable<Integer> {
       session.runner().verifyPlatform(options);
       return runWhenLocked(
           session.runner(), Instant.now().plus(config.policy().timeouts().blockedTimeout()));
-    } catch (IOException | UncheckedIOException e) {
-      throw new CommandFailedException(String.valueOf(e.getMessage()), e);
     }
   }
 

@@ -1,16 +1,13 @@
 package dev.sluice.app.cli.roller;
 
-import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.roller.ConfiguredRollEnvironment;
 import dev.sluice.roller.session.RollSession;
 import java.io.IOException;
 import java.util.List;
-import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
-import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -21,9 +18,9 @@ import picocli.CommandLine.Option;
     description =
         "Remove decommissioned nodes from the saved inventory, so that rolls no longer treat them as down. Does not change the cluster.",
     footer = {"", "Examples:", "  sluice roll forget --bootstrap-server kafka-1:9092 --node 7"})
-public final class RollForgetCommand implements Callable<Integer> {
+final class RollForgetCommand implements Callable<Integer> {
   private final Terminal terminal;
-  @Mixin private final RollClusterOptions clusterOptions;
+  @Mixin private final RollClusterOptions clusterOptions = new RollClusterOptions();
 
   @Option(
       names = "--node",
@@ -33,20 +30,14 @@ public final class RollForgetCommand implements Callable<Integer> {
       description = "Nodes to forget.")
   private List<Integer> nodeIds = List.of();
 
-  public RollForgetCommand(Terminal terminal, Function<String, Optional<String>> environment) {
+  RollForgetCommand(Terminal terminal) {
     this.terminal = terminal;
-    this.clusterOptions = new RollClusterOptions(environment);
   }
 
   @Override
-  public Integer call() throws InterruptedException {
-    try {
-      RollSession.forgetNodes(
-          new ConfiguredRollEnvironment(clusterOptions.loadConfig(terminal)),
-          new TreeSet<>(nodeIds));
-    } catch (IOException e) {
-      throw new CommandFailedException(String.valueOf(e.getMessage()), e);
-    }
+  public Integer call() throws IOException, InterruptedException {
+    RollSession.forgetNodes(
+        new ConfiguredRollEnvironment(clusterOptions.loadConfig(terminal)), new TreeSet<>(nodeIds));
     nodeIds.forEach(id -> terminal.out().println("Removed node " + id + " from the inventory."));
     return ExitStatus.SUCCESS;
   }

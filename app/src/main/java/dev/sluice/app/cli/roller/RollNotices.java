@@ -67,7 +67,7 @@ final class RollNotices {
         .toList();
   }
 
-  private static String describe(Collection<Integer> nodeIds) {
+  static String describe(Collection<Integer> nodeIds) {
     return nodeIds.stream().map(id -> "node " + id).collect(Collectors.joining(", "));
   }
 }

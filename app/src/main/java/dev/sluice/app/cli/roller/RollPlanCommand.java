@@ -14,12 +14,10 @@ import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.cluster.RollRunner;
 import dev.sluice.roller.session.ClusterStarter;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -34,19 +32,18 @@ import picocli.CommandLine.Mixin;
       "  sluice roll plan --bootstrap-server kafka-1:9092 --command-config client.properties",
       "  sluice roll plan -c roll.yaml --reason 'new certificates' -o json"
     })
-public final class RollPlanCommand implements Callable<Integer> {
+final class RollPlanCommand implements Callable<Integer> {
 
   private final Terminal terminal;
-  @Mixin private final RollRequestOptions requestOptions;
+  @Mixin private final RollRequestOptions requestOptions = new RollRequestOptions();
   @Mixin private final OutputOption output = new OutputOption();
 
-  public RollPlanCommand(Terminal terminal, Function<String, Optional<String>> environment) {
+  RollPlanCommand(Terminal terminal) {
     this.terminal = terminal;
-    this.requestOptions = new RollRequestOptions(environment);
   }
 
   @Override
-  public Integer call() throws InterruptedException {
+  public Integer call() throws IOException, InterruptedException {
     var config = requestOptions.loadConfig(terminal);
     var reason =
         config.platform() instanceof RollConfig.PlatformConfig.None
@@ -65,7 +62,7 @@ public final class RollPlanCommand implements Callable<Integer> {
 
   /** Prints the plan and returns the exit status. */
   static int plan(RollConfig config, RollOptions options, OutputOption output, Terminal terminal)
-      throws InterruptedException {
+      throws IOException, InterruptedException {
     var starter =
         new ClusterStarter(
             new ConfiguredRollEnvironment(config),
@@ -76,8 +73,6 @@ public final class RollPlanCommand implements Callable<Integer> {
       return session == null
           ? ExitStatus.HALTED_FOR_SAFETY
           : printPlan(session.runner(), options, output, terminal);
-    } catch (IOException | UncheckedIOException e) {
-      throw new CommandFailedException(String.valueOf(e.getMessage()), e);
     }
   }
 

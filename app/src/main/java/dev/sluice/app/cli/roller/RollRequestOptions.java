@@ -8,7 +8,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -20,9 +19,7 @@ import picocli.CommandLine.Spec.Target;
 /** Options shared by {@code roll plan} and {@code roll run}. */
 final class RollRequestOptions {
 
-  @Mixin private final RollConfigAndApprovalOptions configOptions;
-  @Mixin private final ForbidOutagesOption forbidOutages = new ForbidOutagesOption();
-  @Mixin private final ExpectVersionOption expectVersion = new ExpectVersionOption();
+  @Mixin private final RollPolicyOptions policyOptions = new RollPolicyOptions();
   @Mixin private final RollPlatformOptions platformOptions = new RollPlatformOptions();
 
   @Spec(Target.MIXEE)
@@ -48,14 +45,9 @@ final class RollRequestOptions {
       description = "Maximum number of brokers to restart together. Overrides policy.maxParallel.")
   private @Nullable Integer maxParallel;
 
-  RollRequestOptions(Function<String, Optional<String>> environment) {
-    this.configOptions = new RollConfigAndApprovalOptions(environment);
-  }
-
   RollConfig loadConfig(Terminal terminal) {
     platformOptions.checkHooksHaveReason(reason());
-    return expectVersion.applyTo(
-        forbidOutages.applyTo(configOptions.loadConfig(terminal, platformOptions::override)));
+    return policyOptions.loadConfig(terminal, platformOptions::override);
   }
 
   Optional<String> reason() {

@@ -34,7 +34,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -59,10 +58,10 @@ import picocli.CommandLine.Spec;
       "  sluice roll run -c roll.yaml --until 06:00 --management-port 9191",
       "  sluice roll run -c roll.yaml --metrics-file /var/lib/node-exporter/roll.prom"
     })
-public final class RollRunCommand implements Callable<Integer> {
+final class RollRunCommand implements Callable<Integer> {
 
   private final Terminal terminal;
-  @Mixin private final RollRequestOptions requestOptions;
+  @Mixin private final RollRequestOptions requestOptions = new RollRequestOptions();
   @Mixin private final TokenFileOption tokenFile = new TokenFileOption();
   @Mixin private final RollExecutionOptions execution = new RollExecutionOptions();
   @Spec private CommandSpec commandSpec = CommandSpec.create();
@@ -98,13 +97,12 @@ public final class RollRunCommand implements Callable<Integer> {
           "Write metrics to this file for a textfile collector, so that the outcome remains available after the process exits.")
   private @Nullable Path metricsFile;
 
-  public RollRunCommand(Terminal terminal, Function<String, Optional<String>> environment) {
+  RollRunCommand(Terminal terminal) {
     this.terminal = terminal;
-    this.requestOptions = new RollRequestOptions(environment);
   }
 
   @Override
-  public Integer call() throws InterruptedException {
+  public Integer call() throws IOException, InterruptedException {
     var options =
         execution.toOptions(
             requestOptions.reason(),
@@ -128,8 +126,6 @@ public final class RollRunCommand implements Callable<Integer> {
             this::confirmStart);
     try (var session = starter.open()) {
       return run(session.runner(), starter);
-    } catch (IOException | UncheckedIOException e) {
-      throw new CommandFailedException(String.valueOf(e.getMessage()), e);
     }
   }
 

@@ -29,7 +29,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -54,13 +53,16 @@ import picocli.CommandLine.Spec;
       "  sluice roll serve -c roll.yaml --bind-address 0.0.0.0 --port 9191",
       "  sluice roll serve -c roll.yaml --no-roll --webhook-cert-file tls.crt --webhook-key-file tls.key"
     })
-public final class RollServeCommand implements Callable<Integer> {
+final class RollServeCommand implements Callable<Integer> {
 
   private static final int DEFAULT_POLL_INTERVAL_SECONDS = 30;
 
   private final Terminal terminal;
   @Spec private CommandSpec spec = CommandSpec.create();
-  @Mixin private final RollConfigAndApprovalOptions configOptions;
+
+  @Mixin
+  private final RollConfigAndApprovalOptions configOptions = new RollConfigAndApprovalOptions();
+
   @Mixin private final TokenFileOption tokenFile = new TokenFileOption();
 
   @Option(
@@ -112,13 +114,12 @@ public final class RollServeCommand implements Callable<Integer> {
       description = "Serve only the eviction webhook, and never restart or reconfigure a node.")
   private boolean noRoll;
 
-  public RollServeCommand(Terminal terminal, Function<String, Optional<String>> environment) {
+  RollServeCommand(Terminal terminal) {
     this.terminal = terminal;
-    this.configOptions = new RollConfigAndApprovalOptions(environment);
   }
 
   @Override
-  public Integer call() throws InterruptedException {
+  public Integer call() throws IOException, InterruptedException {
     var webhookConfig = webhookConfig();
     var config = configOptions.loadConfig(terminal, _ -> {});
     var health = new RollControllerHealth(Clock.systemUTC());
@@ -150,8 +151,6 @@ public final class RollServeCommand implements Callable<Integer> {
                     health, tracker, metrics, new RollProgressPrinter(terminal, false), server)));
       }
       return ExitStatus.SUCCESS;
-    } catch (IOException e) {
-      throw new CommandFailedException(String.valueOf(e.getMessage()), e);
     } catch (JavalinException e) {
       throw new CommandFailedException(
           "Cannot listen on "

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.app.cli.client.ManagementClient;
 import dev.sluice.app.cli.client.ManagementUrlConverter;
 import dev.sluice.app.console.AppendingRenderer;
-import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Terminal;
@@ -27,7 +26,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -46,12 +44,12 @@ import picocli.CommandLine.Spec;
       "  sluice roll status --bootstrap-server kafka-1:9092",
       "  sluice roll status --management-url http://127.0.0.1:9191 --watch"
     })
-public final class RollStatusCommand implements Callable<Integer> {
+final class RollStatusCommand implements Callable<Integer> {
 
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
   private final Terminal terminal;
-  @Mixin private final RollClusterOptions clusterOptions;
+  @Mixin private final RollClusterOptions clusterOptions = new RollClusterOptions();
   @Mixin private final OutputOption output = new OutputOption();
   @Mixin private final TokenFileOption tokenFile = new TokenFileOption();
 
@@ -73,13 +71,12 @@ public final class RollStatusCommand implements Callable<Integer> {
       description = "Management URL of a running roll. See 'roll run --management-port'.")
   private java.net.@Nullable URI url;
 
-  public RollStatusCommand(Terminal terminal, Function<String, Optional<String>> environment) {
+  RollStatusCommand(Terminal terminal) {
     this.terminal = terminal;
-    this.clusterOptions = new RollClusterOptions(environment);
   }
 
   @Override
-  public Integer call() throws InterruptedException {
+  public Integer call() throws IOException, InterruptedException {
     if (clusterOptions.selectsCluster() == (url != null)) {
       throw new ParameterException(
           commandSpec.commandLine(),
@@ -103,7 +100,7 @@ public final class RollStatusCommand implements Callable<Integer> {
     return ExitStatus.SUCCESS;
   }
 
-  private JsonNode fetchStatus(Optional<String> token) throws InterruptedException {
+  private JsonNode fetchStatus(Optional<String> token) throws IOException, InterruptedException {
     if (url != null) {
       try (var client = new ManagementClient(url, token)) {
         return client.get("/api/v1/rolls/current");
@@ -113,27 +110,23 @@ public final class RollStatusCommand implements Callable<Integer> {
   }
 
   /** Returns the journal entries of the most recent roll. */
-  private ObjectNode readLastRoll() throws InterruptedException {
+  private ObjectNode readLastRoll() throws IOException, InterruptedException {
     var config = clusterOptions.loadConfig(terminal);
     var entries = new ArrayList<JournalEntry>();
-    try {
-      if (clusterId == null) {
-        clusterId = discoverClusterId(config);
-      }
-      RollSession.readJournal(
-          new ConfiguredRollEnvironment(config),
-          clusterId,
-          entry -> {
-            if (entry instanceof JournalEntry.Request) {
-              entries.clear();
-            }
-            if (!(entry instanceof JournalEntry.Checkpoint || entry instanceof JournalEntry.Halt)) {
-              entries.add(entry);
-            }
-          });
-    } catch (IOException e) {
-      throw new CommandFailedException(String.valueOf(e.getMessage()), e);
+    if (clusterId == null) {
+      clusterId = discoverClusterId(config);
     }
+    RollSession.readJournal(
+        new ConfiguredRollEnvironment(config),
+        clusterId,
+        entry -> {
+          if (entry instanceof JournalEntry.Request) {
+            entries.clear();
+          }
+          if (!(entry instanceof JournalEntry.Checkpoint || entry instanceof JournalEntry.Halt)) {
+            entries.add(entry);
+          }
+        });
     var node = JsonNodeFactory.instance.objectNode();
     entries.stream().map(JournalCodec::toJson).forEach(node.putArray("journal")::add);
     return node;

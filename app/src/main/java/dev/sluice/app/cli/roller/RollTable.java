@@ -221,9 +221,7 @@ public final class RollTable {
               .formatted(
                   number++,
                   step.stage().description(),
-                  step.targets().keySet().stream()
-                      .map(id -> "node " + id)
-                      .collect(Collectors.joining(", "))));
+                  RollNotices.describe(step.targets().keySet())));
       step.outages().forEach(outage -> lines.add("     outage: " + outage.message()));
       step.conflicts().forEach(constraint -> lines.add("     " + constraint.message()));
     }

@@ -6,6 +6,7 @@ import dev.sluice.app.http.HttpServerDefaults;
 import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.lifecycle.Readiness;
 import dev.sluice.proxy.Proxy;
+import dev.sluice.takeover.ManagementEndpoint;
 import io.javalin.Javalin;
 import java.io.IOException;
 import java.time.Duration;
@@ -15,7 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The HTTP server for the proxy's management API and dashboard. */
-public final class ManagementServer implements AutoCloseable {
+public final class ManagementServer implements ManagementEndpoint, AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(ManagementServer.class);
 
@@ -95,6 +96,7 @@ public final class ManagementServer implements AutoCloseable {
   }
 
   /** Returns the bound port. */
+  @Override
   public int port() {
     return javalin.port();
   }
@@ -105,16 +107,19 @@ public final class ManagementServer implements AutoCloseable {
   }
 
   /** Returns what {@code /readyz} reports. */
+  @Override
   public Readiness readiness() {
     return routes.readiness();
   }
 
   /** Returns what {@code /readyz/NAME} reports. */
+  @Override
   public Readiness readiness(String virtualCluster) {
     return routes.readiness(virtualCluster);
   }
 
   /** Starts accepting on an {@linkplain ManagementConnector#inherit inherited} socket. */
+  @Override
   public void startAccepting() throws IOException {
     connector().startAccepting();
   }
@@ -123,6 +128,7 @@ public final class ManagementServer implements AutoCloseable {
    * Leaves the port to the other process of a take-over. Blocks until all connections are closed,
    * each after its next response if that comes within two seconds.
    */
+  @Override
   public void stopAccepting() throws InterruptedException {
     var connector = connector();
     connector.close(); // Otherwise an event stream could reconnect to this process.

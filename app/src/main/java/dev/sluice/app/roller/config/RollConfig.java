@@ -73,14 +73,6 @@ public record RollConfig(
     /** No platform: the cluster can be observed, but its nodes cannot be restarted. */
     record None() implements PlatformConfig {}
 
-    /**
-     * Local processes under a supervisor.
-     *
-     * @param dir the cluster's directory
-     * @param shutdownTimeout the timeout for a controlled shutdown
-     */
-    record LocalProcess(Path dir, Duration shutdownTimeout) implements PlatformConfig {}
-
     /** Nodes that are managed through user-defined commands. */
     record Command(CommandPlatform.Commands commands) implements PlatformConfig {}
 
@@ -111,7 +103,7 @@ public record RollConfig(
     record Jmx(String address, Duration timeout, ProbeSecurityConfig security, boolean registryTls)
         implements RecoveryConfig {}
 
-    /** Uses the built-in agent for local processes and no probe on other platforms. */
+    /** No probe is configured. */
     record PlatformDefault(Duration timeout) implements RecoveryConfig {}
   }
 

@@ -96,16 +96,7 @@ final class RollConfigParser {
       return Optional.of(new PlatformConfig.None());
     }
     var platform = root.child("platform");
-    if (platform.has("process")) {
-      var process = platform.child("process");
-      return process
-          .getPath("dir", directory)
-          .map(
-              dir ->
-                  new PlatformConfig.LocalProcess(
-                      dir,
-                      process.getDuration("shutdownTimeout").orElse(DEFAULT_SHUTDOWN_TIMEOUT)));
-    }
+
     if (platform.has("kubernetes")) {
       return new KubernetesConfigParser(platform.child("kubernetes"))
           .parse()

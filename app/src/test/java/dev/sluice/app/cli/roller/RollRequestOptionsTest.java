@@ -11,7 +11,6 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
@@ -20,7 +19,7 @@ import picocli.CommandLine.Mixin;
 class RollRequestOptionsTest {
 
   static final class TestCommand {
-    @Mixin final RollRequestOptions options = new RollRequestOptions(_ -> Optional.empty());
+    @Mixin final RollRequestOptions options = new RollRequestOptions();
   }
 
   @Test

@@ -11,7 +11,6 @@ import dev.sluice.planner.policy.Exemption;
 import dev.sluice.planner.policy.RollPolicy;
 import java.nio.file.Path;
 import java.time.DayOfWeek;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -20,9 +19,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class RollConfigLoaderTest {
 
-  private static final String PROCESS_CONFIG =
+  private static final String MINIMAL_CONFIG =
       """
-      platform: { process: { dir: kafka } }
+      platform: { command: { status: [a], restart: [b] } }
       kafka: { bootstrapServers: "localhost:9092" }
       """;
 
@@ -55,7 +54,7 @@ class RollConfigLoaderTest {
     var loader = new RollConfigLoader(ConfigSchema.loadRoll(), _ -> Optional.empty());
     var yaml =
         """
-        platform: { process: { dir: kafka } }
+        platform: { command: { status: [a], restart: [b] } }
         kafka: { bootstrapServers: "kafka:9092", properties: { security.protocol: SSL }%s }
         """;
     var inherited = (RollConfigLoader.Result.Accepted) loader.load(yaml.formatted(""), Path.of(""));
@@ -71,9 +70,9 @@ class RollConfigLoaderTest {
   @Test
   void shouldParseBootstrapServersLikeProxy() {
     var kafka =
-        loadValid(PROCESS_CONFIG.replace("localhost:9092", "SASL_SSL://a:1, [::1]:2")).kafka();
+        loadValid(MINIMAL_CONFIG.replace("localhost:9092", "SASL_SSL://a:1, [::1]:2")).kafka();
     assertThat(kafka.bootstrapServers()).isEqualTo("a:1,[::1]:2");
-    assertThat(issues(PROCESS_CONFIG.replace("localhost:9092", "a")))
+    assertThat(issues(MINIMAL_CONFIG.replace("localhost:9092", "a")))
         .singleElement()
         .asString()
         .contains("invalid address 'a'");
@@ -87,7 +86,8 @@ class RollConfigLoaderTest {
         "kafka: { bootstrapServers: 'a:1', sasl: 'bob:s3cret' }"
       })
   void shouldNotRepeatInvalidValueThatMayBeSecret(String sections) {
-    assertThat(issues("platform: { process: { dir: kafka } }\n" + sections).toString())
+    assertThat(
+            issues("platform: { command: { status: [a], restart: [b] } }\n" + sections).toString())
         .contains("[hidden]")
         .doesNotContain("s3cret");
   }
@@ -95,7 +95,9 @@ class RollConfigLoaderTest {
   @Test
   void shouldCompareWithPerPodConfigMapsOfStrimziByDefault() {
     var config =
-        loadValid(PROCESS_CONFIG.replace("process: { dir: kafka }", "kubernetes: { strimzi: a }"));
+        loadValid(
+            MINIMAL_CONFIG.replace(
+                "command: { status: [a], restart: [b] }", "kubernetes: { strimzi: a }"));
 
     assertThat(((PlatformConfig.Kubernetes) config.platform()).settings().configuration())
         .contains(new ConfigLocation(false, "{pod}", "server.config"));
@@ -103,12 +105,11 @@ class RollConfigLoaderTest {
 
   @Test
   void shouldUseDefaultPolicyForMinimalConfig() {
-    var config = loadValid(PROCESS_CONFIG);
+    var config = loadValid(MINIMAL_CONFIG);
 
     assertThat(config.policy()).isEqualTo(RollPolicy.DEFAULT);
-    assertThat(config.platform())
-        .isEqualTo(
-            new PlatformConfig.LocalProcess(Path.of("/etc/roll/kafka"), Duration.ofMinutes(10)));
+    assertThat(((PlatformConfig.Command) config.platform()).commands().restartTimeout())
+        .hasMinutes(10);
   }
 
   @Test
@@ -117,7 +118,11 @@ class RollConfigLoaderTest {
 
     assertThat(issues(COMMAND_CONFIG.replace("status:", hooks + "status:")))
         .anyMatch(issue -> issue.contains("whileStopped: requires stop and start"));
-    assertThat(issues(PROCESS_CONFIG.replace("dir:", hooks + "dir:")))
+    assertThat(
+            issues(
+                MINIMAL_CONFIG.replace(
+                    "command: { status: [a], restart: [b] }",
+                    "kubernetes: { " + hooks + "strimzi: a }")))
         .anyMatch(issue -> issue.contains("hooks"));
     assertThat(issues(COMMAND_CONFIG.replace("restart:", "start:")))
         .anyMatch(issue -> issue.contains("set both stop and start"));
@@ -132,7 +137,7 @@ class RollConfigLoaderTest {
   void shouldParsePolicy() {
     var policy =
         loadValid(
-                PROCESS_CONFIG
+                MINIMAL_CONFIG
                     + """
                     policy:
                       maxParallel: 4
@@ -169,12 +174,12 @@ class RollConfigLoaderTest {
     assertThat(
             issues(
                 """
-                platform: { process: { dir: x }, command: { status: [a], restart: [b] } }
+                platform: { kubernetes: { strimzi: a }, command: { status: [a], restart: [b] } }
                 kafka: { bootstrapServer: "localhost:9092" }
                 policy: { minReadyTime: soon, maxParalel: 2 }
                 nodes: [ { id: 1 }, { id: 1 } ]
                 """))
-        .anyMatch(issue -> issue.contains("f:1:11: platform: set exactly one of process"))
+        .anyMatch(issue -> issue.contains("f:1:11: platform: set exactly one of command"))
         .anyMatch(issue -> issue.contains("did you mean 'bootstrapServers'?"))
         .anyMatch(issue -> issue.startsWith("f:3:25: policy.minReadyTime: must be a duration"))
         .anyMatch(issue -> issue.contains("did you mean 'maxParallel'?"))
@@ -214,7 +219,7 @@ class RollConfigLoaderTest {
   void shouldRejectInvalidWindowDurationAndZone() {
     assertThat(
             issues(
-                PROCESS_CONFIG
+                MINIMAL_CONFIG
                     + """
                     policy:
                       maintenanceWindows:

@@ -1,8 +1,6 @@
 package dev.sluice.roller.cluster;
 
 import dev.sluice.planner.config.ConfigKeyCatalog;
-import dev.sluice.planner.config.ConfigKeyInfo;
-import dev.sluice.planner.config.ConfigUpdateMode;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -23,16 +21,5 @@ public final class ConfigKeyCatalogLoader {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-  }
-
-  /**
-   * Returns whether a key can be compared and updated without a restart. Sensitive values cannot be
-   * compared.
-   */
-  public static boolean isDynamicallyUpdatable(ConfigKeyCatalog catalog, String key) {
-    ConfigKeyInfo info = catalog.keys().get(key);
-    return info != null
-        && info.updateMode() != ConfigUpdateMode.READ_ONLY
-        && info.valueType() != ConfigKeyInfo.ValueType.SECRET;
   }
 }

@@ -11,21 +11,14 @@ import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/**
- * Reads desired node configs from properties files.
- *
- * @param loadedFile locates a copy of the file that the node started with, if the platform keeps
- *     one
- */
-public record FileDesiredConfigSource(
-    FileLocator desiredFile, Optional<FileLocator> loadedFile, Set<String> ignoredKeys)
+/** Reads desired node configs from properties files. */
+public record FileDesiredConfigSource(FileLocator desiredFile, Set<String> ignoredKeys)
     implements DesiredConfigSource {
 
   /** Finds the file of a node. */
@@ -40,13 +33,6 @@ public record FileDesiredConfigSource(
     // Read the time last, so that it covers a concurrent edit.
     var values = read(file);
     return Optional.of(new DesiredConfig(values, ignoredKeys, Optional.of(changedAt(file))));
-  }
-
-  @Override
-  public Optional<Map<String, String>> loadedValues(RollNode node) throws IOException {
-    return loadedFile.isEmpty()
-        ? Optional.empty()
-        : Optional.of(read(loadedFile.get().locate(node)));
   }
 
   private static SortedMap<String, String> read(Path file) throws IOException {

@@ -130,9 +130,7 @@ class ContainerImageIT {
   void shouldExplainThatBrokersAreMissing(String command) throws Exception {
     try (var sluice = startSluice("INFO", command)) {
       assertThat(sluice.awaitExit()).as(sluice.output()).isEqualTo(1);
-      assertThat(sluice.output())
-          .contains("'sluice " + command + "' starts Kafka", "container image does not include")
-          .doesNotContain("Exception");
+      assertThat(sluice.output()).contains("sluice-tools archive").doesNotContain("Exception");
     }
   }
 

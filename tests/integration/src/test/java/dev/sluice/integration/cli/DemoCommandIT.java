@@ -8,7 +8,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs {@code sluice demo} from the distribution. */
+/** Runs {@code sluice demo} from the tools archive. */
 @Tag("acceptance")
 class DemoCommandIT {
 
@@ -19,7 +19,15 @@ class DemoCommandIT {
   void shouldCompleteDemoAndPassAudit() throws Exception {
     var port = "" + FreePorts.allocateRange(PORTS);
     try (var demo =
-        SluiceProcess.start("demo", "-o", "json", "--base-port", port, "--management-port", "0")) {
+        SluiceProcess.start(
+            SluiceProcess.toolsLauncher(),
+            "demo",
+            "-o",
+            "json",
+            "--base-port",
+            port,
+            "--management-port",
+            "0")) {
       assertThat(demo.awaitExit(TIMEOUT)).as(demo.output()).isZero();
       assertThat(demo.stdout()).contains("\"stepsAsExpected\" : true", "\"passed\" : true");
       var progress = demo.output().substring(demo.stdout().length());

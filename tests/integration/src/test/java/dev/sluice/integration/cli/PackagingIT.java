@@ -2,9 +2,9 @@ package dev.sluice.integration.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.integration.fixture.Subprocess;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -13,10 +13,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Checks the alerts, systemd units and shell completion. */
-@Tag("acceptance")
+/** Checks the contents of the distribution, the alerts and the systemd units. */
 class PackagingIT {
 
   private static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
@@ -25,7 +25,37 @@ class PackagingIT {
 
   @TempDir private Path dir;
 
+  @ParameterizedTest
+  @CsvSource({
+    "the tools, (tools-cli|audit|local-cluster)-.*|tools-env",
+    "brokers, kafka|kafka_2.*|scala-.*|jcl-over-slf4j-.*",
+    "Kafka libraries other than the client, kafka-(?!clients-).*|rocksdb.*",
+    "WebSockets, .*websocket.*",
+    "web applications and JNDI, jetty-(ee\\d*-)?(annotations|jndi|plus|webapp|xml)-.*|asm-.*",
+    "Jakarta EE other than servlets, jakarta\\.(?!servlet-).*",
+    "native code for Windows, .*windows.*",
+    "unused formats, prometheus-metrics-exposition-formats-.*|jackson-dataformat-yaml-2.*|itu-.*",
+    "test libraries, (junit|assertj|awaitility|bcprov|bcpkix|netty-pkitesting)-.*|.*-tests\\.jar"
+  })
+  void shouldShipOnlyProduct(String description, String unwantedNames) throws IOException {
+    try (var files = Files.walk(SluiceProcess.home())) {
+      assertThat(files.map(file -> file.getFileName().toString()))
+          .as(description)
+          .anyMatch(name -> name.startsWith("kafka-clients-"))
+          .noneMatch(name -> name.matches(unwantedNames));
+    }
+  }
+
+  /** Without its library, the proxy would silently use a slower TLS engine. */
+  @ParameterizedTest
+  @ValueSource(strings = {"linux-x86_64", "linux-aarch_64", "osx-x86_64", "osx-aarch_64"})
+  void shouldShipBoringSsl(String platform) {
+    assertThat(SluiceProcess.home().resolve("lib"))
+        .isDirectoryContaining("glob:**/netty-tcnative-boringssl-static-*-" + platform + ".jar");
+  }
+
   @Test
+  @Tag("acceptance")
   void shouldValidateAndFireEveryPrometheusAlert() throws Exception {
     Subprocess.assumeInstalled("promtool");
 
@@ -46,6 +76,7 @@ class PackagingIT {
   }
 
   @ParameterizedTest
+  @Tag("acceptance")
   @ValueSource(strings = {"sluice-proxy.service", "sluice-roll.service"})
   void shouldPassSystemdVerification(String name) throws Exception {
     Subprocess.assumeInstalled("systemd-analyze");
@@ -66,24 +97,6 @@ class PackagingIT {
                     "")
                 .output())
         .contains("sometimes");
-  }
-
-  @Test
-  void shouldCompleteCommandsAndOptionsInFish() throws Exception {
-    Subprocess.assumeInstalled("fish");
-    var script = dir.resolve("sluice.fish");
-    Files.writeString(script, RollTestHarness.runSluice(List.of("completion", "fish")));
-
-    assertThat(complete(script, "sluice ro")).contains("roll\t");
-    assertThat(complete(script, "sluice roll pl")).contains("plan\tShow the state of each node");
-    assertThat(complete(script, "sluice roll plan --rea")).contains("--reason\t");
-    assertThat(complete(script, "sluice status -o ya")).contains("yaml");
-    assertThat(complete(script, "sluice status --rea")).doesNotContain("--reason");
-  }
-
-  private static String complete(Path script, String line) throws Exception {
-    var command = "source '%s'; complete -C '%s'".formatted(script, line);
-    return Subprocess.run(List.of("fish", "--no-config", "-c", command), "").output();
   }
 
   private static String alertsFile() {

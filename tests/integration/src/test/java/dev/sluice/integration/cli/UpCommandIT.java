@@ -15,7 +15,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs {@code sluice up} from the distribution. */
+/** Runs {@code sluice up} from the tools archive. */
 @Tag("integration")
 class UpCommandIT {
 
@@ -25,7 +25,14 @@ class UpCommandIT {
   @Tag("acceptance")
   void shouldServeClientsAndStopAllProcessesOnSigint() throws Exception {
     var port = FreePorts.allocateRange(PORTS);
-    try (var up = SluiceProcess.start("up", "--base-port", "" + port, "--management-port", "0")) {
+    try (var up =
+        SluiceProcess.start(
+            SluiceProcess.toolsLauncher(),
+            "up",
+            "--base-port",
+            "" + port,
+            "--management-port",
+            "0")) {
       up.awaitOutput("Press Ctrl-C to stop.");
       var managementUrl = up.managementUrl();
 
@@ -58,7 +65,14 @@ class UpCommandIT {
   void shouldReportPortInUseBeforeStarting() throws Exception {
     var port = FreePorts.allocateRange(PORTS);
     try (var _ = new ServerSocket(port + 2);
-        var up = SluiceProcess.start("up", "--base-port", "" + port, "--management-port", "0")) {
+        var up =
+            SluiceProcess.start(
+                SluiceProcess.toolsLauncher(),
+                "up",
+                "--base-port",
+                "" + port,
+                "--management-port",
+                "0")) {
       assertThat(up.awaitExit()).isEqualTo(1);
       assertThat(up.output())
           .contains((port + 2) + " (virtual cluster orders, node 2)")

@@ -72,7 +72,13 @@ class GuideCommandsIT {
     // The sample clients would make the outcomes in the drain reports vary.
     try (var up =
         SluiceProcess.start(
-            "up", "--no-traffic", "--base-port", "" + port, "--management-port", "0")) {
+            SluiceProcess.toolsLauncher(),
+            "up",
+            "--no-traffic",
+            "--base-port",
+            "" + port,
+            "--management-port",
+            "0")) {
       up.awaitOutput("Press Ctrl-C to stop.");
       bootstrapServers = up.output().replaceFirst("(?s).*\\nKafka +(\\S+)\n.*", "$1");
       var localShell =

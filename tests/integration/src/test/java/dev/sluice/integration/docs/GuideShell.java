@@ -51,7 +51,7 @@ record GuideShell(
   private static final Set<String> ALLOWED_TO_FAIL = Set.of("sluice retry orders");
 
   static GuideShell create(Path dir) throws IOException {
-    var command = SluiceProcess.home().resolve("bin").resolve("sluice");
+    var command = SluiceProcess.toolsLauncher(); // Like ./sluice in a checkout.
     Files.createSymbolicLink(dir.resolve("sluice"), command);
     var environment =
         Map.of(

@@ -3,12 +3,12 @@ package dev.sluice.integration.roller;
 import static dev.sluice.integration.fixture.RollTestHarness.ROLL_TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.localcluster.CommandPlatformConfig;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.MinIsrMonitor;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.localcluster.CommandPlatformConfig;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.LocalClusterConfig;
 import java.nio.file.Files;

@@ -5,10 +5,10 @@ import static dev.sluice.integration.fixture.RollTestHarness.runOnTerminal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.localcluster.CommandPlatformConfig;
 import dev.sluice.integration.fixture.LoopbackSshServer;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.localcluster.CommandPlatformConfig;
 import dev.sluice.localcluster.LocalClusterConfig;
 import java.io.IOException;
 import java.nio.file.Files;

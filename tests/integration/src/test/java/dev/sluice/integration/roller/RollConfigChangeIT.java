@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.RollTestHarness;
+import dev.sluice.localcluster.CommandPlatformConfig;
 import dev.sluice.localcluster.LocalClusterConfig;
 import java.nio.file.Path;
 import java.util.List;
@@ -34,6 +35,12 @@ class RollConfigChangeIT {
     try (var harness = RollTestHarness.start(LocalClusterConfig.isolated(1, 2), dir);
         var admin = new JavaClients(harness.kafka().bootstrapServers()).admin()) {
       var kafka = harness.kafka();
+      // The revision command would ask for a restart after every change.
+      harness.configure(
+          CommandPlatformConfig.yaml(kafka, dir).replaceAll(" +revision:.*\n", "")
+              + "configuration: { file: '%s/server-{id}/server.properties' }"
+                  .formatted(kafka.dir()),
+          RollTestHarness.POLICY);
       var before = harness.startCounts();
       var override =
           new AlterConfigOp(new ConfigEntry(RETENTION, "3600000"), AlterConfigOp.OpType.SET);

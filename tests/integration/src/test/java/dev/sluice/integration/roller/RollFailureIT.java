@@ -8,14 +8,13 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.sluice.localcluster.CommandPlatformConfig;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.MinIsrMonitor;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.localcluster.CommandPlatformConfig;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.LocalClusterConfig;
-import dev.sluice.localcluster.LocalClusterRollPlatform;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -134,7 +133,7 @@ class RollFailureIT {
     try (var recovery = LogRecoveryGate.startBroker(kafka.node(1), "recovered", 3);
         var isrMonitor = new MinIsrMonitor(kafka);
         var roll =
-            harness.startRoll(
+            startRollWithRecoveryProbe(
                 "--reason=a test", "--node=1,2," + controller, "--management-port=0")) {
       awaitOutput(roll, BLOCKED_AFTER_CONTROLLER);
       for (int log = 0; log < 2; log++) {
@@ -191,7 +190,7 @@ class RollFailureIT {
     assertThat(harness.status()).contains("The journal contains no roll of this cluster");
     var validFiles = new HashMap<Path, String>();
     for (var node : kafka.nodes()) {
-      var file = LocalClusterRollPlatform.propertiesFile(kafka.dir(), node.id());
+      var file = node.propertiesFile();
       validFiles.put(file, Files.readString(file));
       node.updateProperties(Map.of("num.partitions", "0"));
     }
@@ -221,6 +220,20 @@ class RollFailureIT {
           .containsExactly(List.of(102, 103));
     }
     assertThat(harness.startsSince(initialStarts)).isEqualTo(Map.of(102, 1, 103, 1));
+  }
+
+  /** A node's agent moves to another port when the node restarts, which ends its probes. */
+  private SluiceProcess startRollWithRecoveryProbe(String... options) throws IOException {
+    var platform = CommandPlatformConfig.yaml(kafka, dir);
+    for (var node : kafka.nodes()) {
+      var port = Files.readString(node.propertiesFile().resolveSibling("agent.port"));
+      var entry = "{ id: %d,".formatted(node.id());
+      platform =
+          platform.replace(entry, entry + " variables: { agentPort: '%s' },".formatted(port));
+    }
+    harness.configure(
+        platform + "recovery: { agent: 'http://127.0.0.1:{agentPort}' }", RollTestHarness.POLICY);
+    return harness.startRoll(options);
   }
 
   /** Asserts that the roll takes down only one node, and returns its ID. */

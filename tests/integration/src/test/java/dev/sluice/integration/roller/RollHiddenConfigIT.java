@@ -3,12 +3,11 @@ package dev.sluice.integration.roller;
 import static dev.sluice.integration.fixture.RollTestHarness.ROLL_TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.localcluster.CommandPlatformConfig;
 import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.localcluster.CommandPlatformConfig;
 import dev.sluice.localcluster.LocalClusterConfig;
-import dev.sluice.localcluster.LocalClusterRollPlatform;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -78,7 +77,7 @@ class RollHiddenConfigIT {
               "moved",
               "listeners",
               broker.properties().getProperty("listeners").replaceAll("//[^:]+:", "//:")));
-      var file = LocalClusterRollPlatform.propertiesFile(kafka.dir(), broker.id());
+      var file = broker.propertiesFile();
       Files.writeString(file, Files.readString(file).replace("old.plugin.key", "new.plugin.key"));
       controller.updateProperties(Map.of("super.users", "User:alice"));
       assertThat(roll("run", yaml))

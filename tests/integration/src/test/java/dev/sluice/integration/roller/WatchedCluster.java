@@ -5,13 +5,12 @@ import static dev.sluice.integration.fixture.RollTestHarness.ROLL_TIMEOUT;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.localcluster.CommandPlatformConfig;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.localcluster.CommandPlatformConfig;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.LocalClusterConfig;
-import dev.sluice.localcluster.LocalClusterRollPlatform;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -280,7 +279,7 @@ final class WatchedCluster implements AutoCloseable {
   }
 
   private Path propertiesFile(int id) {
-    return LocalClusterRollPlatform.propertiesFile(kafka.dir(), id);
+    return kafka.node(id).propertiesFile();
   }
 
   private void alterConfig(

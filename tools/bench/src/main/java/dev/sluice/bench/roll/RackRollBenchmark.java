@@ -1,6 +1,7 @@
 package dev.sluice.bench.roll;
 
 import dev.sluice.bench.report.MachineInfo;
+import dev.sluice.localcluster.CommandPlatformConfig;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.LocalClusterConfig;
 import java.io.IOException;
@@ -92,12 +93,12 @@ final class RackRollBenchmark {
         Files.writeString(
             cluster.dir().resolve("roll.yaml"),
             """
-            platform: { process: { dir: '%s' } }
+            %s\
             kafka: { bootstrapServers: '%s', bootstrapControllers: '%s' }
             stateDir: roll-state
             """
                 .formatted(
-                    cluster.dir(),
+                    CommandPlatformConfig.yaml(cluster, cluster.dir()),
                     cluster.bootstrapServers(),
                     cluster.controllerBootstrapServers()));
     String brokerIds =

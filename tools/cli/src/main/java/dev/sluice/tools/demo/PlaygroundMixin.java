@@ -7,7 +7,6 @@ import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.localcluster.KafkaClasspath;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.LocalClusterConfig;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -45,7 +44,7 @@ final class PlaygroundMixin {
    * Starts a local Kafka cluster, runs the task and always stops the cluster afterwards.
    *
    * @return the task's exit status
-   * @throws CommandFailedException if a required port is in use, or the Kafka JARs are missing
+   * @throws CommandFailedException if a required port is in use
    */
   int run(Terminal terminal, Task task) throws InterruptedException {
     var playground = validatedPlayground();
@@ -82,17 +81,11 @@ final class PlaygroundMixin {
   }
 
   /** Returns the distribution's Kafka jars, or this JVM's class path outside a distribution. */
-  private KafkaClasspath classpath() {
+  private static KafkaClasspath classpath() {
     var home = System.getProperty("sluice.home");
     if (home == null) {
       return KafkaClasspath.ofCurrentJvm();
     }
-    var dir = Path.of(home, "lib", "kafka");
-    if (!Files.isDirectory(dir)) {
-      throw new CommandFailedException(
-          "'sluice %s' starts Kafka brokers from %s, which the container image does not include. Use the distribution archive, or proxy an existing cluster with 'sluice proxy --bootstrap-server HOST:PORT'."
-              .formatted(commandSpec.name(), dir));
-    }
-    return KafkaClasspath.of(dir);
+    return KafkaClasspath.of(Path.of(home, "lib", "kafka"));
   }
 }

@@ -1,5 +1,6 @@
 package dev.sluice.tools.demo;
 
+import dev.sluice.localcluster.CommandPlatformConfig;
 import dev.sluice.localcluster.LocalCluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -20,21 +21,17 @@ public final class PlaygroundRollConfigWriter {
       return Files.writeString(
           kafka.dir().resolve("roll.yaml"),
           """
-          platform: { process: { dir: %s } }
+          %s\
           kafka: { bootstrapServers: "%s", bootstrapControllers: "%s" }
           stateDir: rolls
           policy: { minReadyTime: 3s }
           """
               .formatted(
-                  quote(kafka.dir().toString()),
+                  CommandPlatformConfig.yaml(kafka, kafka.dir()),
                   kafka.bootstrapServers(),
                   kafka.controllerBootstrapServers()));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-  }
-
-  private static String quote(String text) {
-    return "'" + text.replace("'", "''") + "'";
   }
 }

@@ -2,9 +2,9 @@ package dev.sluice.tools.audit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.app.cli.CommandLineFactory;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
+import dev.sluice.tools.SluiceTools;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import org.junit.jupiter.api.Test;
@@ -39,6 +39,6 @@ class AuditCommandTest {
   private int run(String... arguments) {
     var terminal =
         new Terminal(new PrintWriter(new StringWriter(), true), new PrintWriter(err, true), false);
-    return CommandLineFactory.create(terminal).execute(arguments);
+    return SluiceTools.createCommandLine(terminal).execute(arguments);
   }
 }

@@ -1,17 +1,12 @@
 package dev.sluice.tools.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import dev.sluice.app.LoopbackPorts;
 import dev.sluice.app.config.ConfigSchema;
-import dev.sluice.app.proxy.PortInUseException;
 import dev.sluice.app.proxy.PortInUseException.RequiredPort;
 import dev.sluice.app.proxy.config.ProxyConfigLoader;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
-import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -64,30 +59,5 @@ class PlaygroundTest {
     assertThat(result)
         .isInstanceOfSatisfying(
             Accepted.class, accepted -> assertThat(accepted.config()).isEqualTo(config));
-  }
-
-  @Test
-  void shouldNameOwnerOfPortInUse() throws IOException {
-    var port = LoopbackPorts.consecutive(1);
-    try (var _ = LoopbackPorts.occupy(port)) {
-      assertThatExceptionOfType(PortInUseException.class)
-          .isThrownBy(
-              () ->
-                  PortInUseException.checkAvailable(
-                      List.of(new RequiredPort("127.0.0.1", port, "the management API"))))
-          .withMessageContaining(port + " (the management API)");
-    }
-  }
-
-  @Test
-  void shouldDistinguishNonLocalAddressFromPortInUse() {
-    assertThatExceptionOfType(PortInUseException.class)
-        .isThrownBy(
-            () ->
-                PortInUseException.checkAvailable(
-                    List.of(new RequiredPort("192.0.2.1", 0, "the management API"))))
-        .withMessageContaining("bind address is local")
-        .withMessageContaining("192.0.2.1")
-        .withMessageNotContaining("in use");
   }
 }

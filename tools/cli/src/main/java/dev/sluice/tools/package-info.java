@@ -1,0 +1,5 @@
+/** The command line of the tools archive. */
+@NullMarked
+package dev.sluice.tools;
+
+import org.jspecify.annotations.NullMarked;
