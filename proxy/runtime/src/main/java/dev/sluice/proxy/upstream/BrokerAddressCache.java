@@ -1,6 +1,7 @@
 package dev.sluice.proxy.upstream;
 
 import dev.sluice.protocol.Endpoint;
+import dev.sluice.protocol.rewrite.BrokerAddressListener;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import java.util.Collection;
 import java.util.HashMap;
@@ -11,6 +12,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,7 +22,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread-safe.
  */
-public final class BrokerAddressCache {
+public final class BrokerAddressCache implements BrokerAddressListener {
 
   private static final Logger LOG = LoggerFactory.getLogger(BrokerAddressCache.class);
 
@@ -33,6 +35,8 @@ public final class BrokerAddressCache {
 
   /** Immutable; replaced when an address changes. */
   private volatile Map<Integer, Endpoint> addresses = Map.of();
+
+  private volatile Map<Integer, Endpoint> liveBrokers = Map.of();
 
   /** Time of the first failed connection since an address was last reported, if there was one. */
   private volatile OptionalLong firstFailureNanos = OptionalLong.empty();
@@ -50,8 +54,23 @@ public final class BrokerAddressCache {
     this.unmappedNodes = new UnmappedNodeTracker(gateways);
   }
 
+  @Override
+  public void onBrokerList(Map<Integer, Endpoint> listed) {
+    assignAllPorts(listed.keySet());
+    setLiveBrokers(listed);
+  }
+
+  /** Returns the latest broker list from any connection; empty if there is none. */
+  Map<Integer, Endpoint> liveBrokers() {
+    return liveBrokers;
+  }
+
+  void setLiveBrokers(Map<Integer, Endpoint> listed) {
+    liveBrokers = listed;
+  }
+
   /** Assigns ports to all live brokers together, so that their order does not matter. */
-  void onBrokerList(Collection<Integer> nodeIds) {
+  private void assignAllPorts(Collection<Integer> nodeIds) {
     // An empty list comes from a broker that has not loaded its metadata yet.
     if (!nodeIds.isEmpty()) {
       gateways.forEach(gateway -> assignPorts(gateway, nodeIds, true));
@@ -74,7 +93,8 @@ public final class BrokerAddressCache {
     }
   }
 
-  void onBrokerAddress(int nodeId, String host, int port) {
+  @Override
+  public void onBrokerAddress(int nodeId, String host, int port, @Nullable String rack) {
     for (var gateway : gateways) {
       if (!gateway.exposes(nodeId)) {
         assignPorts(gateway, List.of(nodeId), false);
@@ -101,9 +121,9 @@ public final class BrokerAddressCache {
 
   /** Records the addresses of all live brokers. */
   public void update(Map<Integer, Endpoint> discovered) {
-    onBrokerList(discovered.keySet());
+    assignAllPorts(discovered.keySet());
     discovered.forEach(
-        (nodeId, address) -> onBrokerAddress(nodeId, address.host(), address.port()));
+        (nodeId, address) -> onBrokerAddress(nodeId, address.host(), address.port(), null));
   }
 
   private synchronized void put(int nodeId, Endpoint address) {

@@ -1,5 +1,7 @@
 package dev.sluice.proxy.upstream;
 
+import static dev.sluice.proxy.net.NettyFutures.onTimeout;
+
 import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.protocol.FrameValidator;
 import dev.sluice.protocol.MalformedFrameException;
@@ -18,7 +20,6 @@ import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -100,17 +101,7 @@ public final class BrokerClient {
       Duration limit) {
     Promise<T> result = channel.eventLoop().newPromise();
     try {
-      var timeout =
-          channel
-              .eventLoop()
-              .schedule(
-                  () ->
-                      result.tryFailure(
-                          new SocketTimeoutException(
-                              "no response within " + DurationFormat.format(limit))),
-                  limit.toMillis(),
-                  TimeUnit.MILLISECONDS);
-      result.addListener(_ -> timeout.cancel(false));
+      onTimeout(result, channel.eventLoop(), limit, () -> result.tryFailure(noResponse(limit)));
       var client = attach(channel, MAX_PROBE_RESPONSE_BYTES, () -> {});
       client.send(
           request.apply(channel.alloc()),
@@ -124,6 +115,16 @@ public final class BrokerClient {
       result.tryFailure(e);
     }
     return result;
+  }
+
+  private static SocketTimeoutException noResponse(Duration limit) {
+    return new SocketTimeoutException("no response within " + DurationFormat.format(limit));
+  }
+
+  /** Checks that the broker of a new channel responds to a request, and closes the channel. */
+  static Future<Boolean> ping(Channel channel, Function<ByteBufAllocator, ByteBuf> request) {
+    channel.config().setAutoRead(true);
+    return probe(channel, request, _ -> true).addListener(_ -> channel.close());
   }
 
   public Channel channel() {

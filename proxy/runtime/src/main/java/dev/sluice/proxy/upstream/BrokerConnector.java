@@ -1,5 +1,8 @@
 package dev.sluice.proxy.upstream;
 
+import static dev.sluice.proxy.net.NettyFutures.handle;
+import static dev.sluice.proxy.net.NettyFutures.recover;
+
 import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.LimitType;
@@ -26,10 +29,9 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
-import io.netty.util.concurrent.PromiseNotifier;
 import java.net.ConnectException;
 import java.net.InetAddress;
-import java.util.List;
+import java.util.Comparator;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -81,10 +83,14 @@ public final class BrokerConnector {
    *     negotiation failed
    */
   public Future<Channel> connect(Endpoint endpoint, EventLoop eventLoop) {
-    return named(
-        endpoint,
-        resolve(endpoint, eventLoop, addresses -> openAny(endpoint, addresses, eventLoop)),
-        eventLoop);
+    var attempt =
+        tryAddresses(
+            endpoint,
+            null,
+            address -> open(endpoint, address, eventLoop),
+            Channel::close,
+            eventLoop);
+    return named(endpoint, attempt, eventLoop);
   }
 
   /** Like {@link #connect(Endpoint, EventLoop)}, for one resolved address. */
@@ -94,55 +100,45 @@ public final class BrokerConnector {
 
   private static Future<Channel> named(
       Endpoint endpoint, Future<Channel> attempt, EventLoop eventLoop) {
-    Promise<Channel> result = eventLoop.newPromise();
-    attempt.addListener(
-        _ -> {
-          if (attempt.isSuccess()) {
-            result.setSuccess(attempt.getNow());
-          } else {
-            result.setFailure(
+    return recover(
+        attempt,
+        eventLoop,
+        cause ->
+            eventLoop.newFailedFuture(
                 failure(
-                    endpoint + ": " + attempt.cause().getMessage(),
-                    attempt.cause() instanceof UpstreamTlsException));
+                    endpoint + ": " + cause.getMessage(), cause instanceof UpstreamTlsException)));
+  }
+
+  /**
+   * Resolves the endpoint's host and runs {@link StaggeredAttempts} on its addresses.
+   *
+   * @param preferred the address to try first, if the host still has it
+   */
+  static <T> Future<T> tryAddresses(
+      Endpoint endpoint,
+      @Nullable InetAddress preferred,
+      Function<InetAddress, Future<T>> action,
+      Consumer<T> discard,
+      EventLoop eventLoop) {
+    return handle(
+        HostResolver.resolve(endpoint.host(), eventLoop),
+        eventLoop,
+        lookup -> {
+          if (!lookup.isSuccess()) {
+            return eventLoop.newFailedFuture(new ConnectException("no such host"));
           }
+          var addresses = lookup.getNow();
+          var attempts =
+              addresses.stream()
+                  .sorted(Comparator.comparing(address -> !address.equals(preferred)))
+                  .map(
+                      address ->
+                          new Attempt<>(
+                              addresses.size() == 1 ? "" : address.getHostAddress(),
+                              () -> action.apply(address)))
+                  .toList();
+          return StaggeredAttempts.start(attempts, discard, eventLoop);
         });
-    return result;
-  }
-
-  /** Resolves the endpoint's host and passes its addresses to the action on the event loop. */
-  static <T> Future<T> resolve(
-      Endpoint endpoint, EventLoop eventLoop, Function<List<InetAddress>, Future<T>> action) {
-    Promise<T> result = eventLoop.newPromise();
-    HostResolver.resolve(endpoint.host(), eventLoop)
-        .addListener(
-            (Future<List<InetAddress>> lookup) -> {
-              if (lookup.isSuccess()) {
-                PromiseNotifier.cascade(action.apply(lookup.getNow()), result);
-              } else {
-                result.setFailure(new ConnectException("no such host"));
-              }
-            });
-    return result;
-  }
-
-  /** Returns one attempt for each address of a host. */
-  static <T> List<Attempt<T>> attempts(
-      List<InetAddress> addresses, Function<InetAddress, Future<T>> action) {
-    return addresses.stream()
-        .map(
-            address ->
-                new Attempt<>(
-                    addresses.size() == 1 ? "" : address.getHostAddress(),
-                    () -> action.apply(address)))
-        .toList();
-  }
-
-  private Future<Channel> openAny(
-      Endpoint endpoint, List<InetAddress> addresses, EventLoop eventLoop) {
-    return StaggeredAttempts.start(
-        attempts(addresses, address -> open(endpoint, address, eventLoop)),
-        Channel::close,
-        eventLoop);
   }
 
   /** Connects to one address. The error message does not name it. */

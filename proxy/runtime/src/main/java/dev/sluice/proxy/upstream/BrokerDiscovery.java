@@ -1,28 +1,31 @@
 package dev.sluice.proxy.upstream;
 
+import static dev.sluice.proxy.net.NettyFutures.allDone;
+import static dev.sluice.proxy.net.NettyFutures.handle;
+import static dev.sluice.proxy.net.NettyFutures.map;
+import static dev.sluice.proxy.net.NettyFutures.onTimeout;
+import static dev.sluice.proxy.net.NettyFutures.then;
+
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.protocol.MetadataProbeCodec.ClusterMetadata;
+import dev.sluice.proxy.net.HostResolver;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.SocketChannels;
 import dev.sluice.proxy.net.TlsContexts;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
-import io.netty.util.concurrent.PromiseCombiner;
-import io.netty.util.concurrent.PromiseNotifier;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -47,7 +50,7 @@ final class BrokerDiscovery {
   private static final long ON_DEMAND_BACKOFF_MS = 250;
 
   /** How long the other bootstrap servers have to report their cluster ID, once one has. */
-  private static final long COMPARISON_TIMEOUT_MS = 2_000;
+  private static final Duration COMPARISON_TIMEOUT = Duration.ofSeconds(2);
 
   private static final Logger LOG = LoggerFactory.getLogger(BrokerDiscovery.class);
 
@@ -71,7 +74,6 @@ final class BrokerDiscovery {
   private final BrokerProber prober;
   private final BrokerConnector connector;
   private final ClusterIdentity identity;
-  private final boolean usesTls;
   private final boolean usesSasl;
   private final @Nullable SaslBrokerClient saslClient;
 
@@ -97,7 +99,6 @@ final class BrokerDiscovery {
   private volatile boolean connected;
   private volatile boolean rejected;
   private volatile boolean anonymousAllowed;
-  private volatile Map<Integer, Endpoint> liveBrokers = Map.of();
 
   private @Nullable Promise<Void> pendingRefresh;
   private @Nullable Promise<Void> queuedRefresh;
@@ -118,7 +119,6 @@ final class BrokerDiscovery {
     this.prober = prober;
     this.connector = connector;
     this.identity = identity;
-    this.usesTls = connector.usesTls();
     this.usesSasl = credentials.isPresent() && credentials.get().usesSasl();
     var timeout = network.config().connectTimeout();
     this.saslClient = credentials.map(c -> new SaslBrokerClient(c, timeout)).orElse(null);
@@ -216,9 +216,10 @@ final class BrokerDiscovery {
     queuedRefresh = null;
     pendingRefresh = promise;
     promise.addListener(_ -> onRefreshComplete());
-    prober
-        .connectToBootstrapServer(network.workerGroup().next())
-        .addListener((Future<Channel> connectFuture) -> requestMetadata(connectFuture, promise));
+    var eventLoop = network.workerGroup().next();
+    var attempt = prober.connectToBootstrapServer(eventLoop);
+    handle(attempt, eventLoop, _ -> discover(attempt, eventLoop))
+        .addListener(_ -> promise.trySuccess(null));
     return promise;
   }
 
@@ -269,15 +270,6 @@ final class BrokerDiscovery {
     }
   }
 
-  /** Returns the latest broker list from any connection; empty if there is none. Thread-safe. */
-  Map<Integer, Endpoint> liveBrokers() {
-    return liveBrokers;
-  }
-
-  void onBrokerList(Map<Integer, Endpoint> listed) {
-    liveBrokers = listed;
-  }
-
   /** Returns whether a broker has ever reported the expected cluster ID. Thread-safe. */
   boolean isConfirmed() {
     return confirmed;
@@ -303,57 +295,44 @@ final class BrokerDiscovery {
     }
   }
 
-  private void requestMetadata(Future<Channel> connectFuture, Promise<Void> promise) {
-    tlsFailure =
-        connectFuture.cause() instanceof UpstreamTlsException cause ? cause.getMessage() : null;
-    connected = connectFuture.isSuccess();
-    if (!connectFuture.isSuccess()) {
-      LOG.atDebug()
-          .addKeyValue("virtualCluster", virtualCluster)
-          .addKeyValue("cause", connectFuture.cause().getMessage())
-          .log("Cannot connect to any bootstrap server of the target cluster; clients will retry");
-      result =
-          new Result(
-              Optional.of(String.valueOf(connectFuture.cause().getMessage())), false, Map.of());
-      if (saslClient != null) {
-        setFailure(connectFuture.cause());
-      }
-      promise.trySuccess(null);
-      return;
+  /** Asks the bootstrap servers, and records the result before the returned future notifies. */
+  private Future<List<Response>> discover(Future<Channel> attempt, EventLoop eventLoop) {
+    tlsFailure = attempt.cause() instanceof UpstreamTlsException cause ? cause.getMessage() : null;
+    connected = attempt.isSuccess();
+    if (!attempt.isSuccess()) {
+      onUnreachable(attempt.cause());
+      return eventLoop.newFailedFuture(attempt.cause());
     }
-    var channel = connectFuture.getNow();
-    requestMetadata(channel)
-        .addListener(
-            (Future<Response> response) -> {
-              if (!response.isSuccess()) {
-                try {
-                  onFailure(response.cause());
-                } finally {
-                  promise.trySuccess(null);
-                }
-                return;
-              }
-              askOtherServers(response.getNow(), channel.eventLoop())
-                  .addListener(
-                      (Future<List<Response>> all) -> {
-                        try {
-                          onResponses(all.getNow());
-                        } finally {
-                          promise.trySuccess(null);
-                        }
-                      });
-            });
+    var responses =
+        then(
+            requestMetadata(attempt.getNow()),
+            eventLoop,
+            first -> askOtherServers(first, eventLoop));
+    return responses.addListener(
+        _ -> {
+          if (responses.isSuccess()) {
+            onResponses(responses.getNow());
+          } else {
+            onFailure(responses.cause());
+          }
+        });
+  }
+
+  private void onUnreachable(Throwable cause) {
+    LOG.atDebug()
+        .addKeyValue("virtualCluster", virtualCluster)
+        .addKeyValue("cause", cause.getMessage())
+        .log("Cannot connect to any bootstrap server of the target cluster; clients will retry");
+    result = new Result(Optional.of(String.valueOf(cause.getMessage())), false, Map.of());
+    setFailure(cause);
   }
 
   /** Asks the broker of a new channel for its metadata, and closes the channel. */
   private Future<Response> requestMetadata(Channel channel) {
     var route = BrokerRouteVerifier.of(channel);
-    return send(
-            channel,
-            saslClient,
-            MetadataProbeCodec::metadataRequest,
-            null,
-            frame -> new Response(route, MetadataProbeCodec.parse(frame)))
+    BrokerClient.Parser<Response> parser =
+        frame -> new Response(route, MetadataProbeCodec.parse(frame));
+    return send(channel, saslClient, MetadataProbeCodec::metadataRequest, null, parser)
         .addListener(_ -> channel.close());
   }
 
@@ -366,54 +345,33 @@ final class BrokerDiscovery {
     }
     compareServers = false;
     var responses = new ArrayList<>(List.of(first));
-    var servers = new PromiseCombiner(eventLoop);
-    for (var server : new LinkedHashSet<>(brokers.bootstrapServers())) {
-      Future<?> asked =
-          BrokerConnector.resolve(
-              server,
-              eventLoop,
-              addresses -> {
-                var each = new PromiseCombiner(eventLoop);
-                addresses.stream()
-                    .filter(
-                        address ->
-                            !(server.equals(first.route().endpoint())
-                                && address.equals(first.route().address().getAddress())))
-                    .forEach(address -> each.add(ask(server, address, eventLoop, responses)));
-                Promise<Void> done = eventLoop.newPromise();
-                each.finish(done);
-                return done;
-              });
-      servers.add(asked);
-    }
-    Promise<List<Response>> result = eventLoop.newPromise();
-    Runnable complete = () -> result.trySuccess(List.copyOf(responses));
-    var timer = eventLoop.schedule(complete, COMPARISON_TIMEOUT_MS, TimeUnit.MILLISECONDS);
-    servers.finish(eventLoop.<Void>newPromise().addListener(_ -> complete.run()));
-    return result.addListener(_ -> timer.cancel(false));
+    var asked =
+        brokers.bootstrapServers().stream()
+            .distinct()
+            .map(server -> askAddresses(server, first.route(), responses, eventLoop))
+            .toList();
+    var done = allDone(asked, eventLoop);
+    onTimeout(done, eventLoop, COMPARISON_TIMEOUT, () -> done.trySuccess(null));
+    return map(done, eventLoop, _ -> List.copyOf(responses));
   }
 
-  private Future<?> ask(
-      Endpoint server, InetAddress address, EventLoop eventLoop, List<Response> responses) {
-    Promise<Void> done = eventLoop.newPromise();
-    connector
-        .connect(server, address, eventLoop)
-        .addListener(
-            (Future<Channel> attempt) -> {
-              if (!attempt.isSuccess()) {
-                done.setSuccess(null);
-                return;
-              }
-              requestMetadata(attempt.getNow())
-                  .addListener(
-                      (Future<Response> response) -> {
-                        if (response.isSuccess()) {
-                          responses.add(response.getNow());
-                        }
-                        done.setSuccess(null);
-                      });
-            });
-    return done;
+  /** Adds the response from each address of a server, except the one that was asked first. */
+  private Future<Void> askAddresses(
+      Endpoint server, BrokerRouteVerifier first, List<Response> responses, EventLoop eventLoop) {
+    return then(
+        HostResolver.resolve(server.host(), eventLoop),
+        eventLoop,
+        addresses -> {
+          var asked = new ArrayList<Future<?>>();
+          for (var address : addresses) {
+            if (!server.equals(first.endpoint()) || !address.equals(first.address().getAddress())) {
+              var channel = connector.connect(server, address, eventLoop);
+              var response = then(channel, eventLoop, this::requestMetadata);
+              asked.add(map(response, eventLoop, responses::add));
+            }
+          }
+          return allDone(asked, eventLoop);
+        });
   }
 
   /** Sends a filter's request to the broker of a new channel, which the caller must close. */
@@ -435,66 +393,31 @@ final class BrokerDiscovery {
       Function<ByteBufAllocator, ByteBuf> request,
       SaslBrokerClient.@Nullable Verifier verifier,
       BrokerClient.Parser<T> parser) {
-    channel.config().setAutoRead(true);
-    if (client == null) {
-      return verifier == null
-          ? BrokerClient.probe(channel, request, parser)
-          : verifyAndSend(channel, request, verifier, parser);
+    if (client != null) {
+      return client.send(channel, request, verifier, parser);
     }
-    var server = BrokerRouteVerifier.of(channel).endpoint();
-    var address = (InetSocketAddress) channel.remoteAddress();
-    Promise<T> result = channel.eventLoop().newPromise();
-    // Kafka's client would take another protocol's response for the length of a huge frame.
-    BrokerClient.probe(channel, MetadataProbeCodec::apiVersionsRequest, _ -> true)
-        .addListener(
-            probe -> {
-              channel.close();
-              if (probe.isSuccess() && address != null) {
-                var frame = request.apply(channel.alloc());
-                var bytes = ByteBufUtil.getBytes(frame);
-                frame.release();
-                PromiseNotifier.cascade(
-                    client.send(
-                        server, address.getAddress(), bytes, verifier, parser, channel.eventLoop()),
-                    result);
-              } else if (!probe.isSuccess() && SocketChannels.isNegotiationFailure(probe.cause())) {
-                result.setFailure(probe.cause());
-              } else {
-                result.setFailure(
-                    new IOException(
-                        server
-                            + " does not respond to ApiVersions; check the broker and targetCluster.tls"));
-              }
-            });
-    return result;
-  }
-
-  private static <T> Future<T> verifyAndSend(
-      Channel channel,
-      Function<ByteBufAllocator, ByteBuf> request,
-      SaslBrokerClient.Verifier verifier,
-      BrokerClient.Parser<T> parser) {
-    Promise<T> result = channel.eventLoop().newPromise();
-    BrokerClient.probe(channel, MetadataProbeCodec::metadataRequest, MetadataProbeCodec::parse)
-        .addListener(
-            (Future<ClusterMetadata> lookup) -> {
-              if (!lookup.isSuccess()) {
-                result.setFailure(lookup.cause());
-                return;
-              }
-              verifier
-                  .verify(lookup.getNow())
-                  .ifPresentOrElse(
-                      refusal -> result.setFailure(new IOException(refusal)),
-                      () ->
-                          PromiseNotifier.cascade(
-                              BrokerClient.probe(channel, request, parser), result));
-            });
-    return result;
+    channel.config().setAutoRead(true);
+    if (verifier == null) {
+      return BrokerClient.probe(channel, request, parser);
+    }
+    var lookup =
+        BrokerClient.probe(channel, MetadataProbeCodec::metadataRequest, MetadataProbeCodec::parse);
+    return then(
+        lookup,
+        channel.eventLoop(),
+        metadata -> {
+          var refusal = verifier.verify(metadata);
+          return refusal.isPresent()
+              ? channel.eventLoop().newFailedFuture(new IOException(refusal.get()))
+              : BrokerClient.probe(channel, request, parser);
+        });
   }
 
   /** Records the result of an attempt with credentials, and logs it if the kind has changed. */
   private void setFailure(@Nullable Throwable next) {
+    if (saslClient == null) {
+      return;
+    }
     var previous = failure;
     failure = next;
     if (closed) {
@@ -509,7 +432,7 @@ final class BrokerDiscovery {
           .addKeyValue("virtualCluster", virtualCluster)
           .log(
               "Discovered brokers {} of cluster {}",
-              new TreeSet<>(liveBrokers.keySet()),
+              new TreeSet<>(brokers.liveBrokers().keySet()),
               identity.clusterId().orElse("without an ID"));
     }
   }
@@ -536,7 +459,7 @@ final class BrokerDiscovery {
     result = new Result(Optional.empty(), !accepted.isEmpty(), refusals);
     if (!accepted.isEmpty()) {
       onMetadata(accepted.getFirst());
-    } else if (saslClient != null) {
+    } else {
       setFailure(new IOException(refusals.firstEntry().getValue()));
     }
   }
@@ -547,13 +470,11 @@ final class BrokerDiscovery {
       confirmed = true;
     }
     brokers.update(metadata.brokers());
-    onBrokerList(metadata.brokers());
-    if (saslClient != null) {
-      setFailure(
-          metadata.brokers().isEmpty()
-              ? new IOException("the cluster's metadata lists no broker yet")
-              : null);
-    }
+    brokers.setLiveBrokers(metadata.brokers());
+    setFailure(
+        metadata.brokers().isEmpty()
+            ? new IOException("the cluster's metadata lists no broker yet")
+            : null);
   }
 
   private void onFailure(Throwable cause) {
@@ -563,9 +484,7 @@ final class BrokerDiscovery {
     }
     rejected = saslClient == null && !confirmed && !timedOut;
     result = timedOut ? Result.NONE : new Result(Optional.empty(), false, Map.of());
-    if (saslClient != null) {
-      setFailure(cause);
-    }
+    setFailure(cause);
     if (SocketChannels.isNegotiationFailure(cause)) {
       tlsFailure = UpstreamTlsException.rejectedAfterHandshake(cause).getMessage();
     }
@@ -581,32 +500,26 @@ final class BrokerDiscovery {
    * restarting broker does, so the handshake alone cannot distinguish them.
    */
   void detectPlaintextListener(Runnable onComplete) {
-    if (connected || tlsFailure().isPresent() || !usesTls) {
+    if (connected || tlsFailure().isPresent() || !connector.usesTls()) {
       onComplete.run();
       return;
     }
     var plaintext = new BrokerConnector(network, TlsContexts.PLAINTEXT, _ -> {});
-    new BrokerProber(brokers, identity, plaintext, network)
-        .connectToBootstrapServer(network.workerGroup().next())
-        .addListener(
-            (Future<Channel> attempt) -> {
-              if (!attempt.isSuccess()) {
-                onComplete.run();
-                return;
-              }
-              var channel = attempt.getNow();
-              channel.config().setAutoRead(true);
-              BrokerClient.probe(channel, MetadataProbeCodec::apiVersionsRequest, _ -> true)
-                  .addListener(
-                      response -> {
-                        if (response.isSuccess()) {
-                          tlsFailure =
-                              BrokerRouteVerifier.of(channel).endpoint()
-                                  + " is a plaintext listener";
-                        }
-                        channel.close();
-                        onComplete.run();
-                      });
-            });
+    var eventLoop = network.workerGroup().next();
+    var attempt =
+        new BrokerProber(brokers, identity, plaintext, network).connectToBootstrapServer(eventLoop);
+    var ping =
+        then(
+            attempt,
+            eventLoop,
+            channel -> BrokerClient.ping(channel, MetadataProbeCodec::apiVersionsRequest));
+    ping.addListener(
+        _ -> {
+          if (ping.isSuccess()) {
+            var server = BrokerRouteVerifier.of(attempt.getNow()).endpoint();
+            tlsFailure = server + " is a plaintext listener";
+          }
+          onComplete.run();
+        });
   }
 }

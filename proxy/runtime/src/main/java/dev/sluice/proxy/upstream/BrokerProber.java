@@ -1,5 +1,12 @@
 package dev.sluice.proxy.upstream;
 
+import static dev.sluice.proxy.net.NettyFutures.handle;
+import static dev.sluice.proxy.net.NettyFutures.onTimeout;
+import static dev.sluice.proxy.net.NettyFutures.recover;
+import static dev.sluice.proxy.net.NettyFutures.submit;
+import static dev.sluice.proxy.net.NettyFutures.then;
+import static dev.sluice.proxy.net.NettyFutures.whenDone;
+
 import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MetadataProbeCodec;
@@ -26,10 +33,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,54 +91,31 @@ final class BrokerProber {
       return connectToResponder(eventLoop);
     }
     var endpoint = bootstrapServers.getFirst().endpoint;
-    Promise<Channel> result = eventLoop.newPromise();
-    HostResolver.resolve(endpoint.host(), eventLoop)
-        .addListener(
-            (Future<List<InetAddress>> lookup) -> {
-              if (!lookup.isSuccess()) {
-                result.setFailure(new ConnectException(endpoint + ": no such host"));
-              } else if (lookup.getNow().size() == 1) {
-                PromiseNotifier.cascade(
-                    connector.connect(endpoint, lookup.getNow().getFirst(), eventLoop), result);
-              } else {
-                PromiseNotifier.cascade(connectToResponder(eventLoop), result);
-              }
-            });
-    return result;
+    return handle(
+        HostResolver.resolve(endpoint.host(), eventLoop),
+        eventLoop,
+        lookup -> {
+          if (!lookup.isSuccess()) {
+            return eventLoop.newFailedFuture(new ConnectException(endpoint + ": no such host"));
+          }
+          return lookup.getNow().size() == 1
+              ? connector.connect(endpoint, lookup.getNow().getFirst(), eventLoop)
+              : connectToResponder(eventLoop);
+        });
   }
 
   private Future<Channel> connectToResponder(EventLoop eventLoop) {
-    Promise<Channel> result = eventLoop.newPromise();
-    runOnProbeLoop(
-        this::findResponderOrRefused,
+    return then(
+        submit(probeLoop, () -> recover(findResponder(), probeLoop, this::findRefused)),
         eventLoop,
-        probe -> {
-          if (probe.isSuccess()) {
-            var responder = probe.getNow();
-            PromiseNotifier.cascade(
-                connector.connect(responder.endpoint(), responder.address(), eventLoop), result);
-          } else {
-            result.setFailure(probe.cause());
-          }
-        });
-    return result;
+        responder -> connector.connect(responder.endpoint(), responder.address(), eventLoop));
   }
 
-  private Future<Responder> findResponderOrRefused() {
-    Promise<Responder> result = probeLoop.newPromise();
-    findResponder()
-        .addListener(
-            (Future<Responder> probe) -> {
-              if (probe.isSuccess()) {
-                result.setSuccess(probe.getNow());
-                return;
-              }
-              bootstrapServers.stream()
-                  .flatMap(server -> server.refused.stream())
-                  .findFirst()
-                  .ifPresentOrElse(result::setSuccess, () -> result.setFailure(probe.cause()));
-            });
-    return result;
+  private Future<Responder> findRefused(Throwable failure) {
+    var refused = bootstrapServers.stream().flatMap(server -> server.refused.stream()).findFirst();
+    return refused.isPresent()
+        ? probeLoop.newSucceededFuture(refused.get())
+        : probeLoop.newFailedFuture(failure);
   }
 
   private List<Endpoint> otherBrokers() {
@@ -192,10 +174,11 @@ final class BrokerProber {
             .filter(candidate -> candidate.endpoint.equals(endpoint))
             .findFirst()
             .orElseGet(() -> new Server(endpoint));
-    runOnProbeLoop(
-        server::probe,
+    var probe = submit(probeLoop, server::probe);
+    whenDone(
+        probe,
         executor,
-        probe ->
+        () ->
             callback.accept(
                 Optional.ofNullable(probe.cause())
                     .map(cause -> String.valueOf(cause.getMessage()))));
@@ -211,49 +194,11 @@ final class BrokerProber {
     return Optional.empty();
   }
 
-  private void runOnProbeLoop(
-      Supplier<Future<Responder>> action,
-      EventExecutor executor,
-      Consumer<Future<Responder>> callback) {
-    execute(
+  private Future<Boolean> ping(Channel channel) {
+    return recover(
+        BrokerClient.ping(channel, MetadataProbeCodec::healthRequest),
         probeLoop,
-        () -> {
-          var future = action.get();
-          future.addListener(_ -> execute(executor, () -> callback.accept(future)));
-        });
-  }
-
-  private static void execute(EventExecutor executor, Runnable task) {
-    try {
-      executor.execute(task);
-    } catch (RejectedExecutionException _) {
-      // The proxy has shut down, so nothing waits for the result.
-    }
-  }
-
-  private Future<Responder> probeAddress(Endpoint endpoint, InetAddress address) {
-    Promise<Responder> result = probeLoop.newPromise();
-    openProbeConnection(endpoint, address)
-        .addListener(
-            (Future<Channel> attempt) -> {
-              if (!attempt.isSuccess()) {
-                result.setFailure(attempt.cause());
-                return;
-              }
-              var channel = attempt.getNow();
-              channel.config().setAutoRead(true);
-              BrokerClient.probe(channel, MetadataProbeCodec::healthRequest, _ -> true)
-                  .addListener(
-                      response -> {
-                        channel.close();
-                        if (response.isSuccess()) {
-                          result.setSuccess(new Responder(endpoint, address));
-                        } else {
-                          result.setFailure(explain(response.cause()));
-                        }
-                      });
-            });
-    return result;
+        cause -> probeLoop.newFailedFuture(explain(cause)));
   }
 
   /**
@@ -267,16 +212,12 @@ final class BrokerProber {
     Promise<Channel> result = probeLoop.newPromise();
     var message =
         "no TLS connection within connectTimeout of " + DurationFormat.format(connectTimeout);
-    var timer =
-        probeLoop.schedule(
-            () -> result.tryFailure(new ConnectException(message)),
-            connectTimeout.toMillis(),
-            TimeUnit.MILLISECONDS);
+    onTimeout(
+        result, probeLoop, connectTimeout, () -> result.tryFailure(new ConnectException(message)));
     connector
         .open(endpoint, address, probeLoop)
         .addListener(
             (Future<Channel> attempt) -> {
-              timer.cancel(false);
               if (!attempt.isSuccess()) {
                 result.tryFailure(attempt.cause());
               } else if (!result.trySuccess(attempt.getNow())) {
@@ -329,7 +270,9 @@ final class BrokerProber {
         return pending;
       }
       refused = Optional.empty();
-      var probe = BrokerConnector.resolve(endpoint, probeLoop, this::probeAddresses);
+      var probe =
+          BrokerConnector.tryAddresses(
+              endpoint, lastResponder, this::probeAddress, _ -> {}, probeLoop);
       pending = probe;
       pendingSinceNanos = System.nanoTime();
       return probe.addListener(
@@ -342,35 +285,25 @@ final class BrokerProber {
           });
     }
 
-    private Future<Responder> probeAddresses(List<InetAddress> addresses) {
-      var ordered =
-          addresses.stream()
-              .sorted(Comparator.comparing(address -> !address.equals(lastResponder)))
-              .toList();
-      return StaggeredAttempts.start(
-          BrokerConnector.attempts(ordered, this::probeUsable), _ -> {}, probeLoop);
+    private Future<Responder> probeAddress(InetAddress address) {
+      var response =
+          then(openProbeConnection(endpoint, address), probeLoop, BrokerProber.this::ping);
+      return handle(response, probeLoop, _ -> onProbed(address, response.cause()));
     }
 
-    private Future<Responder> probeUsable(InetAddress address) {
+    private Future<Responder> onProbed(InetAddress address, @Nullable Throwable failure) {
       var socketAddress = new InetSocketAddress(address, endpoint.port());
-      Promise<Responder> result = probeLoop.newPromise();
-      probeAddress(endpoint, address)
-          .addListener(
-              (Future<Responder> probe) -> {
-                if (!probe.isSuccess()) {
-                  identity.onUnreachable(socketAddress);
-                  result.setFailure(probe.cause());
-                  return;
-                }
-                var refusal = identity.refusal(socketAddress);
-                if (refusal.isPresent()) {
-                  refused = Optional.of(probe.getNow());
-                  result.setFailure(new ConnectException(refusal.get()));
-                } else {
-                  result.setSuccess(probe.getNow());
-                }
-              });
-      return result;
+      if (failure != null) {
+        identity.onUnreachable(socketAddress);
+        return probeLoop.newFailedFuture(failure);
+      }
+      var responder = new Responder(endpoint, address);
+      var refusal = identity.refusal(socketAddress);
+      if (refusal.isEmpty()) {
+        return probeLoop.newSucceededFuture(responder);
+      }
+      refused = Optional.of(responder);
+      return probeLoop.newFailedFuture(new ConnectException(refusal.get()));
     }
   }
 }

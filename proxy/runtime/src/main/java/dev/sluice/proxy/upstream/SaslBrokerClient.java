@@ -1,16 +1,21 @@
 package dev.sluice.proxy.upstream;
 
+import static dev.sluice.proxy.net.NettyFutures.handle;
+import static dev.sluice.proxy.net.NettyFutures.runBlocking;
+
 import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.protocol.MetadataProbeCodec.ClusterMetadata;
+import dev.sluice.proxy.net.SocketChannels;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
-import io.netty.channel.EventLoop;
+import io.netty.channel.Channel;
 import io.netty.util.concurrent.Future;
-import io.netty.util.concurrent.Promise;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -18,7 +23,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Function;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.network.ByteBufferSend;
@@ -76,52 +81,57 @@ final class SaslBrokerClient implements AutoCloseable {
   }
 
   /**
-   * Sends one request to an address of a server.
+   * Sends one request to the broker of a new channel, which is closed.
    *
-   * @param request a length-prefixed frame
+   * @param request returns a length-prefixed frame
    * @param verifier if not null, receives the cluster's metadata from the same connection first,
    *     and returns why the request must not be sent
-   * @return a future on the event loop; it fails with an exception that contains no secret
+   * @return a future on the channel's event loop; it fails with an exception that contains no
+   *     secret
    */
   <T> Future<T> send(
-      Endpoint server,
-      InetAddress address,
-      byte[] request,
+      Channel channel,
+      Function<ByteBufAllocator, ByteBuf> request,
       @Nullable Verifier verifier,
-      BrokerClient.Parser<T> parser,
-      EventLoop eventLoop) {
-    long startNanos = System.nanoTime();
-    Promise<T> result = eventLoop.newPromise();
-    Thread.ofVirtual()
-        .name("broker-discovery")
-        .start(
-            () -> {
-              Runnable completion;
-              try {
-                var response =
-                    parser.parse(
-                        Unpooled.wrappedBuffer(
-                            sendBlocking(server, address, request, verifier, startNanos)));
-                completion = () -> result.setSuccess(response);
-              } catch (CredentialsRejectedException e) {
-                completion = () -> result.setFailure(e);
-              } catch (Throwable t) {
-                var failure = new IOException(server + ": " + credentials.describe(t));
-                completion = () -> result.setFailure(failure);
-              }
-              try {
-                eventLoop.execute(completion);
-              } catch (RejectedExecutionException _) {
-                // The proxy has shut down.
-              }
-            });
-    return result;
+      BrokerClient.Parser<T> parser) {
+    var eventLoop = channel.eventLoop();
+    var route = BrokerRouteVerifier.of(channel);
+    var server = route.endpoint();
+    // Kafka's client would take another protocol's response for the length of a huge frame.
+    var ping = BrokerClient.ping(channel, MetadataProbeCodec::apiVersionsRequest);
+    return handle(
+        ping,
+        eventLoop,
+        _ -> {
+          if (!ping.isSuccess()) {
+            return eventLoop.newFailedFuture(explain(server, ping.cause()));
+          }
+          long startNanos = System.nanoTime();
+          return runBlocking(
+              "broker-discovery",
+              eventLoop,
+              () -> {
+                try {
+                  return parser.parse(sendBlocking(route, request, verifier, startNanos));
+                } catch (CredentialsRejectedException e) {
+                  throw e;
+                } catch (Throwable t) {
+                  throw new IOException(server + ": " + credentials.describe(t));
+                }
+              });
+        });
   }
 
-  private synchronized ByteBuffer sendBlocking(
-      Endpoint server,
-      InetAddress address,
-      byte[] request,
+  private static Throwable explain(Endpoint server, Throwable cause) {
+    return SocketChannels.isNegotiationFailure(cause)
+        ? cause
+        : new IOException(
+            server + " does not respond to ApiVersions; check the broker and targetCluster.tls");
+  }
+
+  private synchronized ByteBuf sendBlocking(
+      BrokerRouteVerifier route,
+      Function<ByteBufAllocator, ByteBuf> request,
       @Nullable Verifier verifier,
       long startNanos)
       throws IOException, MalformedFrameException {
@@ -131,24 +141,21 @@ final class SaslBrokerClient implements AutoCloseable {
     if (System.nanoTime() - startNanos >= timeout.toNanos()) {
       throw timedOut();
     }
+    var server = route.endpoint();
     var current = selector == null ? logIn() : selector;
     selector = current;
     try {
       // TLS and Kerberos take the host name from the address.
-      var named = InetAddress.getByAddress(server.host(), address.getAddress());
+      var named =
+          InetAddress.getByAddress(server.host(), route.address().getAddress().getAddress());
       current.connect(
           CONNECTION_ID,
           new InetSocketAddress(named, server.port()),
           Selectable.USE_DEFAULT_BUFFER_SIZE,
           Selectable.USE_DEFAULT_BUFFER_SIZE);
       if (verifier != null) {
-        var lookup = MetadataProbeCodec.metadataRequest(UnpooledByteBufAllocator.DEFAULT);
-        var bytes = ByteBufUtil.getBytes(lookup);
-        lookup.release();
-        var refusal =
-            verifier.verify(
-                MetadataProbeCodec.parse(
-                    Unpooled.wrappedBuffer(exchange(current, server, bytes, startNanos))));
+        var metadata = exchange(current, server, MetadataProbeCodec::metadataRequest, startNanos);
+        var refusal = verifier.verify(MetadataProbeCodec.parse(metadata));
         if (refusal.isPresent()) {
           throw new IOException(refusal.get());
         }
@@ -181,17 +188,24 @@ final class SaslBrokerClient implements AutoCloseable {
     }
   }
 
-  private ByteBuffer exchange(Selector current, Endpoint server, byte[] request, long startNanos)
+  private ByteBuf exchange(
+      Selector current,
+      Endpoint server,
+      Function<ByteBufAllocator, ByteBuf> request,
+      long startNanos)
       throws IOException {
+    var frame = request.apply(UnpooledByteBufAllocator.DEFAULT);
+    var bytes = ByteBuffer.wrap(ByteBufUtil.getBytes(frame));
+    frame.release();
     boolean sent = false;
     while (!closed && System.nanoTime() - startNanos < timeout.toNanos()) {
       if (!sent && current.isChannelReady(CONNECTION_ID)) {
-        current.send(new NetworkSend(CONNECTION_ID, new ByteBufferSend(ByteBuffer.wrap(request))));
+        current.send(new NetworkSend(CONNECTION_ID, new ByteBufferSend(bytes)));
         sent = true;
       }
       current.poll(POLL_TIMEOUT_MS);
       if (!current.completedReceives().isEmpty()) {
-        return current.completedReceives().iterator().next().payload();
+        return Unpooled.wrappedBuffer(current.completedReceives().iterator().next().payload());
       }
       var disconnect = current.disconnected().get(CONNECTION_ID);
       if (disconnect != null) {

@@ -1,5 +1,10 @@
 package dev.sluice.proxy.upstream;
 
+import static dev.sluice.proxy.net.NettyFutures.map;
+import static dev.sluice.proxy.net.NettyFutures.onTimeout;
+import static dev.sluice.proxy.net.NettyFutures.recover;
+import static dev.sluice.proxy.net.NettyFutures.then;
+
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MetadataProbeCodec.ClusterMetadata;
 import dev.sluice.protocol.rewrite.BrokerAddressListener;
@@ -18,18 +23,15 @@ import io.netty.channel.EventLoop;
 import io.netty.handler.ssl.SslContext;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
-import io.netty.util.concurrent.PromiseNotifier;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
@@ -113,20 +115,16 @@ public final class UpstreamCluster {
     var executor = network.controlExecutor();
     Promise<Void> promise = executor.newPromise();
     Runnable complete = () -> promise.trySuccess(null);
-    var timer = executor.schedule(complete, timeout.toMillis(), TimeUnit.MILLISECONDS);
-    promise.addListener(_ -> timer.cancel(false));
+    onTimeout(promise, executor, timeout, complete);
     if (previous.isEmpty()) {
       discovery.refresh().addListener(_ -> complete.run());
       return promise;
     }
     discovery.refresh().addListener(_ -> discovery.detectPlaintextListener(complete));
     // A hung bootstrap server delays the failure of the refresh beyond the timeout.
-    var earlyCheck =
-        executor.schedule(
-            () -> discovery.detectPlaintextListener(() -> {}),
-            timeout.toMillis() / 2,
-            TimeUnit.MILLISECONDS);
-    return promise.addListener(_ -> earlyCheck.cancel(false));
+    onTimeout(
+        promise, executor, timeout.dividedBy(2), () -> discovery.detectPlaintextListener(() -> {}));
+    return promise;
   }
 
   /**
@@ -263,23 +261,7 @@ public final class UpstreamCluster {
   }
 
   public BrokerAddressListener addressListener() {
-    return new BrokerAddressListener() {
-      @Override
-      public void onBrokerAddress(int nodeId, String host, int port, @Nullable String rack) {
-        brokers.onBrokerAddress(nodeId, host, port);
-      }
-
-      @Override
-      public void onBrokerList(Map<Integer, Endpoint> listed) {
-        brokers.onBrokerList(listed.keySet());
-        discovery.onBrokerList(listed);
-      }
-    };
-  }
-
-  /** See {@link BrokerDiscovery#liveBrokers}. */
-  Map<Integer, Endpoint> liveBrokers() {
-    return discovery.liveBrokers();
+    return brokers;
   }
 
   /** See {@link BrokerDiscovery#refreshUnlessRejected}. */
@@ -338,13 +320,13 @@ public final class UpstreamCluster {
    */
   public Future<Channel> connect(IntSupplier node, EventLoop eventLoop) {
     int nodeId = node.getAsInt();
-    Promise<Channel> result = eventLoop.newPromise();
     if (brokers.addresses().containsKey(nodeId)) {
-      connectToBroker(nodeId, discovery.hasCredentials(), eventLoop, result);
-    } else {
-      afterDiscovery(eventLoop, () -> connectToBroker(node.getAsInt(), false, eventLoop, result));
+      return connectToBroker(nodeId, discovery.hasCredentials(), eventLoop);
     }
-    return result;
+    return then(
+        discovery.refreshOnDemand(),
+        eventLoop,
+        _ -> connectToBroker(node.getAsInt(), false, eventLoop));
   }
 
   /**
@@ -355,83 +337,57 @@ public final class UpstreamCluster {
    */
   public <T> Future<T> send(
       int nodeId, ByteBuf request, BrokerClient.Parser<T> parser, EventLoop eventLoop) {
-    Promise<T> result = eventLoop.newPromise();
-    connect(OptionalInt.of(nodeId), eventLoop)
-        .addListener(
-            (Future<Channel> attempt) -> {
-              if (!attempt.isSuccess()) {
-                result.setFailure(attempt.cause());
-                return;
-              }
-              var channel = attempt.getNow();
-              result.addListener(_ -> channel.close());
-              if (BrokerRouteVerifier.of(channel).isVerified()) {
-                PromiseNotifier.cascade(discovery.sendForFilter(channel, request, parser), result);
-              } else {
-                result.setFailure(new IOException("its address is unknown"));
-              }
-            });
-    return result;
+    return then(
+        connect(OptionalInt.of(nodeId), eventLoop),
+        eventLoop,
+        channel -> {
+          Future<T> response =
+              BrokerRouteVerifier.of(channel).isVerified()
+                  ? discovery.sendForFilter(channel, request, parser)
+                  : eventLoop.newFailedFuture(new IOException("its address is unknown"));
+          return response.addListener(_ -> channel.close());
+        });
   }
 
-  private void afterDiscovery(EventLoop eventLoop, Runnable action) {
-    discovery.refreshOnDemand().addListener(_ -> eventLoop.execute(action));
-  }
-
-  private void connectToBroker(
-      int nodeId, boolean retryIfMoved, EventLoop eventLoop, Promise<Channel> result) {
+  private Future<Channel> connectToBroker(int nodeId, boolean retryIfMoved, EventLoop eventLoop) {
     var address = brokers.addresses().get(nodeId);
     if (address == null) {
-      connectUnverified(eventLoop, result);
-      return;
+      return connectUnverified(eventLoop);
     }
-    connector
-        .connect(address, eventLoop)
-        .addListener(
-            (Future<Channel> attempt) -> {
-              if (attempt.isSuccess()) {
-                result.setSuccess(attempt.getNow());
-                return;
-              }
-              if (!retryIfMoved) {
-                onConnectFailed(attempt.cause(), eventLoop, result);
-                return;
-              }
-              afterDiscovery(
-                  eventLoop,
-                  () -> {
-                    if (address.equals(brokers.addresses().get(nodeId))) {
-                      onConnectFailed(attempt.cause(), eventLoop, result);
-                    } else {
-                      connectToBroker(nodeId, false, eventLoop, result);
-                    }
-                  });
-            });
+    return recover(
+        connector.connect(address, eventLoop),
+        eventLoop,
+        cause -> {
+          if (!retryIfMoved) {
+            return onConnectFailed(cause, eventLoop);
+          }
+          return then(
+              discovery.refreshOnDemand(),
+              eventLoop,
+              _ ->
+                  address.equals(brokers.addresses().get(nodeId))
+                      ? onConnectFailed(cause, eventLoop)
+                      : connectToBroker(nodeId, false, eventLoop));
+        });
   }
 
-  private void onConnectFailed(Throwable cause, EventLoop eventLoop, Promise<Channel> result) {
+  private Future<Channel> onConnectFailed(Throwable cause, EventLoop eventLoop) {
     long nowNanos = System.nanoTime();
     brokers.onConnectFailed(nowNanos);
     discovery.refresh(); // The broker may have moved.
     boolean discoveryWorks = discovery.isConfirmed() && !discovery.credentialsRejected();
-    if (!discoveryWorks && brokers.mayBeStale(nowNanos)) {
-      connectUnverified(eventLoop, result);
-    } else {
-      result.setFailure(cause);
-    }
+    return !discoveryWorks && brokers.mayBeStale(nowNanos)
+        ? connectUnverified(eventLoop)
+        : eventLoop.newFailedFuture(cause);
   }
 
-  private void connectUnverified(EventLoop eventLoop, Promise<Channel> result) {
-    prober
-        .connectToBootstrapServer(eventLoop)
-        .addListener(
-            (Future<Channel> attempt) -> {
-              if (attempt.isSuccess()) {
-                BrokerRouteVerifier.of(attempt.getNow()).requireVerification();
-                result.setSuccess(attempt.getNow());
-              } else {
-                result.setFailure(attempt.cause());
-              }
-            });
+  private Future<Channel> connectUnverified(EventLoop eventLoop) {
+    return map(
+        prober.connectToBootstrapServer(eventLoop),
+        eventLoop,
+        channel -> {
+          BrokerRouteVerifier.of(channel).requireVerification();
+          return channel;
+        });
   }
 }

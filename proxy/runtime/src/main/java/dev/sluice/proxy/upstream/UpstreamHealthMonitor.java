@@ -85,7 +85,8 @@ public final class UpstreamHealthMonitor {
       return;
     }
     current.refreshBrokers();
-    for (int nodeId : tracker.updateBrokers(current.liveBrokers(), network.clock().instant())) {
+    for (int nodeId :
+        tracker.updateBrokers(current.brokers().liveBrokers(), network.clock().instant())) {
       LOG.atInfo()
           .addKeyValue("virtualCluster", virtualCluster)
           .log("Broker {} is no longer in the cluster's metadata; stopped monitoring it", nodeId);
