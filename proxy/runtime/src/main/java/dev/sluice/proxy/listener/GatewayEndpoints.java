@@ -1,5 +1,8 @@
 package dev.sluice.proxy.listener;
 
+import static dev.sluice.proxy.net.NettyFutures.handle;
+import static dev.sluice.proxy.net.NettyFutures.map;
+
 import dev.sluice.lifecycle.listener.ListenerKey;
 import dev.sluice.lifecycle.reload.BindAddress;
 import dev.sluice.proxy.config.InitializationException;
@@ -57,16 +60,7 @@ public final class GatewayEndpoints {
     }
     Promise<Void> allResolved = controlExecutor.newPromise();
     combiner.finish(allResolved);
-    Promise<GatewayEndpoints> result = controlExecutor.newPromise();
-    allResolved.addListener(
-        future -> {
-          if (future.isSuccess()) {
-            result.setSuccess(endpoints);
-          } else {
-            result.setFailure(future.cause());
-          }
-        });
-    return result;
+    return map(allResolved, controlExecutor, _ -> endpoints);
   }
 
   /** IPv6 is often disabled in containers. */
@@ -81,22 +75,20 @@ public final class GatewayEndpoints {
 
   private Future<Void> add(
       NodeAddressMapping gateway, BindAddress bindAddress, EventExecutor controlExecutor) {
-    Promise<Void> promise = controlExecutor.newPromise();
     if (bindAddress.isWildcard()) {
-      add(gateway, (InetAddress) null);
-      return promise.setSuccess(null);
+      add(gateway, null);
+      return controlExecutor.newSucceededFuture(null);
     }
-    HostResolver.resolve(bindAddress.address(), controlExecutor)
-        .addListener(
-            (Future<List<InetAddress>> lookup) -> {
-              if (lookup.isSuccess()) {
-                add(gateway, lookup.getNow().getFirst());
-                promise.setSuccess(null);
-              } else {
-                promise.setFailure(unresolvable(gateway, bindAddress.address()));
-              }
-            });
-    return promise;
+    return handle(
+        HostResolver.resolve(bindAddress.address(), controlExecutor),
+        controlExecutor,
+        lookup -> {
+          if (!lookup.isSuccess()) {
+            return controlExecutor.newFailedFuture(unresolvable(gateway, bindAddress.address()));
+          }
+          add(gateway, lookup.getNow().getFirst());
+          return controlExecutor.newSucceededFuture(null);
+        });
   }
 
   private void add(NodeAddressMapping gateway, @Nullable InetAddress address) {

@@ -1,5 +1,8 @@
 package dev.sluice.proxy.listener;
 
+import static dev.sluice.proxy.net.NettyFutures.allDone;
+import static dev.sluice.proxy.net.NettyFutures.then;
+
 import dev.sluice.lifecycle.listener.ListenerKey;
 import dev.sluice.lifecycle.listener.ListenerSet;
 import dev.sluice.lifecycle.reload.BindAddress;
@@ -8,10 +11,8 @@ import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.net.AcceptedConnection;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.VirtualClusterTimers;
-import io.netty.channel.ChannelFuture;
+import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
-import io.netty.util.concurrent.Promise;
-import io.netty.util.concurrent.PromiseCombiner;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -23,7 +24,10 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,22 +58,26 @@ public final class ListenerManager {
 
   private final String virtualCluster;
   private final ProxyContext network;
-  private final ListenerRegistries context;
+  private final EventExecutor controlExecutor;
+  private final ListenerRegistries registries;
   private final VirtualClusterTimers timers;
-  private final NavigableMap<ListenerKey, PortListener> listeners = new TreeMap<>();
+  private final NavigableMap<ListenerKey, PortListener> listeners = new ConcurrentSkipListMap<>();
   private volatile ListenerSet listenerSet = ListenerSet.EMPTY;
 
   /** The recipient of new connections, or null while accepting is paused. */
   private @Nullable Target target;
 
   private Future<?> closeFuture;
+  private boolean hasRetiredListeners;
 
-  public ListenerManager(String virtualCluster, ProxyContext network, ListenerRegistries context) {
+  public ListenerManager(
+      String virtualCluster, ProxyContext network, ListenerRegistries registries) {
     this.virtualCluster = virtualCluster;
     this.network = network;
-    this.context = context;
+    this.registries = registries;
+    this.controlExecutor = network.controlExecutor();
     this.timers = new VirtualClusterTimers(network);
-    this.closeFuture = network.controlExecutor().newSucceededFuture(null);
+    this.closeFuture = controlExecutor.newSucceededFuture(null);
   }
 
   /**
@@ -92,27 +100,26 @@ public final class ListenerManager {
    *     case nothing is acquired
    */
   public Future<Set<ListenerKey>> acquire(Collection<GatewayEndpoint> endpoints) {
-    Promise<Set<ListenerKey>> promise = network.controlExecutor().newPromise();
     var addresses =
         endpoints.stream().map(endpoint -> endpoint.listenerKey().bindAddress()).toList();
     apply(listenerSet.yieldToOwnGeneration(addresses, network.clock().instant()));
-    // A port stays in use until its close completes.
-    context
-        .retiredListeners()
-        .closeRetired(addresses, this)
-        .addListener(_ -> whenClosed(() -> bindAll(endpoints, promise)));
-    return promise;
+    var yielding =
+        List.copyOf(registries.managers()).stream()
+            .filter(other -> other.hasRetiredListeners && !other.equals(this))
+            .map(other -> other.closeRetired(addresses))
+            .toList();
+    return then(
+        allDone(yielding, controlExecutor), controlExecutor, _ -> bindWhenClosed(endpoints));
   }
 
-  private void whenClosed(Runnable callback) {
-    if (closeFuture.isDone()) {
-      callback.run();
-    } else {
-      closeFuture.addListener(_ -> whenClosed(callback));
-    }
+  /** A port stays in use until its close completes. */
+  private Future<Set<ListenerKey>> bindWhenClosed(Collection<GatewayEndpoint> endpoints) {
+    return closeFuture.isDone()
+        ? bindAll(endpoints)
+        : then(closeFuture, controlExecutor, _ -> bindWhenClosed(endpoints));
   }
 
-  private void bindAll(Collection<GatewayEndpoint> endpoints, Promise<Set<ListenerKey>> promise) {
+  private Future<Set<ListenerKey>> bindAll(Collection<GatewayEndpoint> endpoints) {
     var endpointsByKey = new LinkedHashMap<ListenerKey, GatewayEndpoint>();
     endpoints.forEach(endpoint -> endpointsByKey.put(endpoint.listenerKey(), endpoint));
     var transition = listenerSet.retain(endpointsByKey.keySet());
@@ -121,33 +128,27 @@ public final class ListenerManager {
         .forEach(key -> listeners.put(key, bind(Objects.requireNonNull(endpointsByKey.get(key)))));
     apply(transition);
     var attempted = new LinkedHashMap<ListenerKey, PortListener>();
-    endpointsByKey.keySet().forEach(key -> attempted.put(key, listener(key)));
-    List<PortBindException.Failure> failures = new ArrayList<>();
-    var attempts = new PromiseCombiner(network.controlExecutor());
-    endpointsByKey.forEach(
-        (key, endpoint) -> {
-          Promise<Void> attempt = network.controlExecutor().newPromise();
-          attempts.add((Future<?>) attempt);
-          listener(key)
-              .bindFuture()
-              .addListener(
-                  future -> {
-                    if (!future.isSuccess()) {
-                      failures.add(new PortBindException.Failure(endpoint, future.cause()));
-                    }
-                    attempt.setSuccess(null);
-                  });
+    endpointsByKey.keySet().forEach(key -> attempted.put(key, listeners.get(key)));
+    var binds = attempted.values().stream().map(PortListener::bindFuture).toList();
+    return then(
+        allDone(binds, controlExecutor),
+        controlExecutor,
+        _ -> {
+          var failures = new ArrayList<PortBindException.Failure>();
+          endpointsByKey.forEach(
+              (key, endpoint) -> {
+                var cause = Objects.requireNonNull(attempted.get(key)).bindFuture().cause();
+                if (cause != null) {
+                  failures.add(new PortBindException.Failure(endpoint, cause));
+                }
+              });
+          if (failures.isEmpty()) {
+            return controlExecutor.newSucceededFuture(endpointsByKey.keySet());
+          }
+          var failure = new PortBindException(failures);
+          return then(
+              rollBack(attempted), controlExecutor, _ -> controlExecutor.newFailedFuture(failure));
         });
-    finish(attempts)
-        .addListener(
-            _ -> {
-              if (failures.isEmpty()) {
-                promise.setSuccess(endpointsByKey.keySet());
-              } else {
-                rollBack(attempted)
-                    .addListener(_ -> promise.setFailure(new PortBindException(failures)));
-              }
-            });
   }
 
   /**
@@ -168,12 +169,20 @@ public final class ListenerManager {
 
   /** Remembers SNI host names, so that their clients retry while they have no listener. */
   public void addKnownHosts(SniHostPattern pattern) {
-    context.sniPorts().addKnownHosts(pattern);
+    registries.sniPorts().addKnownHosts(pattern);
   }
 
-  /** Describes the known owners of ports that could not be bound. Completes on another thread. */
+  /** Names the virtual clusters of this process that listen on the given ports. Thread-safe. */
   public CompletionStage<SortedMap<Integer, String>> findPortOwners(Collection<Integer> ports) {
-    return context.portOwners().findOwners(ports);
+    var owners = new TreeMap<Integer, String>();
+    for (var manager : registries.managers()) {
+      for (int port : ports) {
+        if (manager.listenersOn(port).anyMatch(listener -> listener.bindFuture().isSuccess())) {
+          owners.put(port, "virtual cluster " + manager.virtualCluster);
+        }
+      }
+    }
+    return CompletableFuture.completedFuture(owners);
   }
 
   /** Releases one reference to each listener. */
@@ -183,7 +192,7 @@ public final class ListenerManager {
   }
 
   /** Closes retired listeners on addresses that another virtual cluster needs. */
-  Future<?> closeRetired(Collection<BindAddress> addresses) {
+  private Future<?> closeRetired(Collection<BindAddress> addresses) {
     apply(listenerSet.yieldToOtherCluster(addresses, network.clock().instant()));
     return closeFuture;
   }
@@ -192,10 +201,16 @@ public final class ListenerManager {
     var previouslyRetired = listenerSet.lingering().keySet();
     listenerSet = transition.listeners();
     if (!transition.toClose().isEmpty()) {
-      var closing = new PromiseCombiner(network.controlExecutor());
-      closing.add((Future<?>) closeFuture);
-      transition.toClose().forEach(key -> closing.add((Future<?>) close(key)));
-      closeFuture = finish(closing);
+      var closing = new ArrayList<Future<?>>(List.of(closeFuture));
+      for (var key : transition.toClose()) {
+        closing.add(Objects.requireNonNull(listeners.remove(key)).close());
+      }
+      closeFuture = allDone(closing, controlExecutor);
+    }
+    if (listeners.isEmpty()) {
+      registries.managers().remove(this);
+    } else {
+      registries.managers().add(this);
     }
     listeners.forEach((key, listener) -> listener.setRetired(listenerSet.isLingering(key)));
     logPorts("Keeping old ports open for clients with stale metadata", transition.toLinger());
@@ -203,7 +218,7 @@ public final class ListenerManager {
         "Stopped listening on old ports that were kept open for clients with stale metadata",
         transition.toClose().stream().filter(previouslyRetired::contains).toList());
     var nextExpiry = listenerSet.nextExpiry();
-    context.retiredListeners().update(this, nextExpiry.isPresent());
+    hasRetiredListeners = nextExpiry.isPresent();
     nextExpiry.ifPresentOrElse(
         expiry ->
             timers.schedule(
@@ -225,107 +240,49 @@ public final class ListenerManager {
     }
   }
 
-  private PortListener listener(ListenerKey key) {
-    return Objects.requireNonNull(listeners.get(key), key::toString);
-  }
-
-  private Future<?> close(ListenerKey key) {
-    var listener = listener(key);
-    listeners.remove(key);
-    context.portOwners().unregister(listener.endpoint().localAddress(), virtualCluster);
-    return listener.close();
-  }
-
-  private Future<Void> finish(PromiseCombiner combiner) {
-    Promise<Void> combined = network.controlExecutor().newPromise();
-    combiner.finish(combined);
-    return combined;
-  }
-
   /** Returns a future that succeeds once all sockets released so far are closed. */
   public Future<?> closeFuture() {
     return closeFuture;
   }
 
-  /**
-   * Binds an endpoint. If it overlaps another listener, SO_REUSEPORT is set only during the bind.
-   */
   private PortListener bind(GatewayEndpoint endpoint) {
-    var listener = new PortListener(endpoint, network.controlExecutor());
+    var listener = new PortListener(endpoint, controlExecutor);
     if (endpoint.sniHosts().isPresent()) {
-      registerWithSniPort(endpoint, listener);
+      registries.sniPorts().bind(listener, registries.sockets(), network);
       return listener;
     }
+    var address = endpoint.localAddress();
     var overlapping =
-        listenersOnSamePort(endpoint).stream()
-            .filter(other -> other.overlaps(endpoint.localAddress()))
-            .toList();
-    var reusePort = network.transport().reusePortOption();
-    overlapping.forEach(other -> other.retainReusePort(reusePort));
-    context
-        .sockets()
-        .open(
-            network,
-            endpoint.localAddress(),
-            !overlapping.isEmpty(),
-            _ -> listener.onAccepted(),
-            client -> listener.dispatch(AcceptedConnection.of(client)))
+        listenersOn(address.getPort()).filter(other -> other.overlaps(address)).toList();
+    var socket =
+        registries
+            .sockets()
+            .open(
+                network,
+                address,
+                overlapping.stream().flatMap(other -> other.socket().stream()).toList(),
+                _ -> listener.onAccepted(),
+                client -> listener.dispatch(AcceptedConnection.of(client)));
+    listener.bind(socket);
+    socket
+        .bindFuture()
         .addListener(
-            (ChannelFuture future) ->
-                network
-                    .controlExecutor()
-                    .execute(
-                        () -> {
-                          overlapping.forEach(other -> other.releaseReusePort(reusePort));
-                          onBindComplete(listener, future, overlapping);
-                        }));
+            bind -> {
+              // The callbacks of the listener's own bind have run, and may have released it again.
+              if (bind.isSuccess()
+                  && target != null
+                  && listener.equals(listeners.get(endpoint.listenerKey()))
+                  && overlapping.stream().anyMatch(other -> other.isShadowedBy(address))) {
+                target.startAccepting(listener);
+              }
+            });
     return listener;
   }
 
-  private Collection<PortListener> listenersOnSamePort(GatewayEndpoint endpoint) {
-    int port = endpoint.localAddress().getPort();
-    return listeners
-        .subMap(
-            new ListenerKey(new BindAddress("", port)),
-            true,
-            new ListenerKey(new BindAddress("", port + 1)),
-            false)
-        .values();
-  }
-
-  private void registerWithSniPort(GatewayEndpoint endpoint, PortListener listener) {
-    context
-        .sniPorts()
-        .register(endpoint, listener, network)
-        .addListener(
-            (Future<ListenerSocket> future) -> {
-              if (future.isSuccess()) {
-                context.portOwners().register(endpoint.localAddress(), virtualCluster);
-                listener.onBound(future.getNow());
-              } else {
-                listener.onBindFailed(future.cause());
-              }
-            });
-  }
-
-  private void onBindComplete(
-      PortListener listener, ChannelFuture future, List<PortListener> overlapping) {
-    var address = listener.endpoint().localAddress();
-    if (!future.isSuccess()) {
-      listener.onBindFailed(future.cause());
-      return;
-    }
-    if (!overlapping.isEmpty()) {
-      future.channel().config().setOption(network.transport().reusePortOption(), false);
-    }
-    context.portOwners().register(address, virtualCluster);
-    // This runs callbacks synchronously, and they may release the listener again.
-    listener.onBound(ListenerSocket.dedicated(future.channel()));
-    if (target != null
-        && listener.equals(listeners.get(listener.endpoint().listenerKey()))
-        && overlapping.stream().anyMatch(other -> other.isShadowedBy(address))) {
-      target.startAccepting(listener);
-    }
+  private Stream<PortListener> listenersOn(int port) {
+    var from = new ListenerKey(new BindAddress("", port));
+    var to = new ListenerKey(new BindAddress("", port + 1));
+    return listeners.subMap(from, to).values().stream();
   }
 
   /**

@@ -1,24 +1,19 @@
 package dev.sluice.proxy.listener;
 
 import io.netty.util.concurrent.EventExecutor;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
-/** The registries that the listeners of all virtual clusters share. */
+/**
+ * The registries that the listeners of all virtual clusters share.
+ *
+ * @param managers the virtual clusters that have listeners; thread-safe
+ */
 public record ListenerRegistries(
-    ListeningSockets sockets,
-    SniPortRegistry sniPorts,
-    RetiredListenerRegistry retiredListeners,
-    PortOwnerLookup portOwners) {
+    ListeningSockets sockets, SniPortRegistry sniPorts, Set<ListenerManager> managers) {
 
   /** Creates empty registries. */
   public ListenerRegistries(EventExecutor controlExecutor) {
-    this(new ListeningSockets(), controlExecutor);
-  }
-
-  private ListenerRegistries(ListeningSockets sockets, EventExecutor controlExecutor) {
-    this(
-        sockets,
-        new SniPortRegistry(sockets, controlExecutor),
-        new RetiredListenerRegistry(controlExecutor),
-        new PortOwnerLookup());
+    this(new ListeningSockets(), new SniPortRegistry(), ConcurrentHashMap.newKeySet());
   }
 }

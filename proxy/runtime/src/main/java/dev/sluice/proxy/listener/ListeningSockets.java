@@ -1,7 +1,6 @@
 package dev.sluice.proxy.listener;
 
 import dev.sluice.proxy.net.ProxyContext;
-import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.epoll.EpollServerSocketChannel;
@@ -57,37 +56,50 @@ public final class ListeningSockets {
   /**
    * Adopts the inherited socket for an address, or else binds a new one. It does not accept yet.
    * See {@link ServerBootstrapFactory#create} for the callbacks.
+   *
+   * @param overlapping the sockets with which the address would conflict, because one is the
+   *     wildcard. All have SO_REUSEPORT only during the bind.
    */
-  ChannelFuture open(
+  ListeningSocket open(
       ProxyContext network,
       InetSocketAddress address,
-      boolean reusePort,
+      List<ListeningSocket> overlapping,
       Consumer<Object> onAccepted,
       Consumer<SocketChannel> childInitializer) {
-    var socket = inherited.remove(key(address));
-    ChannelFuture future;
-    if (socket == null) {
-      var bootstrap = ServerBootstrapFactory.create(network, onAccepted, childInitializer);
-      if (reusePort) {
-        bootstrap.option(network.transport().reusePortOption(), true);
-      }
-      future = bootstrap.bind(address);
-    } else {
-      var bootstrap =
-          new ServerBootstrap()
-              .channelFactory(() -> new EpollServerSocketChannel(socket.intValue()));
-      future =
-          ServerBootstrapFactory.configure(bootstrap, network, onAccepted, childInitializer)
-              .register();
+    var bootstrap = ServerBootstrapFactory.create(network, onAccepted, childInitializer);
+    var descriptor = inherited.remove(key(address));
+    if (descriptor != null) {
+      bootstrap.channelFactory(() -> new EpollServerSocketChannel(descriptor.intValue()));
+      return track(network, bootstrap.register());
     }
-    return future.addListener(
+    bootstrap.channel(network.transport().serverChannelClass());
+    if (overlapping.isEmpty()) {
+      return track(network, bootstrap.bind(address));
+    }
+    overlapping.forEach(other -> other.countOverlappingBinds(1));
+    bootstrap.option(network.transport().reusePortOption(), true);
+    var socket = track(network, bootstrap.bind(address));
+    socket.countOverlappingBinds(1);
+    socket
+        .bindFuture()
+        .addListener(
+            _ -> {
+              socket.countOverlappingBinds(-1);
+              overlapping.forEach(other -> other.countOverlappingBinds(-1));
+            });
+    return socket;
+  }
+
+  private ListeningSocket track(ProxyContext network, ChannelFuture bind) {
+    var channel = bind.channel();
+    bind.addListener(
         _ -> {
-          if (future.isSuccess()) {
-            var channel = future.channel();
+          if (bind.isSuccess()) {
             open.add(channel);
             channel.closeFuture().addListener(_ -> open.remove(channel));
           }
         });
+    return new ListeningSocket(network, bind);
   }
 
   /** Closes the inherited sockets that no virtual cluster has adopted and returns their ports. */

@@ -1,19 +1,18 @@
 package dev.sluice.proxy.listener;
 
+import static dev.sluice.proxy.net.NettyFutures.then;
+
 import dev.sluice.proxy.net.AcceptedConnection;
-import io.netty.channel.ChannelException;
-import io.netty.channel.ChannelOption;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import java.net.InetSocketAddress;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Listens on a port and passes new connections to the current acceptor. While no acceptor is set,
@@ -33,8 +32,6 @@ final class PortListener {
      */
     boolean tryAccept(AcceptedConnection client);
   }
-
-  private static final Logger LOG = LoggerFactory.getLogger(PortListener.class);
 
   /** The backlog is considered empty if no connection arrives for this long. */
   private static final long BACKLOG_CHECK_INTERVAL_MS = 10;
@@ -60,13 +57,14 @@ final class PortListener {
 
   private final Promise<Void> bindPromise;
   private volatile @Nullable Acceptor acceptor;
-  private @Nullable ListenerSocket listenerSocket;
+
+  /** Null until it is bound. */
+  private @Nullable ListeningSocket socket;
+
+  private volatile boolean accepting;
   private volatile GatewayEndpoint endpoint;
   private volatile boolean retired;
   private volatile int maxConnectionsPerAddress;
-
-  /** The number of binds in progress that need SO_REUSEPORT on this socket. */
-  private int overlappingBinds;
 
   private boolean rejectingPending;
 
@@ -94,15 +92,31 @@ final class PortListener {
     return bindPromise;
   }
 
-  /** Completes the bind with a socket that is not accepting yet. */
-  void onBound(ListenerSocket socket) {
-    listenerSocket = socket;
-    tuneSocket();
-    bindPromise.setSuccess(null);
+  /** Starts using a socket once it is bound. The listener does not accept yet. */
+  void bind(ListeningSocket newSocket) {
+    newSocket.add(this);
+    newSocket
+        .bindFuture()
+        .addListener(
+            bind -> {
+              if (bind.isSuccess()) {
+                socket = newSocket;
+                tuneSocket();
+                bindPromise.setSuccess(null);
+              } else {
+                bindPromise.setFailure(bind.cause());
+              }
+            });
   }
 
-  void onBindFailed(Throwable cause) {
-    bindPromise.setFailure(cause);
+  /** Returns the socket if it has been bound. */
+  Optional<ListeningSocket> socket() {
+    return Optional.ofNullable(socket);
+  }
+
+  /** Returns whether the listener needs its socket to accept connections. Thread-safe. */
+  boolean isAccepting() {
+    return accepting;
   }
 
   /** Sets whether the listener stays open only for clients with stale metadata. */
@@ -129,31 +143,6 @@ final class PortListener {
   /** Returns whether the other, more specific address takes over traffic from this listener. */
   boolean isShadowedBy(InetSocketAddress other) {
     return overlaps(other) && endpoint.localAddress().getAddress().isAnyLocalAddress();
-  }
-
-  /** Enables SO_REUSEPORT while the virtual cluster binds an overlapping address. */
-  void retainReusePort(ChannelOption<Boolean> reusePort) {
-    overlappingBinds++;
-    setReusePort(reusePort, true);
-  }
-
-  /** Disables SO_REUSEPORT after the last overlapping bind completes. */
-  void releaseReusePort(ChannelOption<Boolean> reusePort) {
-    overlappingBinds--;
-    setReusePort(reusePort, overlappingBinds > 0);
-  }
-
-  private void setReusePort(ChannelOption<Boolean> reusePort, boolean enabled) {
-    var socket = listenerSocket;
-    if (socket == null) {
-      return;
-    }
-    try {
-      socket.setOption(reusePort, enabled);
-    } catch (ChannelException | UnsupportedOperationException e) {
-      // SO_REUSEPORT is unsupported; the other socket's bind will report the error.
-      LOG.atDebug().setCause(e).log("Cannot set SO_REUSEPORT");
-    }
   }
 
   /** Counts a new connection. Called on the accepting event loop. */
@@ -228,8 +217,9 @@ final class PortListener {
   }
 
   private void tuneSocket() {
-    if (listenerSocket != null) {
-      listenerSocket.setTls(endpoint.gateway().config().tls().isPresent());
+    if (socket != null) {
+      socket.setTls(
+          endpoint.sniHosts().isPresent() || endpoint.gateway().config().tls().isPresent());
     }
   }
 
@@ -253,21 +243,24 @@ final class PortListener {
 
   /** Closes the currently queued connections. Later connections are queued again. */
   void rejectPending() {
-    if (acceptor == null) {
+    var bound = socket;
+    if (acceptor == null && bound != null) {
       rejectingPending = true;
       setAcceptor(DiscardAndCloseHandler::reject);
-      whenBacklogIsEmpty(
-          () -> {
-            if (rejectingPending) {
-              pauseAccepting();
-            }
-          });
+      whenBacklogIsEmpty(bound)
+          .addListener(
+              _ -> {
+                if (rejectingPending) {
+                  pauseAccepting();
+                }
+              });
     }
   }
 
   private void setAccepting(boolean accept) {
-    if (listenerSocket != null) {
-      listenerSocket.setAccepting(accept);
+    if (socket != null) {
+      accepting = accept;
+      socket.updateAccepting();
     }
   }
 
@@ -276,28 +269,23 @@ final class PortListener {
    * connections are rejected.
    */
   Future<?> close() {
-    var socket = listenerSocket;
-    if (socket == null) {
+    var bound = socket;
+    if (bound == null) {
       return controlExecutor.newSucceededFuture(null);
     }
-    Promise<Void> closed = controlExecutor.newPromise();
-    if (acceptor == null) {
-      acceptor = DiscardAndCloseHandler::reject;
-      socket.close().addListener(_ -> closed.setSuccess(null));
-      dispatchAllPending();
-    } else {
-      whenBacklogIsEmpty(() -> socket.close().addListener(_ -> closed.setSuccess(null)));
+    if (acceptor != null) {
+      return then(whenBacklogIsEmpty(bound), controlExecutor, _ -> bound.remove(this));
     }
+    acceptor = DiscardAndCloseHandler::reject;
+    var closed = bound.remove(this);
+    dispatchAllPending();
     return closed;
   }
 
-  private void whenBacklogIsEmpty(Runnable callback) {
-    var socket = listenerSocket;
-    if (socket == null) {
-      callback.run();
-    } else {
-      scheduleBacklogCheck(socket, -1, MAX_BACKLOG_CHECKS, callback);
-    }
+  private Future<Void> whenBacklogIsEmpty(ListeningSocket bound) {
+    Promise<Void> empty = controlExecutor.newPromise();
+    scheduleBacklogCheck(bound, -1, MAX_BACKLOG_CHECKS, empty);
+    return empty;
   }
 
   /**
@@ -305,25 +293,19 @@ final class PortListener {
    * socket between two checks, unless accepting is paused.
    */
   private void scheduleBacklogCheck(
-      ListenerSocket socket, long previousCount, int remainingChecks, Runnable callback) {
-    var _ =
-        socket
-            .eventLoop()
-            .schedule(
-                () -> {
-                  long count = acceptedCount.get();
-                  boolean paused = socket.isPaused();
-                  boolean mayBeMore =
-                      count != previousCount || dispatchedCount.get() < count || paused;
-                  if (remainingChecks > 1 && mayBeMore) {
-                    // Force another check, because the pause may end just before the next one.
-                    scheduleBacklogCheck(
-                        socket, paused ? -1 : count, remainingChecks - 1, callback);
-                  } else {
-                    controlExecutor.execute(callback);
-                  }
-                },
-                BACKLOG_CHECK_INTERVAL_MS,
-                TimeUnit.MILLISECONDS);
+      ListeningSocket bound, long previousCount, int remainingChecks, Promise<Void> empty) {
+    Runnable check =
+        () -> {
+          long count = acceptedCount.get();
+          boolean paused = bound.isPaused();
+          boolean mayBeMore = count != previousCount || dispatchedCount.get() < count || paused;
+          if (remainingChecks > 1 && mayBeMore) {
+            // Force another check, because the pause may end just before the next one.
+            scheduleBacklogCheck(bound, paused ? -1 : count, remainingChecks - 1, empty);
+          } else {
+            empty.setSuccess(null);
+          }
+        };
+    bound.eventLoop().schedule(check, BACKLOG_CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
   }
 }

@@ -20,24 +20,15 @@ final class ServerBootstrapFactory {
   private ServerBootstrapFactory() {}
 
   /**
-   * Creates a bootstrap for a server socket with accepting initially disabled.
+   * Creates a bootstrap, still without a channel factory, for a server socket with accepting
+   * initially disabled.
    *
    * @param onAccepted called for each connection on the accepting event loop
    * @param childInitializer called for each connection on its own event loop
    */
   static ServerBootstrap create(
       ProxyContext network, Consumer<Object> onAccepted, Consumer<SocketChannel> childInitializer) {
-    var bootstrap = new ServerBootstrap().channel(network.transport().serverChannelClass());
-    return configure(bootstrap, network, onAccepted, childInitializer);
-  }
-
-  /** Like {@link #create}, for a bootstrap that already has a channel factory. */
-  static ServerBootstrap configure(
-      ServerBootstrap bootstrap,
-      ProxyContext network,
-      Consumer<Object> onAccepted,
-      Consumer<SocketChannel> childInitializer) {
-    return bootstrap
+    return new ServerBootstrap()
         .group(network.workerGroup())
         .option(ChannelOption.SO_REUSEADDR, true)
         .option(ChannelOption.AUTO_READ, false)

@@ -2,10 +2,6 @@ package dev.sluice.proxy.listener;
 
 import dev.sluice.proxy.config.SniHostPattern;
 import dev.sluice.proxy.net.ProxyContext;
-import io.netty.util.concurrent.EventExecutor;
-import io.netty.util.concurrent.Future;
-import io.netty.util.concurrent.Promise;
-import io.netty.util.concurrent.PromiseNotifier;
 import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -22,54 +18,27 @@ public final class SniPortRegistry {
 
   private static final int MAX_KNOWN_PATTERNS = 10_000;
 
-  private final ListeningSockets sockets;
-  private final EventExecutor controlExecutor;
   private final Map<InetSocketAddress, SniPort> ports = new ConcurrentHashMap<>();
   private final Deque<SniHostPattern> evictionQueue = new ArrayDeque<>();
   private final Set<SniHostPattern> knownPatterns = ConcurrentHashMap.newKeySet();
 
-  SniPortRegistry(ListeningSockets sockets, EventExecutor controlExecutor) {
-    this.sockets = sockets;
-    this.controlExecutor = controlExecutor;
-  }
+  SniPortRegistry() {}
 
-  /**
-   * Registers a listener, binding the port if necessary.
-   *
-   * @param endpoint an endpoint with SNI host names
-   * @return a future that completes on the control thread and fails if the port cannot be bound
-   */
-  Future<ListenerSocket> register(
-      GatewayEndpoint endpoint, PortListener listener, ProxyContext network) {
-    Promise<ListenerSocket> promise = controlExecutor.newPromise();
-    var existing = ports.get(endpoint.localAddress());
-    if (existing != null && existing.isUnused()) {
+  /** Binds a listener with SNI host names to the shared socket, which is opened if necessary. */
+  void bind(PortListener listener, ListeningSockets sockets, ProxyContext network) {
+    var address = listener.endpoint().localAddress();
+    var existing = ports.get(address);
+    if (existing == null) {
+      var port = new SniPort(address, sockets, this, network);
+      ports.put(address, port);
+      port.socket().closeFuture().addListener(_ -> ports.remove(address, port));
+      listener.bind(port.socket());
+    } else if (existing.socket().listeners().isEmpty()) {
       // A port stays in use until its close completes.
-      existing
-          .closeFuture()
-          .addListener(
-              _ ->
-                  register(endpoint, listener, network)
-                      .addListener(new PromiseNotifier<>(promise)));
-      return promise;
+      existing.socket().closeFuture().addListener(_ -> bind(listener, sockets, network));
+    } else {
+      listener.bind(existing.socket());
     }
-    var port =
-        existing != null
-            ? existing
-            : new SniPort(endpoint.localAddress(), sockets, this, network, this::remove);
-    ports.put(endpoint.localAddress(), port);
-    var registration = port.register(endpoint, listener);
-    port.bindFuture()
-        .addListener(
-            future -> {
-              if (future.isSuccess()) {
-                promise.setSuccess(registration);
-              } else {
-                registration.close();
-                promise.setFailure(future.cause());
-              }
-            });
-    return promise;
   }
 
   /**
@@ -87,10 +56,6 @@ public final class SniPortRegistry {
 
   public void logSuppressed() {
     ports.values().forEach(SniPort::logSuppressed);
-  }
-
-  private void remove(SniPort port) {
-    ports.remove(port.localAddress(), port);
   }
 
   /**

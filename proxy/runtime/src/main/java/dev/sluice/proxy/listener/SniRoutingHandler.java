@@ -6,6 +6,7 @@ import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.metrics.LogRateLimiter;
 import dev.sluice.proxy.metrics.SniRejectReason;
 import dev.sluice.proxy.net.AcceptedConnection;
+import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyProtocolHeaderReader;
 import dev.sluice.proxy.net.SetupMemoryHandler;
 import dev.sluice.proxy.net.SocketChannels;
@@ -22,8 +23,6 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.OptionalInt;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,6 +43,10 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
   private final SocketChannel client;
   private final SniPort port;
   private final Promise<Void> handoffPromise;
+
+  /** Succeeds when the connection is handed off or closed. */
+  private final Promise<Void> routingEnded;
+
   private InetSocketAddress remoteAddress;
 
   /** Whether the connection has been routed or rejected. */
@@ -54,6 +57,7 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
     this.client = client;
     this.port = port;
     this.handoffPromise = client.eventLoop().newPromise();
+    this.routingEnded = client.eventLoop().newPromise();
     this.remoteAddress = AcceptedConnection.remoteAddressOf(client);
   }
 
@@ -63,7 +67,10 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
     var handler = new SniRoutingHandler(client, port);
     var setup = SetupMemoryHandler.of(client);
     if (setup != null) {
-      setup.onStage(1, handler::onEvicted);
+      setup.onStage(
+          1,
+          () ->
+              handler.tryReject(SniRejectReason.TOO_MANY_CONNECTIONS, SetupMemoryHandler.EVICTED));
     }
     ProxyProtocolHeaderReader.maybeInstall(
         client,
@@ -71,12 +78,10 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
         handler::onAddressKnown,
         message -> handler.reject(SniRejectReason.BAD_PROXY_HEADER, message));
     client.pipeline().addLast(handler).addLast(handler.new FailureHandler());
-    var timer =
-        client
-            .eventLoop()
-            .schedule(() -> handler.onTimeout(timeout), timeout.toMillis(), TimeUnit.MILLISECONDS);
-    handler.handoffPromise.addListener(_ -> timer.cancel(false));
-    client.closeFuture().addListener(_ -> timer.cancel(false));
+    handler.handoffPromise.addListener(_ -> handler.routingEnded.trySuccess(null));
+    client.closeFuture().addListener(_ -> handler.routingEnded.trySuccess(null));
+    NettyFutures.onTimeout(
+        handler.routingEnded, client.eventLoop(), timeout, () -> handler.onTimeout(timeout));
     var sender = handler.remoteAddress;
     if (gateways.stream().noneMatch(gateway -> gateway.acceptsProxyHeaderFrom(sender))) {
       handler.onAddressKnown(sender);
@@ -91,33 +96,20 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
       setup.setAddress(address);
     }
     boolean allowed = port.addUnrouted(address);
-    Promise<Void> finished = client.eventLoop().newPromise();
-    finished.addListener(_ -> port.removeUnrouted(address));
-    handoffPromise.addListener(_ -> finished.trySuccess(null));
-    client.closeFuture().addListener(_ -> finished.trySuccess(null));
+    routingEnded.addListener(_ -> port.removeUnrouted(address));
     if (!allowed) {
-      decided = true;
-      recordRejection(
+      tryReject(
           SniRejectReason.TOO_MANY_CONNECTIONS,
           "the client's address has reached limits.maxConnectionsPerAddress");
       client.close();
     }
   }
 
-  private void onEvicted() {
-    if (!decided) {
-      decided = true;
-      recordRejection(SniRejectReason.TOO_MANY_CONNECTIONS, SetupMemoryHandler.EVICTED);
-    }
-  }
-
   private void onTimeout(Duration timeout) {
-    if (!decided) {
-      decided = true;
-      recordRejection(
-          SniRejectReason.HANDSHAKE_TIMEOUT,
-          "no TLS ClientHello received within tlsHandshakeTimeout of "
-              + DurationFormat.format(timeout));
+    var message =
+        "no TLS ClientHello received within tlsHandshakeTimeout of "
+            + DurationFormat.format(timeout);
+    if (tryReject(SniRejectReason.HANDSHAKE_TIMEOUT, message)) {
       client.close();
     }
   }
@@ -130,42 +122,38 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
     }
     client.pipeline().remove(FailureHandler.class);
     reject(SniRejectReason.BAD_HANDSHAKE, SocketChannels.describe(new NotSslRecordException()));
-    handoffPromise.trySuccess(null);
+    handOff();
     return handoffPromise;
   }
 
   @Override
   protected Future<Void> lookup(ChannelHandlerContext ctx, @Nullable String hostName) {
     if (decided) {
-      handoffPromise.trySuccess(null); // Already rejected for its address.
+      handOff(); // Already rejected for its address.
       return handoffPromise;
     }
     decided = true;
     var route = hostName == null ? null : port.findRoute(hostName).orElse(null);
     client.pipeline().remove(FailureHandler.class);
     if (route != null) {
-      dispatch(route.listener(), route.nodeId());
+      route.listener().onAccepted();
+      route
+          .listener()
+          .dispatch(new AcceptedConnection(client, remoteAddress, route.nodeId(), this::handOff));
     } else if (hostName != null && port.isKnownHost(hostName)) {
       // The cluster is stopped or failed. Close without an alert so that the client retries.
       port.recordClusterUnavailable();
-      dispatch(null, OptionalInt.empty());
+      DiscardAndCloseHandler.reject(client);
+      handOff();
     } else {
       rejectUnknownHost(hostName);
     }
     return handoffPromise;
   }
 
-  private void dispatch(@Nullable PortListener listener, OptionalInt nodeId) {
-    var accepted =
-        new AcceptedConnection(
-            client, remoteAddress, nodeId, () -> handoffPromise.trySuccess(null));
-    if (listener == null) {
-      DiscardAndCloseHandler.reject(accepted);
-      accepted.replayBufferedInput().run();
-    } else {
-      listener.onAccepted();
-      listener.dispatch(accepted);
-    }
+  /** Removes this handler, which passes on the bytes that it has read. */
+  private void handOff() {
+    handoffPromise.trySuccess(null);
   }
 
   @Override
@@ -190,7 +178,7 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
                         TruncatedListFormat.format(port.hostPatterns())));
     client.writeAndFlush(Unpooled.wrappedBuffer(UNRECOGNIZED_NAME));
     DiscardAndCloseHandler.reject(client);
-    handoffPromise.trySuccess(null);
+    handOff();
   }
 
   /** Sanitizes an untrusted host name to prevent log injection. */
@@ -200,14 +188,17 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
   }
 
   private void reject(SniRejectReason reason, String message) {
-    if (!decided) {
-      decided = true;
-      recordRejection(reason, message);
+    if (tryReject(reason, message)) {
       DiscardAndCloseHandler.reject(client);
     }
   }
 
-  private void recordRejection(SniRejectReason reason, String message) {
+  /** Records a rejection and returns true, unless the connection has been routed or rejected. */
+  private boolean tryReject(SniRejectReason reason, String message) {
+    if (decided) {
+      return false;
+    }
+    decided = true;
     port.recordRejection(reason)
         .ifPresent(
             suppressed ->
@@ -215,6 +206,7 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
                     .addKeyValue("client", remoteAddress)
                     .addKeyValue("port", port.localAddress().getPort())
                     .log("Closed connection: {}", message));
+    return true;
   }
 
   /** Handles errors and EOF before the ClientHello is complete. */

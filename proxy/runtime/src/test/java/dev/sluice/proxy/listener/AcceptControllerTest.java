@@ -54,10 +54,11 @@ class AcceptControllerTest {
     socket =
         (ServerSocketChannel)
             ServerBootstrapFactory.create(network, _ -> {}, acceptedClients::add)
+                .channel(transport.serverChannelClass())
                 .bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                 .sync()
                 .channel();
-    controller = ListenerSocket.acceptController(socket);
+    controller = socket.pipeline().get(AcceptController.class);
   }
 
   @AfterEach
@@ -168,16 +169,17 @@ class AcceptControllerTest {
 
   private Channel bind(PortListener listener, InetSocketAddress bindAddress)
       throws InterruptedException {
-    var serverChannel =
+    var network = TestNetworkContexts.create(transport, eventLoopGroup, registry);
+    var bind =
         ServerBootstrapFactory.create(
-                TestNetworkContexts.create(transport, eventLoopGroup, registry),
+                network,
                 _ -> listener.onAccepted(),
                 client -> listener.dispatch(AcceptedConnection.of(client)))
-            .bind(bindAddress)
-            .sync()
-            .channel();
-    listener.onBound(ListenerSocket.dedicated(serverChannel));
-    return serverChannel;
+            .channel(transport.serverChannelClass())
+            .bind(bindAddress);
+    listener.bind(new ListeningSocket(network, bind));
+    listener.bindFuture().sync();
+    return bind.channel();
   }
 
   @Test

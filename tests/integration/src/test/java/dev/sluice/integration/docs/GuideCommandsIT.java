@@ -224,7 +224,7 @@ class GuideCommandsIT {
         || example.command().contains("sluice roll ")) {
       return;
     }
-    if (example.expectedOutput().stream().anyMatch(line -> line.contains("in use by process"))) {
+    if (example.expectedOutput().stream().anyMatch(line -> line.contains("is already in use"))) {
       shell.runAndVerify(page, new CommandExample("./sluice drain payments", List.of()));
       try (var _ = new ServerSocket(port + PAYMENTS_PORT_OFFSET)) {
         shell.runAndVerify(page, example);

@@ -1,0 +1,126 @@
+package dev.sluice.proxy.listener;
+
+import static dev.sluice.proxy.net.NettyFutures.whenDone;
+
+import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.proxy.net.SocketDefaults;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.Promise;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A server socket and its listeners, of which there are several only on an SNI port. It accepts
+ * connections while any of them does, and closes with the last one.
+ *
+ * <p>Use only on the control thread unless noted otherwise.
+ */
+final class ListeningSocket {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ListeningSocket.class);
+
+  private final ProxyContext network;
+  private final Channel channel;
+  private final Promise<Void> bindPromise;
+  private final Promise<Void> closePromise;
+  private final List<PortListener> listeners = new CopyOnWriteArrayList<>();
+
+  /** Null until the socket is bound. */
+  private volatile @Nullable AcceptController acceptController;
+
+  /** The number of binds in progress that need SO_REUSEPORT on this socket. */
+  private int overlappingBinds;
+
+  ListeningSocket(ProxyContext network, ChannelFuture bind) {
+    this.network = network;
+    this.channel = bind.channel();
+    this.bindPromise = network.controlExecutor().newPromise();
+    this.closePromise = network.controlExecutor().newPromise();
+    whenDone(bind, network.controlExecutor(), () -> onBindComplete(bind));
+  }
+
+  private void onBindComplete(ChannelFuture bind) {
+    if (bind.isSuccess()) {
+      acceptController = channel.pipeline().get(AcceptController.class);
+      bindPromise.setSuccess(null);
+    } else {
+      closePromise.setSuccess(null);
+      bindPromise.setFailure(bind.cause());
+    }
+  }
+
+  Future<Void> bindFuture() {
+    return bindPromise;
+  }
+
+  /** Succeeds when the address is free again, or could not be bound. */
+  Future<Void> closeFuture() {
+    return closePromise;
+  }
+
+  /** Counts binds that start or complete, and enables SO_REUSEPORT while there are any. */
+  void countOverlappingBinds(int delta) {
+    overlappingBinds += delta;
+    try {
+      if (channel.isActive()) {
+        channel.config().setOption(network.transport().reusePortOption(), overlappingBinds > 0);
+      }
+    } catch (ChannelException | UnsupportedOperationException e) {
+      // SO_REUSEPORT is unsupported; the other socket's bind will report the error.
+      LOG.atDebug().setCause(e).log("Cannot set SO_REUSEPORT");
+    }
+  }
+
+  /** Tunes the socket for TLS or plaintext clients. */
+  void setTls(boolean tls) {
+    if (channel.isOpen()) {
+      SocketDefaults.setMaxSegmentSize(channel, tls);
+    }
+  }
+
+  /** Returns the listeners, newest first. Thread-safe. */
+  List<PortListener> listeners() {
+    return listeners;
+  }
+
+  void add(PortListener listener) {
+    listeners.addFirst(listener);
+  }
+
+  /** Removes a listener. The future succeeds once the socket is closed, if it was the last one. */
+  Future<Void> remove(PortListener listener) {
+    listeners.remove(listener);
+    if (listeners.isEmpty()) {
+      whenDone(channel.close(), network.controlExecutor(), () -> closePromise.trySuccess(null));
+      return closePromise;
+    }
+    updateAccepting();
+    return network.controlExecutor().newSucceededFuture(null);
+  }
+
+  /** Connections that are not accepted wait in the kernel backlog. */
+  void updateAccepting() {
+    var controller = acceptController;
+    if (controller != null) {
+      controller.setAccepting(listeners.stream().anyMatch(PortListener::isAccepting));
+    }
+  }
+
+  /** Returns whether accepting is paused after a failure. Thread-safe. */
+  boolean isPaused() {
+    var controller = acceptController;
+    return controller != null && controller.isPaused();
+  }
+
+  /** Returns the event loop that accepts connections. Thread-safe. */
+  EventLoop eventLoop() {
+    return channel.eventLoop();
+  }
+}
