@@ -2,7 +2,6 @@ package dev.sluice.filters.prefix;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.FilterKafkaClient;
 import java.util.List;
@@ -40,9 +39,6 @@ import org.slf4j.LoggerFactory;
  * <p>Kafka never gives a producer ID to a second transactional ID, so a positive result is cached.
  */
 final class ProducerIdGuard {
-
-  /** The message that is decoded only for this class. */
-  static final ApiSelector SELECTOR = ApiSelector.NONE.withResponses(ApiKeys.ADD_OFFSETS_TO_TXN);
 
   /** The TxnOffsetCommit version of Kafka 4.0, whose brokers verify a change of epoch. */
   private static final short KAFKA_4_VERSION = 5;

@@ -1,7 +1,5 @@
 package dev.sluice.filters.prefix;
 
-import dev.sluice.filter.ApiSelector;
-import java.util.EnumSet;
 import java.util.Set;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
@@ -121,23 +119,9 @@ final class TenantAllowList {
 
   private TenantAllowList() {}
 
-  /** Selects the requests that must be checked although they are not rewritten. */
-  static ApiSelector selector() {
-    var selector =
-        ApiSelector.NONE
-            .withRequests(ApiKeys.DESCRIBE_CLUSTER)
-            .withRequests(ApiKeys.LIST_CONFIG_RESOURCES);
-    for (var api : EnumSet.complementOf(EnumSet.copyOf(APIS))) {
-      if (api.hasValidVersion()) {
-        selector = selector.withRequests(api);
-      }
-    }
-    return selector;
-  }
-
   /**
-   * Returns false if the whole request is denied. {@link ConfigAndAclRequestRewriter} checks the
-   * requests that have a result for each resource.
+   * Returns false if the whole request is denied. {@link ConfigRewriter} and {@link AclRewriter}
+   * check the requests that have a result for each resource.
    */
   static boolean allows(ApiMessage request, short version) {
     return switch (request) {

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -78,14 +79,17 @@ record TenantPrefix(String value) {
 
   /** Strips the prefix from the tenant's names and omits all other names. */
   List<String> strip(List<String> names) {
-    return map(filterOwned(names, name -> name), this::strip);
+    return map(names.stream().filter(this::owns).toList(), this::strip);
   }
 
-  /** Returns the elements whose name belongs to the tenant. */
-  <E> List<E> filterOwned(List<E> collection, Function<E, String> getName) {
-    var owned = new ArrayList<E>(collection.size());
-    for (var element : collection) {
-      if (owns(getName.apply(element))) {
+  /** Returns the elements whose name belongs to the tenant, and strips the prefix from them. */
+  <E> List<E> stripOwned(
+      List<E> elements, Function<E, String> getName, BiConsumer<E, String> setName) {
+    var owned = new ArrayList<E>(elements.size());
+    for (var element : elements) {
+      var name = getName.apply(element);
+      if (owns(name)) {
+        setName.accept(element, strip(name));
         owned.add(element);
       }
     }

@@ -1,6 +1,5 @@
 package dev.sluice.filters.prefix;
 
-import dev.sluice.filter.ApiSelector;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +33,6 @@ import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
@@ -45,23 +43,10 @@ record TopicIdField<T>(
     BiConsumer<T, Uuid> setId,
     Function<T, @Nullable String> getName) {
 
-  /** The messages that have topic IDs but no names, and so are not decoded for renaming. */
-  static final ApiSelector MESSAGES_WITHOUT_NAMES =
-      ApiSelector.NONE
-          .withRequests(ApiKeys.FETCH)
-          .withResponses(ApiKeys.PRODUCE)
-          .withResponses(ApiKeys.FETCH)
-          .withResponses(ApiKeys.OFFSET_COMMIT)
-          .withResponses(ApiKeys.TXN_OFFSET_COMMIT)
-          .withResponses(ApiKeys.CONSUMER_GROUP_HEARTBEAT)
-          .withResponses(ApiKeys.SHARE_GROUP_HEARTBEAT)
-          .withResponses(ApiKeys.SHARE_FETCH)
-          .withResponses(ApiKeys.SHARE_ACKNOWLEDGE);
-
   /**
    * Returns a message's topic ID fields. Group descriptions are omitted because {@link
-   * GroupResponseRewriter} filters them by name. {@code TopicIdCoverageTest} checks both against
-   * Kafka's specifications.
+   * GroupRewriter} filters them by name. {@code TopicIdCoverageTest} checks both against Kafka's
+   * specifications.
    */
   static List<TopicIdField<?>> of(ApiMessage message) {
     return switch (message) {

@@ -6,17 +6,39 @@ import dev.sluice.filter.Forward;
 import dev.sluice.filter.InlineFilter;
 import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.ResponseFilterResult;
+import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 /** Restricts a virtual cluster to one tenant's resources. Thread-safe. */
 final class TopicPrefixFilter implements InlineFilter {
 
-  private final RewriterTable requestRewriters = new RewriterTable();
-  private final RewriterTable responseRewriters = new RewriterTable();
+  /** The allowed APIs that have nothing of a tenant in their requests or responses. */
+  private static final Set<ApiKeys> NEUTRAL_APIS =
+      Set.of(
+          ApiKeys.API_VERSIONS,
+          ApiKeys.SASL_HANDSHAKE,
+          ApiKeys.SASL_AUTHENTICATE,
+          ApiKeys.GET_TELEMETRY_SUBSCRIPTIONS,
+          ApiKeys.PUSH_TELEMETRY);
+
+  /** The other allowed APIs that have nothing of a tenant in their responses. */
+  private static final Set<ApiKeys> NEUTRAL_RESPONSES =
+      Set.of(
+          ApiKeys.DESCRIBE_CLUSTER,
+          ApiKeys.INIT_PRODUCER_ID,
+          ApiKeys.END_TXN,
+          ApiKeys.HEARTBEAT,
+          ApiKeys.LEAVE_GROUP,
+          ApiKeys.STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE);
+
+  private final List<NameRewriter> rewriters;
 
   private final TopicIdGuard topicIdGuard;
   private final ProducerIdGuard producerIdGuard;
@@ -24,29 +46,35 @@ final class TopicPrefixFilter implements InlineFilter {
   TopicPrefixFilter(TenantPrefix prefix) {
     topicIdGuard = new TopicIdGuard(prefix);
     producerIdGuard = new ProducerIdGuard(prefix);
-    new TopicRequestRewriter(prefix).addTo(requestRewriters);
-    new TransactionRequestRewriter(prefix).addTo(requestRewriters);
-    new GroupRequestRewriter(prefix).addTo(requestRewriters);
-    new StreamsRequestRewriter(prefix).addTo(requestRewriters);
-    new ConfigAndAclRequestRewriter(prefix).addTo(requestRewriters);
-    new TopicResponseRewriter(prefix).addTo(responseRewriters);
-    new TransactionResponseRewriter(prefix).addTo(responseRewriters);
-    new GroupResponseRewriter(prefix).addTo(responseRewriters);
-    new StreamsResponseRewriter(prefix).addTo(responseRewriters);
-    new ConfigAndAclResponseRewriter(prefix).addTo(responseRewriters);
+    rewriters =
+        List.of(
+            new TopicRewriter(prefix),
+            new TransactionRewriter(prefix),
+            new GroupRewriter(prefix),
+            new StreamsRewriter(prefix),
+            new ConfigRewriter(prefix),
+            new AclRewriter(prefix));
   }
 
+  /** Selects every message except those that are known to need neither a check nor rewriting. */
   @Override
   public ApiSelector selector() {
-    var selector =
-        TopicIdField.MESSAGES_WITHOUT_NAMES
-            .or(TenantAllowList.selector())
-            .or(ProducerIdGuard.SELECTOR);
-    for (var range : requestRewriters.ranges()) {
-      selector = selector.withRequests(range.key(), range.minVersion(), range.maxVersion());
-    }
-    for (var range : responseRewriters.ranges()) {
-      selector = selector.withResponses(range.key(), range.minVersion(), range.maxVersion());
+    var selector = ApiSelector.NONE;
+    for (var api : ApiKeys.values()) {
+      if (!api.hasValidVersion() || NEUTRAL_APIS.contains(api)) {
+        continue;
+      }
+      if (api != ApiKeys.LIST_GROUPS) {
+        selector = selector.withRequests(api);
+      }
+      if (api == ApiKeys.FIND_COORDINATOR) {
+        // Earlier versions do not repeat the key.
+        selector =
+            selector.withResponses(
+                api, GroupRewriter.FIRST_BATCHED_FIND_COORDINATOR_VERSION, api.latestVersion());
+      } else if (TenantAllowList.APIS.contains(api) && !NEUTRAL_RESPONSES.contains(api)) {
+        selector = selector.withResponses(api);
+      }
     }
     return selector;
   }
@@ -55,7 +83,7 @@ final class TopicPrefixFilter implements InlineFilter {
   public CompletionStage<RequestFilterResult> onRequest(FilterContext context, ApiMessage request) {
     var response =
         TenantAllowList.allows(request, context.apiVersion())
-            ? requestRewriters.apply(request, context)
+            ? rewriteRequest(request, context)
             : AuthorizationErrors.responseTo(request, context.apiVersion());
     if (response != null) {
       return RequestFilterResult.shortCircuit(response);
@@ -97,7 +125,7 @@ final class TopicPrefixFilter implements InlineFilter {
               }
               var response =
                   AuthorizationErrors.errorResponse(request, context.apiVersion(), error);
-              responseRewriters.apply(response, context);
+              rewriteResponse(response, context);
               return RequestFilterResult.shortCircuit(response);
             });
   }
@@ -110,8 +138,24 @@ final class TopicPrefixFilter implements InlineFilter {
         .onResponse(context, response)
         .thenApply(
             checked -> {
-              responseRewriters.apply(checked, context);
+              rewriteResponse(checked, context);
               return new Forward(checked);
             });
+  }
+
+  private @Nullable ApiMessage rewriteRequest(ApiMessage request, FilterContext context) {
+    for (var rewriter : rewriters) {
+      var response = rewriter.rewriteRequest(request, context);
+      if (response != null) {
+        return response;
+      }
+    }
+    return null;
+  }
+
+  private void rewriteResponse(ApiMessage response, FilterContext context) {
+    for (var rewriter : rewriters) {
+      rewriter.rewriteResponse(response, context);
+    }
   }
 }

@@ -84,9 +84,7 @@ class ReservedTopicNameTest {
   @ValueSource(strings = {"..", ".. ", " "})
   void shouldNotCreateDeadLetterTopic(String name) {
     var config =
-        new AlterableConfig()
-            .setName(ConfigAndAclRequestRewriter.DEAD_LETTER_TOPIC_CONFIG)
-            .setValue(name);
+        new AlterableConfig().setName(ConfigRewriter.DEAD_LETTER_TOPIC_CONFIG).setValue(name);
     var group =
         new AlterConfigsResource()
             .setResourceType(ConfigResource.Type.GROUP.id())

@@ -1,27 +1,26 @@
 package dev.sluice.filters.prefix;
 
+import static dev.sluice.filters.prefix.TenantPrefix.rename;
+
 import dev.sluice.filter.FilterContext;
 import java.util.ArrayList;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterConfigsResponseData;
-import org.apache.kafka.common.message.CreateAclsRequestData;
-import org.apache.kafka.common.message.CreateAclsResponseData;
-import org.apache.kafka.common.message.DeleteAclsRequestData;
-import org.apache.kafka.common.message.DeleteAclsResponseData;
-import org.apache.kafka.common.message.DeleteAclsResponseData.DeleteAclsFilterResult;
-import org.apache.kafka.common.message.DescribeAclsRequestData;
+import org.apache.kafka.common.message.AlterConfigsResponseData.AlterConfigsResourceResponse;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
-import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.message.ListConfigResourcesResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Adds the prefix in configuration and ACL requests, and removes the resources that are denied. */
-final class ConfigAndAclRequestRewriter {
+/** Rewrites the names in the configuration APIs, and answers for the resources that are denied. */
+record ConfigRewriter(TenantPrefix prefix) implements NameRewriter {
 
   /** KIP-339 defines SET, DELETE, APPEND and SUBTRACT as 0 to 3. */
   private static final byte MAX_CONFIG_OPERATION = 3;
@@ -29,34 +28,33 @@ final class ConfigAndAclRequestRewriter {
   /** A share group configuration whose value is a topic name (KIP-1191). */
   static final String DEAD_LETTER_TOPIC_CONFIG = "errors.deadletterqueue.topic.name";
 
-  private final TenantPrefix prefix;
-  private final AclResourceMapper aclMapper;
-
-  ConfigAndAclRequestRewriter(TenantPrefix prefix) {
-    this.prefix = prefix;
-    this.aclMapper = new AclResourceMapper(prefix);
+  @Override
+  public @Nullable ApiMessage rewriteRequest(ApiMessage request, FilterContext context) {
+    return switch (request) {
+      case DescribeConfigsRequestData m -> describeConfigs(m, context);
+      case AlterConfigsRequestData m -> alterConfigs(m, context);
+      case IncrementalAlterConfigsRequestData m -> incrementalAlterConfigs(m, context);
+      default -> null;
+    };
   }
 
-  void addTo(RewriterTable table) {
-    table
-        .addShortCircuiting(
-            ApiKeys.DESCRIBE_CONFIGS, DescribeConfigsRequestData.class, this::describeConfigs)
-        .addShortCircuiting(
-            ApiKeys.ALTER_CONFIGS, AlterConfigsRequestData.class, this::alterConfigs)
-        .addShortCircuiting(
-            ApiKeys.INCREMENTAL_ALTER_CONFIGS,
-            IncrementalAlterConfigsRequestData.class,
-            this::incrementalAlterConfigs)
-        .addShortCircuiting(ApiKeys.CREATE_ACLS, CreateAclsRequestData.class, this::createAcls)
-        .add(ApiKeys.DESCRIBE_ACLS, DescribeAclsRequestData.class, this::describeAcls)
-        .addShortCircuiting(ApiKeys.DELETE_ACLS, DeleteAclsRequestData.class, this::deleteAcls);
-  }
-
-  static boolean isDeadLetterTopic(byte type, String key, @Nullable String value) {
-    return type == ConfigResource.Type.GROUP.id()
-        && key.equals(DEAD_LETTER_TOPIC_CONFIG)
-        && value != null
-        && !value.isEmpty();
+  @Override
+  public void rewriteResponse(ApiMessage response, FilterContext context) {
+    switch (response) {
+      case DescribeConfigsResponseData m -> describeConfigs(m, context);
+      case AlterConfigsResponseData m -> {
+        rename(m.responses(), r -> r.setResourceName(prefix.strip(r.resourceName())));
+        m.setResponses(
+            DeniedResults.merge(m.responses(), AlterConfigsResourceResponse.class, context));
+      }
+      case IncrementalAlterConfigsResponseData m -> {
+        var type = IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse.class;
+        rename(m.responses(), r -> r.setResourceName(prefix.strip(r.resourceName())));
+        m.setResponses(DeniedResults.merge(m.responses(), type, context));
+      }
+      case ListConfigResourcesResponseData m -> listResources(m);
+      default -> {}
+    }
   }
 
   /** The response for a broker is reduced to {@link TenantAllowList#BROKER_CONFIGS}. */
@@ -70,7 +68,7 @@ final class ConfigAndAclRequestRewriter {
                 TenantAllowList.isTenantConfigType(resource.resourceType())
                     || resource.resourceType() == ConfigResource.Type.BROKER.id(),
             resource ->
-                new DescribeConfigsResponseData.DescribeConfigsResult()
+                new DescribeConfigsResult()
                     .setResourceType(resource.resourceType())
                     .setResourceName(resource.resourceName())
                     .setErrorCode(AuthorizationErrors.CODE)
@@ -87,13 +85,37 @@ final class ConfigAndAclRequestRewriter {
     return null;
   }
 
+  private void describeConfigs(DescribeConfigsResponseData body, FilterContext context) {
+    for (var result : body.results()) {
+      if (TenantAllowList.isTenantConfigType(result.resourceType())) {
+        result.setResourceName(prefix.strip(result.resourceName()));
+        result.configs().forEach(config -> strip(result.resourceType(), config));
+      } else {
+        TenantPrefix.retain(
+            result.configs(), config -> TenantAllowList.BROKER_CONFIGS.contains(config.name()));
+      }
+    }
+    body.setResults(DeniedResults.merge(body.results(), DescribeConfigsResult.class, context));
+  }
+
+  private void strip(byte type, DescribeConfigsResourceResult config) {
+    if (isDeadLetterTopic(type, config.name(), config.value())) {
+      config.setValue(prefix.stripFromNewTopic(config.value()));
+    }
+    for (var synonym : config.synonyms()) {
+      if (isDeadLetterTopic(type, synonym.name(), synonym.value())) {
+        synonym.setValue(prefix.stripFromNewTopic(synonym.value()));
+      }
+    }
+  }
+
   private @Nullable ApiMessage alterConfigs(AlterConfigsRequestData body, FilterContext context) {
     var denied =
         DeniedResults.remove(
             body.resources(),
             resource -> TenantAllowList.isTenantConfigType(resource.resourceType()),
             resource ->
-                new AlterConfigsResponseData.AlterConfigsResourceResponse()
+                new AlterConfigsResourceResponse()
                     .setResourceType(resource.resourceType())
                     .setResourceName(resource.resourceName())
                     .setErrorCode(AuthorizationErrors.CODE)
@@ -102,7 +124,7 @@ final class ConfigAndAclRequestRewriter {
     if (denied != null) {
       return new AlterConfigsResponseData().setResponses(denied);
     }
-    TenantPrefix.rename(
+    rename(
         body.resources(),
         resource -> {
           resource.setResourceName(prefix.prepend(resource.resourceName()));
@@ -121,12 +143,12 @@ final class ConfigAndAclRequestRewriter {
             resource ->
                 TenantAllowList.isTenantConfigType(resource.resourceType())
                     && hasKnownOperations(resource),
-            ConfigAndAclRequestRewriter::rejection,
+            ConfigRewriter::rejection,
             context);
     if (denied != null) {
       return new IncrementalAlterConfigsResponseData().setResponses(denied);
     }
-    TenantPrefix.rename(
+    rename(
         body.resources(),
         resource -> {
           resource.setResourceName(prefix.prepend(resource.resourceName()));
@@ -141,6 +163,13 @@ final class ConfigAndAclRequestRewriter {
     return value != null && isDeadLetterTopic(type, key, value)
         ? prefix.prependToNewTopic(value)
         : value;
+  }
+
+  private static boolean isDeadLetterTopic(byte type, String key, @Nullable String value) {
+    return type == ConfigResource.Type.GROUP.id()
+        && key.equals(DEAD_LETTER_TOPIC_CONFIG)
+        && value != null
+        && !value.isEmpty();
   }
 
   /**
@@ -169,66 +198,14 @@ final class ConfigAndAclRequestRewriter {
             .setErrorMessage(AuthorizationErrors.MESSAGE);
   }
 
-  /** Kafka rejects an empty name, which with the prefix would match all the tenant's resources. */
-  private @Nullable ApiMessage createAcls(CreateAclsRequestData body, FilterContext context) {
-    body.setCreations(new ArrayList<>(body.creations()));
-    var denied =
-        DeniedResults.remove(
-            body.creations(),
-            acl ->
-                TenantAllowList.isTenantAclType(acl.resourceType())
-                    && !acl.resourceName().isEmpty(),
-            _ ->
-                new CreateAclsResponseData.AclCreationResult()
-                    .setErrorCode(AuthorizationErrors.CODE)
-                    .setErrorMessage(AuthorizationErrors.MESSAGE),
-            context);
-    if (denied != null) {
-      return new CreateAclsResponseData().setResults(denied);
+  private void listResources(ListConfigResourcesResponseData body) {
+    var visible = new ArrayList<ListConfigResourcesResponseData.ConfigResource>();
+    for (var resource : body.configResources()) {
+      if (TenantAllowList.isTenantConfigType(resource.resourceType())
+          && prefix.owns(resource.resourceName())) {
+        visible.add(resource.setResourceName(prefix.strip(resource.resourceName())));
+      }
     }
-    for (var acl : body.creations()) {
-      var mapped =
-          aclMapper.toBroker(acl.resourceType(), acl.resourceName(), acl.resourcePatternType());
-      acl.setResourceName(mapped.name()).setResourcePatternType(mapped.patternType());
-    }
-    return null;
-  }
-
-  private void describeAcls(DescribeAclsRequestData body, FilterContext context) {
-    if (body.resourceNameFilter() != null) {
-      var mapped =
-          aclMapper.filterToBroker(
-              body.resourceTypeFilter(), body.resourceNameFilter(), body.patternTypeFilter());
-      body.setResourceNameFilter(mapped.name()).setPatternTypeFilter(mapped.patternType());
-    }
-  }
-
-  /** A filter without a name or a resource type also matches ACLs that are not the tenant's. */
-  private @Nullable ApiMessage deleteAcls(DeleteAclsRequestData body, FilterContext context) {
-    body.setFilters(new ArrayList<>(body.filters()));
-    var denied =
-        DeniedResults.remove(
-            body.filters(),
-            filter ->
-                TenantAllowList.isTenantAclType(filter.resourceTypeFilter())
-                    && filter.resourceNameFilter() != null
-                    && !filter.resourceNameFilter().isEmpty()
-                    && TenantAllowList.isExactPatternType(filter.patternTypeFilter()),
-            _ ->
-                new DeleteAclsFilterResult()
-                    .setErrorCode(AuthorizationErrors.CODE)
-                    .setErrorMessage(
-                        "The ACL filter could match resources outside this virtual cluster. Name a topic, group or transactional ID, with a pattern type other than MATCH."),
-            context);
-    if (denied != null) {
-      return new DeleteAclsResponseData().setFilterResults(denied);
-    }
-    for (var filter : body.filters()) {
-      var mapped =
-          aclMapper.filterToBroker(
-              filter.resourceTypeFilter(), filter.resourceNameFilter(), filter.patternTypeFilter());
-      filter.setResourceNameFilter(mapped.name()).setPatternTypeFilter(mapped.patternType());
-    }
-    return null;
+    body.setConfigResources(visible);
   }
 }
