@@ -81,13 +81,6 @@ public final class ApiRegistry {
     return api == null ? NONE : api.maxVersion;
   }
 
-  /** Returns the decode mode of a request, or {@code OPAQUE} for an unsupported version. */
-  public static DecodeMode requestDecodeMode(short key, short version) {
-    return key == ApiKeys.PRODUCE.id && isVersionSupported(key, version)
-        ? DecodeMode.SCANNED
-        : DecodeMode.OPAQUE;
-  }
-
   /** Returns the decode mode of a response, or {@code OPAQUE} for an unsupported version. */
   public static DecodeMode responseDecodeMode(short key, short version) {
     var api = find(key, version);

@@ -12,9 +12,6 @@ import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
-import org.apache.kafka.common.protocol.ByteBufferAccessor;
-import org.apache.kafka.common.protocol.MessageSizeAccumulator;
-import org.apache.kafka.common.protocol.ObjectSerializationCache;
 
 /**
  * Builds and parses the Metadata exchange that discovers brokers and the cluster ID. The request
@@ -93,17 +90,6 @@ public final class MetadataProbeCodec {
             .setCorrelationId(0)
             .setClientId(clientId);
 
-    var cache = new ObjectSerializationCache();
-    var size = new MessageSizeAccumulator();
-    header.addSize(size, cache, HEADER_VERSION);
-    body.addSize(size, cache, version);
-    int length = FrameValidator.LENGTH_BYTES + size.totalSize();
-    var frame = allocator.buffer(length, length);
-    frame.writeInt(size.totalSize());
-    var out =
-        new ByteBufferAccessor(frame.nioBuffer(FrameValidator.LENGTH_BYTES, size.totalSize()));
-    header.write(out, cache, HEADER_VERSION);
-    body.write(out, cache, version);
-    return frame.writerIndex(length);
+    return MessageCodec.encode(header, HEADER_VERSION, body, version, allocator);
   }
 }

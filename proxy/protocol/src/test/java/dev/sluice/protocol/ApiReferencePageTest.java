@@ -96,7 +96,8 @@ class ApiReferencePageTest {
             ApiRegistry.minVersion(key.id) < key.oldestVersion()
                 ? formatRange((short) 0, (short) (key.oldestVersion() - 1))
                 : "",
-            formatDecodeModes(key, ApiRegistry::requestDecodeMode),
+            formatDecodeModes(
+                key, (_, _) -> key == ApiKeys.PRODUCE ? DecodeMode.SCANNED : DecodeMode.OPAQUE),
             formatDecodeModes(key, ApiRegistry::responseDecodeMode))
         .replace(System.lineSeparator(), "\n");
   }

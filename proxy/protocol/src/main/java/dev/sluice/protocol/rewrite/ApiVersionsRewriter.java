@@ -117,17 +117,9 @@ public final class ApiVersionsRewriter {
 
   /** Narrows the range to the supported versions and returns whether any remain. */
   private static boolean intersect(ApiVersion range, short lowestAllowed) {
-    var minVersion = max(range.minVersion(), lowestAllowed);
-    var maxVersion = min(range.maxVersion(), ApiRegistry.maxVersion(range.apiKey()));
+    var minVersion = (short) Math.max(range.minVersion(), lowestAllowed);
+    var maxVersion = (short) Math.min(range.maxVersion(), ApiRegistry.maxVersion(range.apiKey()));
     range.setMinVersion(minVersion).setMaxVersion(maxVersion);
     return ApiRegistry.isApiSupported(range.apiKey()) && minVersion <= maxVersion;
-  }
-
-  private static short max(short a, short b) {
-    return a > b ? a : b;
-  }
-
-  private static short min(short a, short b) {
-    return a < b ? a : b;
   }
 }

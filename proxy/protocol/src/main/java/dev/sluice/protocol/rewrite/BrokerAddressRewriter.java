@@ -9,13 +9,15 @@ import dev.sluice.protocol.MetadataProbeCodec;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.HashMap;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
+import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
@@ -82,36 +84,21 @@ public final class BrokerAddressRewriter {
    */
   public ByteBuf rewrite(short key, short version, ByteBuf body, ByteBufAllocator allocator)
       throws MalformedFrameException {
-    return switch (ApiKeys.forId(key)) {
-      case METADATA -> {
-        if (body.readableBytes() > MAX_BROKER_LIST_BYTES) {
-          yield rewriteLargeMetadata(version, body, 0, allocator);
-        }
-        var message = new MetadataResponseData();
-        yield rewrite(version, body, message, () -> rewriteMetadata(message), allocator);
-      }
-      case FIND_COORDINATOR -> {
-        var message = new FindCoordinatorResponseData();
-        yield rewrite(version, body, message, () -> rewriteFindCoordinator(message), allocator);
-      }
-      case DESCRIBE_CLUSTER -> {
-        var message = new DescribeClusterResponseData();
-        yield rewrite(version, body, message, () -> rewriteDescribeCluster(message), allocator);
-      }
-      default ->
-          throw new IllegalArgumentException(
-              ApiRegistry.name(key) + " responses do not contain broker addresses");
-    };
-  }
-
-  private ByteBuf rewrite(
-      short version,
-      ByteBuf body,
-      ApiMessage message,
-      Runnable mutation,
-      ByteBufAllocator allocator)
-      throws MalformedFrameException {
-    var headerVersion = ApiRegistry.responseHeaderVersion(message.apiKey(), version);
+    if (key == ApiKeys.METADATA.id && body.readableBytes() > MAX_BROKER_LIST_BYTES) {
+      return rewriteLargeMetadata(version, body, 0, allocator);
+    }
+    var message = ApiMessageType.fromApiKey(key).newResponse();
+    Runnable mutation =
+        switch (message) {
+          case MetadataResponseData metadata -> () -> rewriteMetadata(metadata);
+          case FindCoordinatorResponseData coordinators ->
+              () -> rewriteFindCoordinator(coordinators);
+          case DescribeClusterResponseData cluster -> () -> rewriteDescribeCluster(cluster);
+          default ->
+              throw new IllegalArgumentException(
+                  ApiRegistry.name(key) + " responses do not contain broker addresses");
+        };
+    var headerVersion = ApiRegistry.responseHeaderVersion(key, version);
     var header = MessageCodec.decodeResponse(body, headerVersion, message, version, memory);
     mutation.run();
     return MessageCodec.encodeResponse(header, headerVersion, message, version, allocator);
@@ -193,17 +180,7 @@ public final class BrokerAddressRewriter {
     message
         .brokers()
         .removeIf(
-            broker -> {
-              if (broker.host().isEmpty()) {
-                return false;
-              }
-              var advertised =
-                  mapAddress(broker.nodeId(), broker.host(), broker.port(), broker.rack());
-              if (advertised != null) {
-                broker.setHost(advertised.host()).setPort(advertised.port());
-              }
-              return advertised == null;
-            });
+            b -> !tryAdvertise(b.nodeId(), b.host(), b.port(), b.rack(), b::setHost, b::setPort));
   }
 
   private void rewriteDescribeCluster(DescribeClusterResponseData message) {
@@ -223,50 +200,28 @@ public final class BrokerAddressRewriter {
     message
         .brokers()
         .removeIf(
-            broker -> {
-              if (broker.host().isEmpty()) {
-                return false;
-              }
-              var advertised =
-                  mapAddress(broker.brokerId(), broker.host(), broker.port(), broker.rack());
-              if (advertised != null) {
-                broker.setHost(advertised.host()).setPort(advertised.port());
-              }
-              return advertised == null;
-            });
+            b -> !tryAdvertise(b.brokerId(), b.host(), b.port(), b.rack(), b::setHost, b::setPort));
   }
 
-  private void rewriteFindCoordinator(FindCoordinatorResponseData message) {
-    if (!message.host().isEmpty()) {
-      var advertised = mapAddress(message.nodeId(), message.host(), message.port(), null);
-      if (advertised == null) {
-        message
-            .setErrorCode(Errors.COORDINATOR_NOT_AVAILABLE.code())
-            .setErrorMessage(unmappedCoordinatorMessage(message.nodeId()))
-            .setNodeId(-1)
-            .setHost("")
-            .setPort(-1);
-      } else {
-        message.setHost(advertised.host()).setPort(advertised.port());
-      }
-    }
-    message.coordinators().forEach(this::rewriteCoordinator);
-  }
-
-  private void rewriteCoordinator(FindCoordinatorResponseData.Coordinator entry) {
-    if (entry.host().isEmpty()) {
-      return;
-    }
-    var advertised = mapAddress(entry.nodeId(), entry.host(), entry.port(), null);
-    if (advertised == null) {
-      entry
-          .setErrorCode(Errors.COORDINATOR_NOT_AVAILABLE.code())
-          .setErrorMessage(unmappedCoordinatorMessage(entry.nodeId()))
+  private void rewriteFindCoordinator(FindCoordinatorResponseData body) {
+    if (!tryAdvertise(
+        body.nodeId(), body.host(), body.port(), null, body::setHost, body::setPort)) {
+      body.setErrorCode(Errors.COORDINATOR_NOT_AVAILABLE.code())
+          .setErrorMessage(unmappedCoordinatorMessage(body.nodeId()))
           .setNodeId(-1)
           .setHost("")
           .setPort(-1);
-    } else {
-      entry.setHost(advertised.host()).setPort(advertised.port());
+    }
+    for (var entry : body.coordinators()) {
+      if (!tryAdvertise(
+          entry.nodeId(), entry.host(), entry.port(), null, entry::setHost, entry::setPort)) {
+        entry
+            .setErrorCode(Errors.COORDINATOR_NOT_AVAILABLE.code())
+            .setErrorMessage(unmappedCoordinatorMessage(entry.nodeId()))
+            .setNodeId(-1)
+            .setHost("")
+            .setPort(-1);
+      }
     }
   }
 
@@ -274,11 +229,26 @@ public final class BrokerAddressRewriter {
     return nodeId >= 0 && !host.isBlank() && port >= 1 && port <= 65_535;
   }
 
-  private @Nullable Endpoint mapAddress(int nodeId, String host, int port, @Nullable String rack) {
+  /** Replaces an entry's address, if it has one. Returns false if its broker is unmapped. */
+  private boolean tryAdvertise(
+      int nodeId,
+      String host,
+      int port,
+      @Nullable String rack,
+      Consumer<String> setHost,
+      IntConsumer setPort) {
+    if (host.isEmpty()) {
+      return true;
+    }
     if (isValid(nodeId, host, port)) {
       addressListener.onBrokerAddress(nodeId, host, port, rack);
     }
-    return addresses.addressOf(nodeId);
+    var advertised = addresses.addressOf(nodeId);
+    if (advertised != null) {
+      setHost.accept(advertised.host());
+      setPort.accept(advertised.port());
+    }
+    return advertised != null;
   }
 
   private static String unmappedCoordinatorMessage(int nodeId) {

@@ -1,12 +1,15 @@
 package dev.sluice.protocol.rewrite;
 
+import static org.apache.kafka.common.utils.internals.ByteUtils.sizeOfUnsignedVarint;
+
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import io.netty.buffer.ByteBufUtil;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.Writable;
 import org.apache.kafka.common.protocol.types.RawTaggedField;
 import org.jspecify.annotations.Nullable;
 
@@ -42,12 +45,12 @@ record NodeEndpointsSection(boolean tagged, List<Node> nodes, List<RawTaggedFiel
       return 2 * Integer.BYTES + stringBytes(host) + (rack == null ? 1 : stringBytes(rack)) + 1;
     }
 
-    void write(ByteBuf out) {
+    void write(Writable out) {
       out.writeInt(id);
       writeString(out, host);
       out.writeInt(port);
       writeString(out, rack);
-      writeVarint(out, 0);
+      out.writeUnsignedVarint(0);
     }
 
     Node withoutRack() {
@@ -131,8 +134,24 @@ record NodeEndpointsSection(boolean tagged, List<Node> nodes, List<RawTaggedFiel
 
   /** Encodes the section into a new buffer, which the caller releases. */
   ByteBuf write(ByteBufAllocator allocator) {
-    var length = sizeInBytes(0);
-    return write(allocator, length, Padding.NONE);
+    int length = sizeInBytes();
+    var buffer = allocator.buffer(length, length).writerIndex(length);
+    var out = new ByteBufferAccessor(buffer.nioBuffer());
+    if (!tagged) {
+      writeNodes(out);
+    }
+    out.writeUnsignedVarint(fieldCount());
+    if (tagged && !nodes.isEmpty()) {
+      out.writeUnsignedVarint(NODE_ENDPOINTS_TAG);
+      out.writeUnsignedVarint(nodesBytes());
+      writeNodes(out);
+    }
+    for (var field : unknownFields) {
+      out.writeUnsignedVarint(field.tag());
+      out.writeUnsignedVarint(field.size());
+      out.writeByteArray(field.data());
+    }
+    return buffer;
   }
 
   /**
@@ -140,13 +159,11 @@ record NodeEndpointsSection(boolean tagged, List<Node> nodes, List<RawTaggedFiel
    * buffer.
    */
   ByteBuf writeWithLength(int length, ByteBufAllocator allocator) {
-    var candidate = this;
-    while (true) {
-      var padding = candidate.paddingFor(length);
-      if (padding != null) {
-        return candidate.write(allocator, length, padding);
+    for (var candidate = this; ; candidate = candidate.shrink()) {
+      var padded = candidate.paddedTo(length);
+      if (padded != null) {
+        return padded.write(allocator);
       }
-      candidate = candidate.shrink();
     }
   }
 
@@ -162,127 +179,81 @@ record NodeEndpointsSection(boolean tagged, List<Node> nodes, List<RawTaggedFiel
     return new NodeEndpointsSection(tagged, nodes.subList(0, nodes.size() - 1), unknownFields);
   }
 
-  /** Returns the padding that yields exactly this length, or null if there is none. */
-  private @Nullable Padding paddingFor(int length) {
-    if (sizeInBytes(0) == length) {
-      return Padding.NONE;
+  /**
+   * Returns a copy with unknown tagged fields that has exactly this length, or null if there is
+   * none. One field cannot reach every size, because its size varint grows at 128; two fields can
+   * reach any size from six bytes.
+   */
+  private @Nullable NodeEndpointsSection paddedTo(int length) {
+    int gap = length - sizeInBytes();
+    if (gap <= 0) {
+      return gap == 0 ? this : null;
     }
-    var tag =
-        unknownFields.isEmpty()
-            ? PADDING_TAG
-            : Math.max(PADDING_TAG, unknownFields.getLast().tag() + 1);
-    for (var fields = 1; fields <= 2; fields++) {
-      var padding = Padding.of(tag, fields, length - sizeInBytes(fields));
-      if (padding != null) {
-        return padding;
+    var padded = withLastField(length);
+    return padded != null ? padded : withPadding(0).withLastField(length);
+  }
+
+  private @Nullable NodeEndpointsSection withLastField(int length) {
+    int gap = length - withPadding(0).sizeInBytes();
+    // The field's size varint takes up to two bytes more than that of an empty field.
+    for (int size = gap; size >= Math.max(0, gap - 2); size--) {
+      if (size + sizeOfUnsignedVarint(size) - 1 == gap) {
+        return withPadding(size);
       }
     }
     return null;
   }
 
-  private ByteBuf write(ByteBufAllocator allocator, int length, Padding padding) {
-    var out = allocator.buffer(length, length);
-    if (!tagged) {
-      writeNodes(out);
-    }
-    writeVarint(out, fields() + padding.fields);
-    if (tagged && !nodes.isEmpty()) {
-      writeVarint(out, NODE_ENDPOINTS_TAG);
-      writeVarint(out, nodesBytes());
-      writeNodes(out);
-    }
-    for (var field : unknownFields) {
-      writeVarint(out, field.tag());
-      writeVarint(out, field.size());
-      out.writeBytes(field.data());
-    }
-    padding.write(out);
-    return out;
+  private NodeEndpointsSection withPadding(int size) {
+    int nextTag = unknownFields.isEmpty() ? 0 : unknownFields.getLast().tag() + 1;
+    var fields = new ArrayList<>(unknownFields);
+    fields.add(new RawTaggedField(Math.max(PADDING_TAG, nextTag), new byte[size]));
+    return new NodeEndpointsSection(tagged, nodes, fields);
   }
 
-  private void writeNodes(ByteBuf out) {
-    writeVarint(out, nodes.size() + 1);
+  private void writeNodes(Writable out) {
+    out.writeUnsignedVarint(nodes.size() + 1);
     nodes.forEach(node -> node.write(out));
   }
 
-  private int fields() {
+  private int fieldCount() {
     return unknownFields.size() + (tagged && !nodes.isEmpty() ? 1 : 0);
   }
 
-  private int sizeInBytes(int paddingFields) {
-    var bytes = varintBytes(fields() + paddingFields);
+  private int sizeInBytes() {
+    var bytes = sizeOfUnsignedVarint(fieldCount());
     if (!tagged) {
       bytes += nodesBytes();
     } else if (!nodes.isEmpty()) {
-      bytes += varintBytes(NODE_ENDPOINTS_TAG) + varintBytes(nodesBytes()) + nodesBytes();
+      bytes +=
+          sizeOfUnsignedVarint(NODE_ENDPOINTS_TAG)
+              + sizeOfUnsignedVarint(nodesBytes())
+              + nodesBytes();
     }
     for (var field : unknownFields) {
-      bytes += varintBytes(field.tag()) + varintBytes(field.size()) + field.size();
+      bytes +=
+          sizeOfUnsignedVarint(field.tag()) + sizeOfUnsignedVarint(field.size()) + field.size();
     }
     return bytes;
   }
 
   private int nodesBytes() {
-    return varintBytes(nodes.size() + 1) + nodes.stream().mapToInt(Node::sizeInBytes).sum();
-  }
-
-  /**
-   * Unknown tagged fields of a given total size. One field cannot reach every size, because its
-   * size varint grows at 128; two fields can reach any size from six bytes.
-   */
-  private record Padding(int tag, int fields, int lastSize) {
-
-    static final Padding NONE = new Padding(0, 0, 0);
-
-    static @Nullable Padding of(int tag, int fields, int bytes) {
-      var leadingBytes = 0;
-      for (var i = 0; i < fields - 1; i++) {
-        leadingBytes += varintBytes(tag + i) + 1;
-      }
-      var lastFieldBytes = bytes - leadingBytes - varintBytes(tag + fields - 1);
-      for (var sizeBytes = 1; sizeBytes <= 3; sizeBytes++) {
-        if (lastFieldBytes >= sizeBytes && varintBytes(lastFieldBytes - sizeBytes) == sizeBytes) {
-          return new Padding(tag, fields, lastFieldBytes - sizeBytes);
-        }
-      }
-      return null;
-    }
-
-    void write(ByteBuf out) {
-      for (var i = 0; i < fields; i++) {
-        var size = i == fields - 1 ? lastSize : 0;
-        writeVarint(out, tag + i);
-        writeVarint(out, size);
-        out.writeZero(size);
-      }
-    }
-  }
-
-  private static int varintBytes(int value) {
-    return (Integer.SIZE - Integer.numberOfLeadingZeros(value | 1) + 6) / 7;
+    return sizeOfUnsignedVarint(nodes.size() + 1)
+        + nodes.stream().mapToInt(Node::sizeInBytes).sum();
   }
 
   private static int stringBytes(String text) {
-    var bytes = ByteBufUtil.utf8Bytes(text);
-    return varintBytes(bytes + 1) + bytes;
+    var bytes = text.getBytes(StandardCharsets.UTF_8).length;
+    return sizeOfUnsignedVarint(bytes + 1) + bytes;
   }
 
-  private static void writeString(ByteBuf out, @Nullable String text) {
+  private static void writeString(Writable out, @Nullable String text) {
     if (text == null) {
-      writeVarint(out, 0);
+      out.writeUnsignedVarint(0);
       return;
     }
-    var bytes = ByteBufUtil.utf8Bytes(text);
-    writeVarint(out, bytes + 1);
-    ByteBufUtil.reserveAndWriteUtf8(out, text, bytes);
-  }
-
-  private static void writeVarint(ByteBuf out, int value) {
-    var remainingBits = value;
-    while ((remainingBits & ~0x7f) != 0) {
-      out.writeByte((remainingBits & 0x7f) | 0x80);
-      remainingBits >>>= 7;
-    }
-    out.writeByte(remainingBits);
+    var bytes = text.getBytes(StandardCharsets.UTF_8);
+    out.writeUnsignedVarint(bytes.length + 1);
+    out.writeByteArray(bytes);
   }
 }
