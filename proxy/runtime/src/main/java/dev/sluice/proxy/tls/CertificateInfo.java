@@ -1,10 +1,9 @@
 package dev.sluice.proxy.tls;
 
-import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The public details of a certificate.
@@ -25,36 +24,18 @@ public record CertificateInfo(
   /** The maximum number of subject alternative names reported. */
   public static final int MAX_SUBJECT_ALT_NAMES = 100;
 
-  private static final int SAN_DNS_NAME = 2;
-  private static final int SAN_IP_ADDRESS = 7;
-
   public CertificateInfo {
     subjectAltNames = List.copyOf(subjectAltNames);
   }
 
   static CertificateInfo of(X509Certificate certificate) {
+    var altNames = SubjectAltNames.of(certificate);
+    var names = Stream.concat(altNames.dnsNames().stream(), altNames.ipAddresses().stream());
     return new CertificateInfo(
         certificate.getSubjectX500Principal().getName(),
         certificate.getIssuerX500Principal().getName(),
-        subjectAltNames(certificate),
+        names.limit(MAX_SUBJECT_ALT_NAMES).toList(),
         certificate.getNotBefore().toInstant(),
         certificate.getNotAfter().toInstant());
-  }
-
-  private static List<String> subjectAltNames(X509Certificate certificate) {
-    var names = new ArrayList<String>();
-    try {
-      var entries = certificate.getSubjectAlternativeNames();
-      for (var entry : entries == null ? List.<List<?>>of() : entries) {
-        if (entry.get(0) instanceof Integer type
-            && (type == SAN_DNS_NAME || type == SAN_IP_ADDRESS)
-            && names.size() < MAX_SUBJECT_ALT_NAMES) {
-          names.add(String.valueOf(entry.get(1)));
-        }
-      }
-    } catch (CertificateParsingException _) {
-      // Treat a malformed extension as having no names.
-    }
-    return names;
   }
 }

@@ -23,33 +23,16 @@ import java.util.regex.Pattern;
  */
 record PemFile(String configKey, Path path, List<Block> blocks) {
 
-  static final class Block {
-    private final String label;
-    private final byte[] content;
-    private final boolean legacyEncrypted;
-
-    private Block(String label, byte[] content, boolean legacyEncrypted) {
-      this.label = label;
-      this.content = content;
-      this.legacyEncrypted = legacyEncrypted;
-    }
-
-    /** Returns the label, such as {@code CERTIFICATE}. */
-    String label() {
-      return label;
-    }
-
+  /**
+   * One block.
+   *
+   * @param label the label, such as {@code CERTIFICATE}
+   * @param legacyEncrypted whether the block uses OpenSSL's legacy header-based encryption
+   */
+  @SuppressWarnings("ArrayRecordComponent") // Blocks are never compared.
+  record Block(String label, byte[] content, boolean legacyEncrypted) {
     boolean isCrl() {
       return label.endsWith("CRL");
-    }
-
-    byte[] content() {
-      return content;
-    }
-
-    /** Returns whether the block uses OpenSSL's legacy header-based encryption. */
-    boolean isLegacyEncrypted() {
-      return legacyEncrypted;
     }
   }
 

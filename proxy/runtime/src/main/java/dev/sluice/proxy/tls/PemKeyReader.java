@@ -1,7 +1,7 @@
 package dev.sluice.proxy.tls;
 
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.PrivateKey;
@@ -28,8 +28,9 @@ final class PemKeyReader {
   private static final byte[] RSA_PREFIX =
       HexFormat.of().parseHex("020100300d06092a864886f70d0101010500");
 
-  private static final int DER_SEQUENCE = 0x30;
-  private static final int DER_OCTET_STRING = 0x04;
+  private static final short DER_SEQUENCE = 0x3082;
+  private static final short DER_OCTET_STRING = 0x0482;
+  private static final int DER_HEADER_BYTES = 4;
   private static final String CONVERT_TO_PKCS8_COMMAND =
       "openssl pkcs8 -topk8 -nocrypt -in OLD -out NEW";
 
@@ -47,7 +48,7 @@ final class PemKeyReader {
   PrivateKey read() throws TlsMaterialException {
     var block =
         file.privateKey().orElseThrow(() -> unsupportedKey("it has no 'BEGIN PRIVATE KEY' block"));
-    if (block.isLegacyEncrypted()) {
+    if (block.legacyEncrypted()) {
       throw unsupportedKey("legacy OpenSSL encryption is not supported");
     }
     return switch (block.label()) {
@@ -125,29 +126,14 @@ final class PemKeyReader {
             .formatted(file.path(), reason, CONVERT_TO_PKCS8_COMMAND));
   }
 
+  /**
+   * Both DER lengths take two bytes, which is right for every RSA key size that the JDK accepts.
+   */
   private static byte[] wrapInPkcs8(byte[] pkcs1) {
-    var inner = new ByteArrayOutputStream();
-    inner.writeBytes(RSA_PREFIX);
-    inner.writeBytes(encodeDer(DER_OCTET_STRING, pkcs1));
-    return encodeDer(DER_SEQUENCE, inner.toByteArray());
-  }
-
-  /** Prefixes the content with a DER tag and length. */
-  private static byte[] encodeDer(int tag, byte[] content) {
-    var out = new ByteArrayOutputStream();
-    out.write(tag);
-    int length = content.length;
-    if (length < 0x80) {
-      out.write(length);
-    } else {
-      int lengthBytes =
-          (Integer.SIZE - Integer.numberOfLeadingZeros(length) + Byte.SIZE - 1) / Byte.SIZE;
-      out.write(0x80 | lengthBytes);
-      for (int i = lengthBytes - 1; i >= 0; i--) {
-        out.write(length >>> (i * Byte.SIZE));
-      }
-    }
-    out.writeBytes(content);
-    return out.toByteArray();
+    int sequenceBytes = RSA_PREFIX.length + DER_HEADER_BYTES + pkcs1.length;
+    var pkcs8 = ByteBuffer.allocate(DER_HEADER_BYTES + sequenceBytes);
+    pkcs8.putShort(DER_SEQUENCE).putShort((short) sequenceBytes).put(RSA_PREFIX);
+    pkcs8.putShort(DER_OCTET_STRING).putShort((short) pkcs1.length).put(pkcs1);
+    return pkcs8.array();
   }
 }
