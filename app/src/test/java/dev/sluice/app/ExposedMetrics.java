@@ -1,5 +1,6 @@
 package dev.sluice.app;
 
+import dev.sluice.app.logging.StandardStreams;
 import dev.sluice.app.proxy.ProxyServer;
 import dev.sluice.app.proxy.api.FailureWebhook;
 import dev.sluice.app.proxy.api.LifecycleStateMetrics;
@@ -7,6 +8,7 @@ import dev.sluice.app.proxy.reload.ReloadMetrics;
 import dev.sluice.app.roller.api.RollMetrics;
 import dev.sluice.proxy.metrics.MetricDefinition;
 import dev.sluice.proxy.metrics.ProxyMetricDefinitions;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -18,18 +20,33 @@ public final class ExposedMetrics {
   /** Returns the proxy's metrics in documentation order. */
   public static List<MetricDefinition> ofProxy() {
     return Stream.of(
-            LifecycleStateMetrics.METRICS,
-            ProxyMetricDefinitions.PER_CLUSTER,
-            ProxyMetricDefinitions.PROXY_WIDE,
-            ReloadMetrics.METRICS,
-            FailureWebhook.METRICS,
-            ProxyServer.METRICS)
-        .flatMap(List::stream)
+            LifecycleStateMetrics.class,
+            ProxyMetricDefinitions.class,
+            ReloadMetrics.class,
+            FailureWebhook.class,
+            ProxyServer.class,
+            StandardStreams.Metrics.class)
+        .flatMap(type -> declaredIn(type).stream())
         .toList();
   }
 
   /** Returns the roller's metrics. */
   public static List<MetricDefinition> ofRoll() {
-    return RollMetrics.METRICS;
+    return declaredIn(RollMetrics.class);
+  }
+
+  private static List<MetricDefinition> declaredIn(Class<?> type) {
+    var metrics = new ArrayList<MetricDefinition>();
+    for (var field : type.getDeclaredFields()) {
+      if (field.getType() == MetricDefinition.class) {
+        field.setAccessible(true);
+        try {
+          metrics.add((MetricDefinition) field.get(null));
+        } catch (IllegalAccessException e) {
+          throw new IllegalStateException(e);
+        }
+      }
+    }
+    return metrics;
   }
 }

@@ -66,10 +66,6 @@ public final class ProxyServer implements AutoCloseable {
               "Renew the certificate in time. `SluiceManagementCertificateExpiring` fires a week before it expires.")
           .withUnit("seconds");
 
-  /** The metrics that this class registers. */
-  public static final List<MetricDefinition> METRICS =
-      List.of(BUILD_INFO, CERTIFICATE_EXPIRATION, StandardStreams.Metrics.DROPPED_LINES);
-
   private final ProxyServerConfig config;
   private final Proxy proxy;
   private final PrometheusMeterRegistry registry;
@@ -100,7 +96,6 @@ public final class ProxyServer implements AutoCloseable {
         config
             .escalation()
             .map(webhookConfig -> new FailureWebhook(webhookConfig, retriesEnabled, registry));
-    webhook.ifPresent(FailureWebhook::start);
     var metrics = new LifecycleStateMetrics(registry);
     var listeners = new ArrayList<LifecycleListener>(List.of(metrics));
     webhook.ifPresent(listeners::add);
@@ -115,11 +110,8 @@ public final class ProxyServer implements AutoCloseable {
     this.reloader = new ConfigReloader(proxy, configFile, config, clock, connector);
     reloader.addListener(new ReloadMetrics(registry));
     if (connector.notAfter().isPresent()) {
-      CERTIFICATE_EXPIRATION
-          .newGauge(
-              connector, current -> current.notAfter().map(Instant::getEpochSecond).orElse(0L))
-          .strongReference(true)
-          .register(registry);
+      CERTIFICATE_EXPIRATION.registerGauge(
+          registry, () -> connector.notAfter().map(Instant::getEpochSecond).orElse(0L));
     }
     this.management =
         ManagementServer.start(
@@ -227,9 +219,7 @@ public final class ProxyServer implements AutoCloseable {
 
   private void registerJvmMetrics() {
     var version = ProxyServer.class.getPackage().getImplementationVersion();
-    BUILD_INFO
-        .newGauge(this, _ -> 1, Objects.requireNonNullElse(version, "unknown"))
-        .register(registry);
+    BUILD_INFO.registerGauge(registry, () -> 1, Objects.requireNonNullElse(version, "unknown"));
     new JvmInfoMetrics().bindTo(registry);
     new JvmMemoryMetrics().bindTo(registry);
     new JvmThreadMetrics().bindTo(registry);

@@ -19,7 +19,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,7 +40,7 @@ public final class FailureWebhook implements LifecycleListener, AutoCloseable {
 
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
-  private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
+
   private static final Duration INITIAL_BACKOFF = Duration.ofMillis(500);
 
   /** Time allowed for delivering queued messages at shutdown. */
@@ -56,18 +57,20 @@ public final class FailureWebhook implements LifecycleListener, AutoCloseable {
           "Detect missed notifications: `failed` and `dropped` ones were not delivered.",
           Label.of("outcome", "The delivery outcome", OUTCOMES.stream()));
 
-  /** The metrics that this class registers. */
-  public static final List<MetricDefinition> METRICS = List.of(DELIVERIES);
-
-  private record Message(String virtualCluster, String body) {}
+  private record Payload(
+      String text,
+      String event,
+      String virtualCluster,
+      Instant at,
+      int attempts,
+      String code,
+      String message) {}
 
   private final FailureWebhookConfig config;
   private final boolean retriesEnabled;
   private final MeterRegistry registry;
   private final HttpClient http = HttpClient.newBuilder().connectTimeout(CONNECT_TIMEOUT).build();
-  private final BlockingQueue<Message> queue = new ArrayBlockingQueue<>(QUEUE_CAPACITY);
-  private final Thread sender;
-  private volatile boolean closing;
+  private final ExecutorService sender;
 
   /**
    * Creates the webhook.
@@ -81,12 +84,15 @@ public final class FailureWebhook implements LifecycleListener, AutoCloseable {
     this.registry = registry;
     // Register at zero, because Prometheus does not count a series' first sample as an increase.
     OUTCOMES.forEach(outcome -> DELIVERIES.newCounter(outcome).register(registry));
-    this.sender = Thread.ofVirtual().name("sluice-failure-webhook").unstarted(this::sendLoop);
-  }
-
-  /** Starts the sender thread. */
-  public void start() {
-    sender.start();
+    this.sender =
+        new ThreadPoolExecutor(
+            1,
+            1,
+            0,
+            TimeUnit.SECONDS,
+            new ArrayBlockingQueue<>(QUEUE_CAPACITY),
+            Thread.ofVirtual().name("sluice-failure-webhook").factory(),
+            (_, _) -> recordOutcome("dropped"));
   }
 
   @Override
@@ -97,13 +103,13 @@ public final class FailureWebhook implements LifecycleListener, AutoCloseable {
 
   @Override
   public void onFailed(VirtualClusterLifecycle snapshot, Failed state) {
-    offer(createMessage("failed", snapshot.name(), state));
+    enqueue("failed", snapshot.name(), state);
     if (retriesEnabled && state.retryDecision().nextRetry().isEmpty()) {
-      offer(createMessage("retries_exhausted", snapshot.name(), state));
+      enqueue("retries_exhausted", snapshot.name(), state);
     }
   }
 
-  private Message createMessage(String event, String name, Failed failed) {
+  private void enqueue(String event, String name, Failed failed) {
     var arguments = config.args().stream().map(a -> argumentValue(a, name, failed)).toArray();
     var failure = failed.failure();
     var payload =
@@ -115,17 +121,8 @@ public final class FailureWebhook implements LifecycleListener, AutoCloseable {
             failed.attempts(),
             failure.code(),
             failure.cause());
-    return new Message(name, Json.serialize(payload));
+    sender.execute(() -> deliver(payload));
   }
-
-  record Payload(
-      String text,
-      String event,
-      String virtualCluster,
-      Instant at,
-      int attempts,
-      String code,
-      String message) {}
 
   private static String argumentValue(Argument argument, String name, Failed failed) {
     return switch (argument) {
@@ -134,30 +131,19 @@ public final class FailureWebhook implements LifecycleListener, AutoCloseable {
     };
   }
 
-  private void offer(Message message) {
-    if (!queue.offer(message)) {
-      recordOutcome("dropped");
-    }
-  }
-
-  private void sendLoop() {
+  private void deliver(Payload payload) {
     try {
-      while (!closing || !queue.isEmpty()) {
-        var message = queue.poll(POLL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-        if (message != null) {
-          sendWithRetries(message);
-        }
-      }
+      sendWithRetries(payload);
     } catch (InterruptedException _) {
       // Interrupted by close() after its timeout.
     }
   }
 
-  private void sendWithRetries(Message message) throws InterruptedException {
+  private void sendWithRetries(Payload payload) throws InterruptedException {
     var backoff = INITIAL_BACKOFF;
     var error = "";
     for (int attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
-      error = trySend(message);
+      error = trySend(payload);
       if (error.isEmpty()) {
         recordOutcome("delivered");
         return;
@@ -168,7 +154,7 @@ public final class FailureWebhook implements LifecycleListener, AutoCloseable {
     recordOutcome("failed");
     // Log only the host, because the path or query may contain a secret.
     LOG.atWarn()
-        .addKeyValue("virtualCluster", message.virtualCluster())
+        .addKeyValue("virtualCluster", payload.virtualCluster())
         .addKeyValue("host", config.url().getHost())
         .addKeyValue("attempts", MAX_ATTEMPTS)
         .addKeyValue("error", error)
@@ -176,12 +162,12 @@ public final class FailureWebhook implements LifecycleListener, AutoCloseable {
   }
 
   /** Returns the error, or an empty string on success. */
-  private String trySend(Message message) throws InterruptedException {
+  private String trySend(Payload payload) throws InterruptedException {
     var request =
         HttpRequest.newBuilder(config.url())
             .timeout(REQUEST_TIMEOUT)
             .header("Content-Type", "application/json")
-            .POST(BodyPublishers.ofString(message.body()))
+            .POST(BodyPublishers.ofString(Json.serialize(payload)))
             .build();
     try {
       var status = http.send(request, BodyHandlers.discarding()).statusCode();
@@ -198,15 +184,13 @@ public final class FailureWebhook implements LifecycleListener, AutoCloseable {
   /** Waits up to five seconds for queued messages, then stops the sender. */
   @Override
   public void close() {
-    closing = true;
+    sender.shutdown();
     try {
-      if (!sender.join(CLOSE_TIMEOUT)) {
-        sender.interrupt();
-      }
+      sender.awaitTermination(CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException _) {
-      sender.interrupt();
       Thread.currentThread().interrupt();
     }
+    sender.shutdownNow();
     http.shutdownNow();
   }
 }

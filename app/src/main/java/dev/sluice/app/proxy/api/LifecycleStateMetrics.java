@@ -15,9 +15,10 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.ToDoubleFunction;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Exposes the lifecycle states of the proxy and its virtual clusters as metrics. */
 public final class LifecycleStateMetrics implements LifecycleListener {
@@ -68,13 +69,6 @@ public final class LifecycleStateMetrics implements LifecycleListener {
           stateLabel("from", "The previous state"),
           stateLabel("to", "The new state"));
 
-  private static final List<MetricDefinition> PER_CLUSTER_METRICS =
-      List.of(STATE, STATE_DURATION, GENERATION, CONFIG_HASH, TRANSITIONS);
-
-  /** The metrics that this class registers. */
-  public static final List<MetricDefinition> METRICS =
-      List.of(PROXY_STATE, STATE, STATE_DURATION, GENERATION, CONFIG_HASH, TRANSITIONS);
-
   private final MeterRegistry registry;
 
   /** Registers the gauges of an added virtual cluster. Does nothing until a proxy is bound. */
@@ -87,47 +81,31 @@ public final class LifecycleStateMetrics implements LifecycleListener {
   /** Registers a series for every state of the proxy and of each virtual cluster. */
   public void bindTo(Proxy proxy, Clock clock) {
     clusterRegistrar = name -> registerCluster(proxy, name, clock);
-    for (var state : ProxyState.values()) {
-      PROXY_STATE
-          .newGauge(proxy, p -> p.state() == state ? 1 : 0, state.label())
-          .strongReference(true)
-          .register(registry);
-    }
+    PROXY_STATE.registerStateGauges(registry, () -> proxy.state().label());
     for (var status : proxy.virtualClusters()) {
       registerCluster(proxy, status.lifecycle().name(), clock);
     }
   }
 
   private void registerCluster(Proxy proxy, String name, Clock clock) {
-    for (var kind : Kind.values()) {
-      registerGauge(STATE, proxy, status -> stateValue(status, kind), name, kind.label());
-    }
-    registerGauge(STATE_DURATION, proxy, status -> secondsInState(status, clock), name);
-    registerGauge(GENERATION, proxy, status -> status.lifecycle().generation(), name);
-    registerGauge(CONFIG_HASH, proxy, status -> (double) status.configHash().orElse(0), name);
+    Supplier<Optional<VirtualClusterStatus>> status = () -> proxy.virtualCluster(name);
+    STATE.registerStateGauges(
+        registry,
+        () -> status.get().map(it -> it.lifecycle().state().kind().label()).orElse(""),
+        name);
+    STATE_DURATION.registerGauge(registry, read(status, it -> secondsInState(it, clock)), name);
+    GENERATION.registerGauge(registry, read(status, it -> it.lifecycle().generation()), name);
+    CONFIG_HASH.registerGauge(registry, read(status, it -> it.configHash().orElse(0)), name);
   }
 
-  /** Registers a per-cluster gauge. The first label value must be the virtual cluster's name. */
-  private void registerGauge(
-      MetricDefinition metric,
-      Proxy proxy,
-      ToDoubleFunction<VirtualClusterStatus> value,
-      String... labels) {
-    metric
-        .newGauge(
-            proxy,
-            p -> p.virtualCluster(labels[0]).map(value::applyAsDouble).orElse(Double.NaN),
-            labels)
-        .strongReference(true)
-        .register(registry);
+  private static Supplier<Number> read(
+      Supplier<Optional<VirtualClusterStatus>> status,
+      Function<VirtualClusterStatus, Number> value) {
+    return () -> status.get().map(value).orElse(Double.NaN);
   }
 
   private static Label stateLabel(String name, String description) {
     return Label.of(name, description, Arrays.stream(Kind.values()).map(Kind::label));
-  }
-
-  private static double stateValue(VirtualClusterStatus status, Kind kind) {
-    return status.lifecycle().state().kind() == kind ? 1 : 0;
   }
 
   private static double secondsInState(VirtualClusterStatus status, Clock clock) {
@@ -157,9 +135,7 @@ public final class LifecycleStateMetrics implements LifecycleListener {
     registry.getMeters().stream()
         .map(Meter::getId)
         .filter(id -> name.equals(id.getTag(ProxyMetricDefinitions.CLUSTER_LABEL.name())))
-        .filter(
-            id ->
-                PER_CLUSTER_METRICS.stream().anyMatch(metric -> metric.name().equals(id.getName())))
+        .filter(id -> id.getName().startsWith("sluice.virtual.cluster."))
         .forEach(registry::remove);
   }
 }

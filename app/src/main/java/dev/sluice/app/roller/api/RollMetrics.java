@@ -22,43 +22,41 @@ import java.util.stream.Stream;
 /** Exposes the state and progress of a roll as metrics. */
 public final class RollMetrics implements RollListener {
 
-  private static final List<String> NODE_STATES =
-      List.of(
-          "unknown",
-          "not_running",
-          "stopping",
-          "stopped",
-          "starting",
-          "recovering",
-          "not_ready",
-          "catching_up",
-          "faulty",
-          "ready");
-
-  private static final List<String> ROLL_STATES =
-      List.of("idle", "rolling", "waiting", "halted", "out_of_window");
-
-  private static final List<String> OUTCOMES = List.of("finished", "halted", "stopped");
-
   private static final MetricDefinition STATE =
       MetricDefinition.gauge(
           "sluice.roll.state",
           "Current state of the roll: 1 for the active state, 0 for the others.",
           "Check this first. Alert on `halted` and on prolonged `waiting`.",
-          Label.of("state", "roll state", ROLL_STATES.stream()));
+          Label.of(
+              "state",
+              "roll state",
+              Stream.of("idle", "rolling", "waiting", "halted", "out_of_window")));
   private static final MetricDefinition OUTCOME =
       MetricDefinition.gauge(
           "sluice.roll.outcome",
           "Outcome of the roll: 1 for the final outcome, 0 for the others. All are 0 while the roll is running.",
           "Alert on `halted` in the file written by `--metrics-file`.",
-          Label.of("outcome", "roll outcome", OUTCOMES.stream()));
+          Label.of("outcome", "roll outcome", Stream.of("finished", "halted", "stopped")));
   private static final MetricDefinition NODE_STATE =
       MetricDefinition.gauge(
           "sluice.roll.node.state",
           "Current state of each node: 1 for the active state, 0 for the others.",
           "Find a node that is not ready after its restart. `sluice roll plan` shows the reason.",
           Label.dynamic("node_id", "Kafka node ID"),
-          Label.of("state", "node state", NODE_STATES.stream()));
+          Label.of(
+              "state",
+              "node state",
+              Stream.of(
+                  "unknown",
+                  "not_running",
+                  "stopping",
+                  "stopped",
+                  "starting",
+                  "recovering",
+                  "not_ready",
+                  "catching_up",
+                  "faulty",
+                  "ready")));
   private static final MetricDefinition ACTIONS =
       MetricDefinition.counter(
           "sluice.roll.actions",
@@ -85,10 +83,6 @@ public final class RollMetrics implements RollListener {
           "Denials are normal during a node drain. If none is allowed for a long time, Sluice's log has the reason.",
           Label.of("decision", "the webhook's response", Stream.of("allowed", "denied")));
 
-  /** The metrics that this class registers. */
-  public static final List<MetricDefinition> METRICS =
-      List.of(STATE, OUTCOME, NODE_STATE, ACTIONS, BLOCKED_PARTITIONS, BATCH_SIZE, EVICTIONS);
-
   private final MeterRegistry registry;
   private final Map<Integer, String> nodeStates = new ConcurrentHashMap<>();
   private final AtomicInteger blockedPartitions = new AtomicInteger();
@@ -98,18 +92,10 @@ public final class RollMetrics implements RollListener {
 
   public RollMetrics(MeterRegistry registry) {
     this.registry = registry;
-    BLOCKED_PARTITIONS.newGauge(blockedPartitions, AtomicInteger::get).register(registry);
-    BATCH_SIZE.newGauge(batchSize, AtomicInteger::get).register(registry);
-    for (var label : ROLL_STATES) {
-      STATE
-          .newGauge(rollState, current -> label.equals(current.get()) ? 1 : 0, label)
-          .register(registry);
-    }
-    for (var label : OUTCOMES) {
-      OUTCOME
-          .newGauge(rollOutcome, current -> label.equals(current.get()) ? 1 : 0, label)
-          .register(registry);
-    }
+    BLOCKED_PARTITIONS.registerGauge(registry, blockedPartitions::get);
+    BATCH_SIZE.registerGauge(registry, batchSize::get);
+    STATE.registerStateGauges(registry, rollState::get);
+    OUTCOME.registerStateGauges(registry, rollOutcome::get);
   }
 
   /** Counts a response of the eviction webhook. Thread-safe. */
@@ -122,7 +108,8 @@ public final class RollMetrics implements RollListener {
     for (var node : decision.nodes()) {
       var id = node.nodeId();
       if (nodeStates.put(id, node.state().label()) == null) {
-        registerNode(id);
+        NODE_STATE.registerStateGauges(
+            registry, () -> nodeStates.getOrDefault(id, ""), Integer.toString(id));
       }
     }
     rollState.set(RollState.of(decision).label());
@@ -162,18 +149,6 @@ public final class RollMetrics implements RollListener {
     if (outcome instanceof RollOutcome.Stopped) {
       rollState.set("");
       blockedPartitions.set(0);
-    }
-  }
-
-  private void registerNode(int nodeId) {
-    for (var label : NODE_STATES) {
-      NODE_STATE
-          .newGauge(
-              nodeStates,
-              current -> label.equals(current.get(nodeId)) ? 1 : 0,
-              Integer.toString(nodeId),
-              label)
-          .register(registry);
     }
   }
 

@@ -102,7 +102,7 @@ class FailureWebhookTest {
     try (var webhook =
         new FailureWebhook(
             new FailureWebhookConfig(url, "%s failed with %s", args), retriesEnabled, registry)) {
-      webhook.start();
+
       var before = VirtualClusterLifecycle.start("orders", Barrier.OPEN, NOW).snapshot();
       var failure = new InitializationFailure(NOW, 1, 1, "port_busy", "the port is busy");
       var failed = before.handle(new PrepareFailed(failure, retryDecision), NOW);

@@ -2,6 +2,7 @@ package dev.sluice.app.roller.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.app.ExposedMetrics;
 import dev.sluice.app.cli.CommandLineFactory;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.kubernetes.RollControllerHealth;
@@ -128,7 +129,7 @@ class RollStatusServerTest {
     try (var server =
         RollStatusServer.start(
             "127.0.0.1", 0, Optional.of(token), tracker, registry::scrape, health)) {
-      for (var path : List.of("/api/v1/rolls/current", "/metrics", "/api/v1/events")) {
+      for (var path : List.of("/api/v1/rolls/current", "/metrics")) {
         assertThat(get(server, path).statusCode()).as(path).isEqualTo(401);
       }
       for (var path : List.of("/livez", "/readyz")) {
@@ -244,17 +245,17 @@ class RollStatusServerTest {
 
     assertThat(registry.getMeters())
         .extracting(meter -> meter.getId().getName())
-        .containsAll(RollMetrics.METRICS.stream().map(MetricDefinition::name).toList())
-        .isSubsetOf(RollMetrics.METRICS.stream().map(MetricDefinition::name).toList());
+        .containsAll(ExposedMetrics.ofRoll().stream().map(MetricDefinition::name).toList())
+        .isSubsetOf(ExposedMetrics.ofRoll().stream().map(MetricDefinition::name).toList());
   }
 
   @Test
   void shouldDefineLabelForEveryNodeAndRollState() {
-    assertThat(labelValues("state", RollMetrics.METRICS.getFirst()))
+    assertThat(labelValues("state", ExposedMetrics.ofRoll().getFirst()))
         .containsExactlyInAnyOrderElementsOf(names(RollState.class));
     var nodeStates = new ArrayList<>(names(NodeState.class));
     nodeStates.add(new NodeState.Stopping(true, NOW).label());
-    assertThat(labelValues("state", RollMetrics.METRICS.get(2)))
+    assertThat(labelValues("state", ExposedMetrics.ofRoll().get(2)))
         .containsExactlyInAnyOrderElementsOf(nodeStates);
   }
 

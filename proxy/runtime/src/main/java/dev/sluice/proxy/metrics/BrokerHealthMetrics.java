@@ -1,71 +1,39 @@
 package dev.sluice.proxy.metrics;
 
-import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Instant;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/**
- * Publishes the probe results of a virtual cluster's brokers. Updated on the control thread; the
- * gauges may be read from any thread.
- */
+/** Publishes the probe results of a virtual cluster's brokers. Use only on the control thread. */
 public final class BrokerHealthMetrics {
-
   /** The current values of one broker, or of a bootstrap server if there is no node ID. */
   public record Sample(
       OptionalInt nodeId, String address, boolean reachable, Optional<Instant> lastResponse) {}
 
-  private final MeterRegistry registry;
   private final String virtualCluster;
-  private final Map<List<String>, BrokerGauges> gaugesByLabels = new HashMap<>();
-
-  private static final class BrokerGauges {
-    private volatile Sample sample;
-    private final List<Gauge> gauges;
-
-    private BrokerGauges(Sample sample, MeterRegistry registry, String... labels) {
-      this.sample = sample;
-      this.gauges =
-          List.of(
-              ProxyMetricDefinitions.BROKER_REACHABLE
-                  .newGauge(this, broker -> broker.sample.reachable() ? 1 : 0, labels)
-                  .register(registry),
-              ProxyMetricDefinitions.BROKER_LAST_RESPONSE
-                  .newGauge(
-                      this,
-                      broker -> broker.sample.lastResponse().orElse(Instant.EPOCH).getEpochSecond(),
-                      labels)
-                  .register(registry));
-    }
-  }
+  private final GaugeSet reachableGauges;
+  private final GaugeSet lastResponseGauges;
 
   public BrokerHealthMetrics(MeterRegistry registry, String virtualCluster) {
-    this.registry = registry;
     this.virtualCluster = virtualCluster;
+    this.reachableGauges = new GaugeSet(registry, ProxyMetricDefinitions.BROKER_REACHABLE);
+    this.lastResponseGauges = new GaugeSet(registry, ProxyMetricDefinitions.BROKER_LAST_RESPONSE);
   }
 
   /** Updates the gauges of the given brokers and removes all others. */
   public void update(List<Sample> samples) {
-    var stale = new HashSet<>(gaugesByLabels.keySet());
+    var reachable = new HashMap<List<String>, Long>();
+    var lastResponse = new HashMap<List<String>, Long>();
     for (var sample : samples) {
       var nodeId = sample.nodeId().isPresent() ? String.valueOf(sample.nodeId().getAsInt()) : "";
       var labels = List.of(virtualCluster, nodeId, sample.address());
-      stale.remove(labels);
-      var broker =
-          gaugesByLabels.computeIfAbsent(
-              labels, _ -> new BrokerGauges(sample, registry, labels.toArray(String[]::new)));
-      broker.sample = sample;
+      reachable.put(labels, sample.reachable() ? 1L : 0L);
+      lastResponse.put(labels, sample.lastResponse().orElse(Instant.EPOCH).getEpochSecond());
     }
-    for (var labels : stale) {
-      var removed = gaugesByLabels.remove(labels);
-      if (removed != null) {
-        removed.gauges.forEach(registry::remove);
-      }
-    }
+    reachableGauges.update(reachable);
+    lastResponseGauges.update(lastResponse);
   }
 }

@@ -3,12 +3,14 @@ package dev.sluice.proxy.metrics;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
@@ -110,15 +112,31 @@ public record MetricDefinition(
   }
 
   /**
-   * Returns a gauge builder.
+   * Registers a gauge.
    *
    * @param labelValues one value per label, in order
    */
-  public <T> Gauge.Builder<T> newGauge(
-      T source, ToDoubleFunction<T> valueFunction, String... labelValues) {
-    var builder =
-        Gauge.builder(name, source, valueFunction).description(description).tags(tags(labelValues));
-    return unit.isEmpty() ? builder : builder.baseUnit(unit);
+  public Gauge registerGauge(
+      MeterRegistry registry, Supplier<Number> value, String... labelValues) {
+    return Gauge.builder(name, value)
+        .description(description)
+        .tags(tags(labelValues))
+        .baseUnit(unit.isEmpty() ? null : unit)
+        .register(registry);
+  }
+
+  /**
+   * Registers a gauge for each value of the last label: 1 for the current value, 0 for the others.
+   *
+   * @param otherLabelValues one value for each of the other labels, in order
+   */
+  public void registerStateGauges(
+      MeterRegistry registry, Supplier<String> current, String... otherLabelValues) {
+    for (var state : labels.getLast().values()) {
+      var labelValues = Stream.concat(Stream.of(otherLabelValues), Stream.of(state));
+      registerGauge(
+          registry, () -> state.equals(current.get()) ? 1 : 0, labelValues.toArray(String[]::new));
+    }
   }
 
   /**

@@ -4,7 +4,6 @@ import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.metrics.MetricDefinition.Label;
 import java.util.Arrays;
-import java.util.List;
 import java.util.stream.Stream;
 
 /** Defines the metrics of the data path. */
@@ -253,37 +252,6 @@ public final class ProxyMetricDefinitions {
               NODE_ID_LABEL,
               ADDRESS_LABEL)
           .withUnit("seconds");
-
-  /** The metrics reported for each virtual cluster. */
-  public static final List<MetricDefinition> PER_CLUSTER =
-      List.of(
-          CONNECTIONS,
-          IN_FLIGHT,
-          REQUEST_BYTES,
-          RESPONSE_BYTES,
-          DISCONNECTS,
-          LIMIT,
-          LIMIT_REACHED,
-          MEMORY_USED,
-          REQUESTS,
-          REMOVED_API_REQUESTS,
-          FILTER_REJECTIONS,
-          LATENCY,
-          DRAIN_CONNECTIONS,
-          DRAIN_LATE_CONNECTIONS,
-          DRAIN_REJECTED_REQUESTS,
-          DRAIN_NOT_FORWARDED_REQUESTS,
-          DRAIN_UNANSWERED_REQUESTS,
-          DRAIN_EARLY_RESPONSES,
-          DRAIN_DURATION,
-          CERTIFICATE_EXPIRATION,
-          BROKER_PORT,
-          BROKER_REACHABLE,
-          BROKER_LAST_RESPONSE);
-
-  /** The metrics reported once for the proxy. */
-  public static final List<MetricDefinition> PROXY_WIDE =
-      List.of(TIMEOUT, SNI_REJECTED_CONNECTIONS, ACCEPT_PAUSES, BUFFER_MEMORY, BUFFER_MEMORY_LIMIT);
 
   private ProxyMetricDefinitions() {}
 

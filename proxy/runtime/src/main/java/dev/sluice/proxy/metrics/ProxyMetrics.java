@@ -26,13 +26,8 @@ public final class ProxyMetrics {
   public ProxyMetrics(MeterRegistry registry, NetworkConfig networkConfig) {
     TIMEOUTS.forEach(
         (limit, getter) ->
-            ProxyMetricDefinitions.TIMEOUT
-                .newGauge(
-                    networkConfig,
-                    source -> getter.apply(source).toMillis() / 1_000.0,
-                    limit.label())
-                .strongReference(true) // The gauge must keep the configuration reachable.
-                .register(registry));
+            ProxyMetricDefinitions.TIMEOUT.registerGauge(
+                registry, () -> getter.apply(networkConfig).toMillis() / 1_000.0, limit.label()));
     for (var reason : SniRejectReason.values()) {
       sniRejections.put(
           reason,
@@ -41,14 +36,11 @@ public final class ProxyMetrics {
               .register(registry));
     }
     if (ByteBufAllocator.DEFAULT instanceof ByteBufAllocatorMetricProvider allocator) {
-      ProxyMetricDefinitions.BUFFER_MEMORY
-          .newGauge(allocator, source -> source.metric().usedDirectMemory())
-          .register(registry);
+      ProxyMetricDefinitions.BUFFER_MEMORY.registerGauge(
+          registry, allocator.metric()::usedDirectMemory);
     }
-    ProxyMetricDefinitions.BUFFER_MEMORY_LIMIT
-        .newGauge(this, _ -> PlatformDependent.maxDirectMemory())
-        .strongReference(true)
-        .register(registry);
+    ProxyMetricDefinitions.BUFFER_MEMORY_LIMIT.registerGauge(
+        registry, PlatformDependent::maxDirectMemory);
     acceptPauses = ProxyMetricDefinitions.ACCEPT_PAUSES.newCounter().register(registry);
   }
 

@@ -23,7 +23,6 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
-import java.util.function.ToDoubleFunction;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /** Records the data path metrics of one virtual cluster. Thread-safe. */
@@ -65,29 +64,16 @@ public final class VirtualClusterMetrics {
       Supplier<LimitsConfig> limits) {
     this.registry = registry;
     this.virtualCluster = virtualCluster;
-    track(
-        ProxyMetricDefinitions.CONNECTIONS
-            .newGauge(connections, IntSupplier::getAsInt, virtualCluster)
-            .strongReference(true) // Nothing else references the supplier.
-            .register(registry));
-    track(
-        ProxyMetricDefinitions.IN_FLIGHT
-            .newGauge(this, VirtualClusterMetrics::inFlight, virtualCluster)
-            .register(registry));
-    track(
-        ProxyMetricDefinitions.REQUEST_BYTES
-            .newCounter(requestBytes, LongAdder::sum, virtualCluster)
-            .register(registry));
-    track(
-        ProxyMetricDefinitions.RESPONSE_BYTES
-            .newCounter(responseBytes, LongAdder::sum, virtualCluster)
-            .register(registry));
+    gauge(ProxyMetricDefinitions.CONNECTIONS, connections::getAsInt);
+    gauge(ProxyMetricDefinitions.IN_FLIGHT, this::inFlight);
+    byteCounter(ProxyMetricDefinitions.REQUEST_BYTES, requestBytes);
+    byteCounter(ProxyMetricDefinitions.RESPONSE_BYTES, responseBytes);
     filterRejections =
         track(
             ProxyMetricDefinitions.FILTER_REJECTIONS.newCounter(virtualCluster).register(registry));
-    registerLimitGauge(LimitType.MAX_FRAME_SIZE, limits, LimitsConfig::maxFrameSize);
-    registerLimitGauge(LimitType.MAX_CONNECTIONS, limits, LimitsConfig::maxConnections);
-    registerLimitGauge(LimitType.MAX_IN_FLIGHT_REQUESTS, limits, LimitsConfig::maxInFlightRequests);
+    limitGauge(LimitType.MAX_FRAME_SIZE, () -> limits.get().maxFrameSize());
+    limitGauge(LimitType.MAX_CONNECTIONS, () -> limits.get().maxConnections());
+    limitGauge(LimitType.MAX_IN_FLIGHT_REQUESTS, () -> limits.get().maxInFlightRequests());
     for (var limit : LimitType.values()) {
       limitsReached.put(limit, counter(ProxyMetricDefinitions.LIMIT_REACHED, limit.label()));
     }
@@ -103,28 +89,22 @@ public final class VirtualClusterMetrics {
     }
   }
 
-  private void registerLimitGauge(
-      LimitType limit, Supplier<LimitsConfig> limits, ToDoubleFunction<LimitsConfig> value) {
+  private void gauge(MetricDefinition metric, Supplier<Number> value) {
+    track(metric.registerGauge(registry, value, virtualCluster));
+  }
+
+  private void limitGauge(LimitType limit, Supplier<Number> value) {
     track(
-        ProxyMetricDefinitions.LIMIT
-            .newGauge(
-                limits,
-                supplier -> value.applyAsDouble(supplier.get()),
-                virtualCluster,
-                limit.label())
-            .strongReference(true) // Nothing else references the supplier.
-            .register(registry));
+        ProxyMetricDefinitions.LIMIT.registerGauge(registry, value, virtualCluster, limit.label()));
+  }
+
+  private void byteCounter(MetricDefinition metric, LongAdder bytes) {
+    track(metric.newCounter(bytes, LongAdder::sum, virtualCluster).register(registry));
   }
 
   public void registerMemory(MemoryBudget budget) {
-    track(
-        ProxyMetricDefinitions.MEMORY_USED
-            .newGauge(budget, MemoryBudget::usedBytes, virtualCluster)
-            .register(registry));
-    track(
-        ProxyMetricDefinitions.LIMIT
-            .newGauge(budget, MemoryBudget::limit, virtualCluster, LimitType.MAX_MEMORY.label())
-            .register(registry));
+    gauge(ProxyMetricDefinitions.MEMORY_USED, budget::usedBytes);
+    limitGauge(LimitType.MAX_MEMORY, budget::limit);
   }
 
   public long limitReachedCount(LimitType limit) {

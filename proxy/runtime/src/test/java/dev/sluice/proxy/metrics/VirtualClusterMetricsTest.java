@@ -18,6 +18,7 @@ import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -72,10 +73,8 @@ class VirtualClusterMetricsTest {
     // This registry exposes histogram buckets as separate meters.
     assertThat(registry.getMeters().stream().map(meter -> meter.getId().getName()))
         .filteredOn(name -> !name.endsWith(".histogram"))
-        .containsAll(
-            ProxyMetricDefinitions.PER_CLUSTER.stream().map(MetricDefinition::name).toList())
-        .isSubsetOf(
-            ProxyMetricDefinitions.PER_CLUSTER.stream().map(MetricDefinition::name).toList());
+        .containsAll(definedNames(true))
+        .isSubsetOf(definedNames(true));
     assertThat(registry.find("sluice.drain.connections").counters())
         .extracting(counter -> counter.getId().getTag("outcome"))
         .containsExactlyInAnyOrder(
@@ -113,8 +112,7 @@ class VirtualClusterMetricsTest {
     assertThat(limitGauge("sluice.timeout", "tlsHandshakeTimeout")).isEqualTo(1.5);
     assertThat(limitGauge("sluice.timeout", "idleTimeout")).isEqualTo(3_600);
     assertThat(registry.getMeters().stream().map(meter -> meter.getId().getName()))
-        .containsAll(
-            ProxyMetricDefinitions.PROXY_WIDE.stream().map(MetricDefinition::name).toList());
+        .containsAll(definedNames(false));
   }
 
   private double limitGauge(String metric, String limit) {
@@ -200,5 +198,24 @@ class VirtualClusterMetricsTest {
       assertThat(proxy.metricValue("sluice.client.connections")).isZero();
       assertThat(proxy.metricValue("sluice.requests.in.flight")).isZero();
     }
+  }
+
+  private static List<String> definedNames(boolean perCluster) {
+    var metrics = new ArrayList<MetricDefinition>();
+    for (var field : ProxyMetricDefinitions.class.getDeclaredFields()) {
+      if (field.getType() == MetricDefinition.class) {
+        field.setAccessible(true);
+        try {
+          metrics.add((MetricDefinition) field.get(null));
+        } catch (IllegalAccessException e) {
+          throw new IllegalStateException(e);
+        }
+      }
+    }
+    return metrics.stream()
+        .filter(
+            metric -> metric.labels().contains(ProxyMetricDefinitions.CLUSTER_LABEL) == perCluster)
+        .map(MetricDefinition::name)
+        .toList();
   }
 }
