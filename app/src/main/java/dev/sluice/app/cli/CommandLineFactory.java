@@ -7,7 +7,6 @@ import dev.sluice.app.cli.proxy.ProxyCommand;
 import dev.sluice.app.cli.proxy.ProxyConfigOption;
 import dev.sluice.app.cli.proxy.ReloadCommand;
 import dev.sluice.app.cli.proxy.RestartCommand;
-import dev.sluice.app.cli.proxy.RetryCommand;
 import dev.sluice.app.cli.proxy.StartCommand;
 import dev.sluice.app.cli.proxy.StatusCommand;
 import dev.sluice.app.cli.proxy.StopCommand;
@@ -54,7 +53,6 @@ public final class CommandLineFactory {
         .addSubcommand(new ConnectionsCommand(terminal))
         .addSubcommand(new ReloadCommand(terminal))
         .addSubcommand(new DemoCommand(terminal, loaderFactory, CommandLineFactory::execute))
-        .addSubcommand(new RetryCommand(terminal))
         .addSubcommand(new DrainCommand(terminal))
         .addSubcommand(new StartCommand(terminal))
         .addSubcommand(new RestartCommand(terminal))

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.app.logging.LogEscaper;
 import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.stream.Collectors;
 import org.yaml.snakeyaml.DumperOptions;
 import org.yaml.snakeyaml.DumperOptions.FlowStyle;
@@ -38,6 +39,15 @@ public final class OutputOption {
    */
   public String serialize(JsonNode value) {
     return dump(value).lines().map(LogEscaper::escape).collect(Collectors.joining("\n"));
+  }
+
+  /** Prints the lines of the table, or the value as JSON or YAML. */
+  public void print(Terminal terminal, JsonNode value, List<String> table) {
+    if (format == Format.table) {
+      table.forEach(terminal.out()::println);
+    } else {
+      terminal.out().println(serialize(value));
+    }
   }
 
   private String dump(JsonNode value) {

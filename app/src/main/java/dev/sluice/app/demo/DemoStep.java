@@ -36,10 +36,10 @@ record DemoStep(String description, Action action) {
             "Starting payments while its port is in use (sluice start payments)",
             DemoStep::startWithPortInUse),
         new DemoStep(
-            "Retrying after the port is released (sluice retry payments)",
+            "Retrying after the port is released (sluice start payments)",
             env ->
                 env.runCommand(
-                    ExitStatus.SUCCESS, "payments is serving again", "retry", "payments")),
+                    ExitStatus.SUCCESS, "payments is serving again", "start", "payments")),
         new DemoStep(
             "Checking both virtual clusters (sluice status)",
             env -> env.runCommand(ExitStatus.SUCCESS, env.describeStates(), "status")));

@@ -93,7 +93,6 @@ public final class UpCommand implements Callable<Integer> {
           echo hello | kcat -b %s -P -t greetings
           kcat -b %s -C -t greetings -e
           curl -s %s/api/v1/virtual-clusters
-          curl -sN %s/api/v1/events
           %s roll run -c %s --reason 'test restart' --management-port %d
             (follow the roll at http://127.0.0.1:%d)
 
@@ -110,7 +109,6 @@ public final class UpCommand implements Callable<Integer> {
             orders,
             orders,
             payments,
-            managementUrl,
             managementUrl,
             System.getProperty("sluice.command", "sluice"),
             PlaygroundRollConfigWriter.write(kafka),

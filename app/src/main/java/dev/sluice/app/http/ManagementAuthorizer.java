@@ -50,7 +50,6 @@ public final class ManagementAuthorizer {
       ctx.header("WWW-Authenticate", "Bearer");
       throw new ProblemException(
           401,
-          "Unauthorized",
           "The bearer token is missing or invalid. Send the first line of the server's token file; on the command line, use --token-file.");
     }
     if (tokenFile.isPresent()) {
@@ -105,7 +104,7 @@ public final class ManagementAuthorizer {
   }
 
   private static ProblemException forbidden(String detail) {
-    return new ProblemException(403, "Forbidden", detail);
+    return new ProblemException(403, detail);
   }
 
   private boolean hasValidToken(Context ctx) {

@@ -3,7 +3,9 @@ package dev.sluice.app.http;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 
 /**
@@ -25,6 +27,22 @@ public final class Probes {
     routes.get(path, handler);
     routes.head(path, handler);
     routes.options(path, handler);
+  }
+
+  /** Adds a liveness probe that reports nothing else. */
+  public static void registerLiveness(RoutesConfig routes, BooleanSupplier isAlive) {
+    register(
+        routes,
+        LIVENESS,
+        ctx -> {
+          boolean alive = isAlive.getAsBoolean();
+          respond(ctx, alive, Map.of("alive", alive));
+        });
+  }
+
+  /** Responds to a probe with 200 or 503. */
+  public static void respond(Context ctx, boolean passed, Object body) {
+    HttpServers.respond(ctx.status(passed ? 200 : 503), body);
   }
 
   static boolean isProbe(Context ctx) {

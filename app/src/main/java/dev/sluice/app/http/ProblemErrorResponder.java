@@ -1,6 +1,5 @@
 package dev.sluice.app.http;
 
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpStatus;
@@ -13,8 +12,6 @@ import org.jspecify.annotations.Nullable;
 /** Renders errors that Jetty raises before routing as problem documents instead of HTML. */
 public final class ProblemErrorResponder extends ErrorHandler {
 
-  private static final String PROBLEM_JSON = "application/problem+json";
-
   @Override
   protected void generateResponse(
       Request request,
@@ -23,24 +20,14 @@ public final class ProblemErrorResponder extends ErrorHandler {
       @Nullable String message,
       @Nullable Throwable cause,
       Callback callback) {
-    response.getHeaders().put(HttpHeader.CONTENT_TYPE, PROBLEM_JSON);
+    var reason = message == null || message.isBlank() ? HttpStatus.getMessage(code) : message;
+    var detail = "Invalid HTTP request: " + reason + ".";
     if (cause instanceof TlsRequiredException) {
       response.getHeaders().put(HttpHeader.CONNECTION, "close");
-      response.write(true, encode(code, TlsRequiredException.DETAIL), callback);
-      return;
+      detail = TlsRequiredException.DETAIL;
     }
-    response.write(true, body(code, message), callback);
-  }
-
-  private static ByteBuffer body(int status, @Nullable String reason) {
-    var description =
-        reason == null || reason.isBlank() ? String.valueOf(HttpStatus.getMessage(status)) : reason;
-    return encode(status, "Invalid HTTP request: " + description + ".");
-  }
-
-  private static ByteBuffer encode(int status, String detail) {
-    var title = String.valueOf(HttpStatus.getMessage(status));
-    return ByteBuffer.wrap(
-        ProblemException.body(status, title, detail).getBytes(StandardCharsets.UTF_8));
+    response.getHeaders().put(HttpHeader.CONTENT_TYPE, ProblemException.MEDIA_TYPE);
+    var body = new ProblemException(code, detail).body();
+    response.write(true, StandardCharsets.UTF_8.encode(body), callback);
   }
 }

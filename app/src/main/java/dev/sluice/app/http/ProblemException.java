@@ -1,15 +1,23 @@
 package dev.sluice.app.http;
 
+import io.javalin.http.HttpStatus;
 import java.util.Map;
 
 /** Fails a request with an {@code application/problem+json} response (RFC 9457). */
 public final class ProblemException extends RuntimeException {
+
+  static final String MEDIA_TYPE = "application/problem+json";
 
   private static final long serialVersionUID = 1L;
 
   private final int status;
   private final String title;
   private final transient Object extensions;
+
+  /** Creates a problem whose title is the name of the status. */
+  public ProblemException(int status, String detail) {
+    this(status, HttpStatus.forStatus(status).getMessage(), detail);
+  }
 
   public ProblemException(int status, String title, String detail) {
     this(status, title, detail, Map.of());
@@ -32,17 +40,9 @@ public final class ProblemException extends RuntimeException {
   }
 
   public String body() {
-    var body = Json.toTree(new Body(status, title, String.valueOf(getMessage())));
+    var body = Json.toTree(new Body("about:blank", title, status, String.valueOf(getMessage())));
     return Json.serialize(body.setAll(Json.toTree(extensions)));
   }
 
-  public static String body(int status, String title, String detail) {
-    return Json.serialize(new Body(status, title, detail));
-  }
-
-  record Body(String type, String title, int status, String detail) {
-    Body(int status, String title, String detail) {
-      this("about:blank", title, status, detail);
-    }
-  }
+  private record Body(String type, String title, int status, String detail) {}
 }

@@ -1,6 +1,6 @@
 /**
- * HTTP server code that the proxy and the roller share: authorization, error responses, server-sent
- * events and the dashboard.
+ * HTTP server code that the proxy and the roller share: authorization, limits, error responses and
+ * the dashboard.
  */
 @NullMarked
 package dev.sluice.app.http;

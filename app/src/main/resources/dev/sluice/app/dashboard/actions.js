@@ -1,4 +1,4 @@
-// The buttons that restart, drain, retry and start a virtual cluster.
+// The buttons that restart, drain and start a virtual cluster.
 
 import { clusterPath, post } from "./api.js";
 import { confirm } from "./dialog.js";
@@ -10,19 +10,18 @@ const ACTIONS = [
   {
     action: "restart",
     label: "Restart",
-    state: "serving",
+    states: ["serving"],
     hasDryRun: true,
     description: "Recreates the virtual cluster with its current configuration. Clients stay connected where possible.",
   },
   {
     action: "drain",
     label: "Drain",
-    state: "serving",
+    states: ["serving"],
     hasDryRun: true,
     description: "Waits for in-flight requests, closes client connections and stops the virtual cluster.",
   },
-  { action: "retry", label: "Retry", state: "failed", description: "Tries to start the failed virtual cluster again now." },
-  { action: "start", label: "Start", state: "stopped", description: "Starts the virtual cluster with its last configuration." },
+  { action: "start", label: "Start", states: ["stopped", "failed"], description: "Starts the virtual cluster with its last configuration." },
 ];
 
 export function renderActions({ name, state }) {
@@ -32,7 +31,7 @@ export function renderActions({ name, state }) {
       { type: "button", "data-action": each.action, "aria-label": `${each.label} ${name}`, title: each.description, onclick: () => confirmAndRun(each, name) },
       each.label,
     );
-  return element("div", { class: "actions" }, ...ACTIONS.filter((each) => each.state === state).map(renderButton));
+  return element("div", { class: "actions" }, ...ACTIONS.filter((each) => each.states.includes(state)).map(renderButton));
 }
 
 async function confirmAndRun({ action, label, hasDryRun, description }, name) {

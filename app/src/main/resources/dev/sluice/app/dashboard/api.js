@@ -3,7 +3,6 @@
 import { showTokenDialog } from "./dialog.js";
 import { showToast } from "./page.js";
 
-const RECONNECT_MS = 3000;
 /** Refreshes do not overlap, so a request that never completed would stop them. */
 const GET_TIMEOUT_MS = 30_000;
 const TOKEN_KEY = "sluice-token";
@@ -77,37 +76,6 @@ export const get = (path) => request("GET", path, GET_TIMEOUT_MS);
 export function post(path) {
   declined = false;
   return request("POST", path);
-}
-
-/** Replaces EventSource, which cannot send an Authorization header. Reconnects when the stream ends. */
-export function openEventStream(path) {
-  const target = new EventTarget();
-  const reconnect = () => {
-    target.dispatchEvent(new Event("error"));
-    setTimeout(connect, RECONNECT_MS);
-  };
-  const connect = () => readEvents(path, target).then(reconnect, reconnect);
-  connect();
-  return target;
-}
-
-async function readEvents(path, target) {
-  const response = await send("GET", path);
-  if (!response.ok) {
-    return;
-  }
-  target.dispatchEvent(new Event("open"));
-  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
-  let partial = "";
-  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
-    const events = (partial + chunk.value).split("\n\n");
-    partial = events.pop();
-    for (const event of events) {
-      const field = (prefix) =>
-        event.split("\n").filter((line) => line.startsWith(prefix)).map((line) => line.slice(prefix.length)).join("\n");
-      target.dispatchEvent(new MessageEvent(field("event: "), { data: field("data: ") }));
-    }
-  }
 }
 
 /** Like get, but returns undefined for a 404 response. */

@@ -20,6 +20,7 @@ export function openCluster(name) {
   }
 }
 
+/** Returns the virtual clusters that it shows. */
 export async function refreshCluster() {
   const page = shown;
   const path = clusterPath(page.name);
@@ -27,7 +28,7 @@ export async function refreshCluster() {
   const configVersion = `${cluster.since} ${cluster.generation} ${cluster.configHash}`;
   const config = page.configVersion !== configVersion && (await loadConfig(path));
   if (page !== shown) {
-    return;
+    return [];
   }
   document.title = `${cluster.name} · ${cluster.state} · Sluice`;
   updateChildren(byId("cluster-header"), renderHeader(cluster));
@@ -42,6 +43,7 @@ export async function refreshCluster() {
     announce(describeState(cluster));
   }
   page.state = cluster.state;
+  return [cluster];
 }
 
 const loadConfig = (path) => get(`${path}/config`).catch((error) => ({ error }));

@@ -2,10 +2,12 @@
 
 import { CLUSTERS_PATH, getOptional } from "./api.js";
 import { openCluster, refreshCluster } from "./cluster.js";
-import { refreshNow, refreshSoon, startPolling, subscribe } from "./live.js";
-import { invalidateReloads, refreshOverview } from "./overview.js";
+import { refreshNow, startPolling } from "./live.js";
+import { refreshOverview } from "./overview.js";
 import { byId, emptyState, formatTime, updateChildren } from "./page.js";
 import { showRoll } from "./roll.js";
+
+const CURRENT_ROLL_PATH = "api/v1/rolls/current";
 
 /** Undefined until the server has responded. */
 let isProxy;
@@ -13,34 +15,54 @@ let isProxy;
 let clusterName;
 /** Moves the focus once the page that the user navigated to is shown. */
 let focusAfterLoad;
-/** The final status of a roll, which is kept because the process exits. */
-let finishedRoll;
+/** A roller exits when its roll has ended, so losing the connection is then no error. */
+let rollEnded = false;
 let refreshedAt;
 
+/** Returns whether something is changing. */
 async function refresh() {
   const name = clusterName;
   try {
     if (isProxy === undefined) {
       isProxy = (await getOptional(CLUSTERS_PATH)) !== undefined;
-      subscribe(onEvent, onConnectionChange);
     }
     if (!isProxy) {
-      await showRoll(byId("roll"), byId("roll-body"), finishedRoll);
-      byId("placeholder").hidden = true;
-      return;
+      return await refreshRoll();
     }
-    await (name ? refreshCluster() : refreshOverview());
+    const clusters = await (name ? refreshCluster() : refreshOverview());
+    showConnection(true);
     if (name === clusterName) {
       showPage(name ? "cluster" : "overview");
       refreshedAt = Date.now();
       focusAfterLoad?.();
       focusAfterLoad = undefined;
     }
+    return clusters.some(isChanging);
   } catch (error) {
+    showConnection(error.status === 404);
     if (name === clusterName) {
       showError(error);
     }
+    return false;
   }
+}
+
+const isChanging = ({ state, drain }) => state === "initializing" || state === "draining" || drain !== undefined;
+
+/** The last status stays visible after the process exits. */
+async function refreshRoll() {
+  let roll;
+  try {
+    roll = await getOptional(CURRENT_ROLL_PATH);
+  } catch {
+    showConnection(false);
+    return !rollEnded;
+  }
+  rollEnded = roll?.result !== undefined;
+  showRoll(byId("roll"), byId("roll-body"), roll);
+  byId("placeholder").hidden = true;
+  showConnection(true);
+  return true;
 }
 
 function showPage(id) {
@@ -67,26 +89,9 @@ function showError(error) {
   }
 }
 
-function onEvent(type, data) {
-  if (type === "reload" || type === "snapshot") {
-    invalidateReloads();
-  }
-  if (type === "roll") {
-    finishedRoll = data.result ? data : undefined;
-  }
-  if (finishedRoll) {
-    refreshNow();
-  } else if (!clusterName || (data.virtualCluster ?? clusterName) === clusterName) {
-    refreshSoon();
-  }
-}
-
-function onConnectionChange(connected) {
-  if (connected) {
-    finishedRoll = undefined;
-  }
-  byId("live").dataset.live = finishedRoll ? "finished" : connected ? "yes" : "no";
-  updateChildren(byId("live"), [finishedRoll ? "roll ended" : connected ? "live" : "reconnecting"]);
+function showConnection(connected) {
+  byId("live").dataset.live = rollEnded ? "finished" : connected ? "yes" : "no";
+  updateChildren(byId("live"), [rollEnded ? "roll ended" : connected ? "live" : "reconnecting"]);
 }
 
 function readLocation() {

@@ -63,13 +63,9 @@ const COLUMNS = [
 /** Each virtual cluster's status, with its problems and traffic. */
 let clusters = [];
 let view = { filter: undefined, sort: "state", order: "asc", offset: 0 };
-let reloadsAreCurrent = false;
 const hold = new RowHold(byId("clusters"), ({ name }) => name, showClusters);
 
-export function invalidateReloads() {
-  reloadsAreCurrent = false;
-}
-
+/** Returns the virtual clusters that it shows. */
 export async function refreshOverview() {
   const [status, traffic] = await Promise.all([get(CLUSTERS_PATH), get("api/v1/traffic")]);
   const series = new Map(traffic.virtualClusters.map((each) => [each.name, each]));
@@ -79,10 +75,8 @@ export async function refreshOverview() {
   updateChildren(byId("totals"), renderTotals());
   showClusters();
   updateChildren(byId("activity"), [renderActivity(clusters)]);
-  if (!reloadsAreCurrent) {
-    reloadsAreCurrent = true;
-    await showReloads(byId("reload-body"));
-  }
+  await showReloads(byId("reload-body"));
+  return clusters;
 }
 
 const withTraffic = (cluster, series = {}) => ({
@@ -214,6 +208,5 @@ byId("reload-plan").addEventListener("click", async () => {
   if (message) {
     showToast(message);
   }
-  invalidateReloads();
   refreshNow();
 });

@@ -1,12 +1,10 @@
 // Renders a roll: its progress, what the next batch waits for, the nodes by rack and a timeline.
 
-import { getOptional } from "./api.js";
 import {
-  announce, element, emptyState, formatDuration, formatTime, latestOnly, localizeTimestamps, muted, notice, pluralize, table, tag, updateChildren,
+  announce, element, emptyState, formatDuration, formatTime, localizeTimestamps, muted, notice, pluralize, table, tag, updateChildren,
 } from "./page.js";
 
 const NO_ACTION = "no action required";
-const CURRENT_ROLL_PATH = "api/v1/rolls/current";
 
 /** Longer lists are collapsed. */
 const MAX_LISTED = 5;
@@ -63,24 +61,12 @@ const STATUSES = {
 /** The node states that say more about a restart than "restarting". */
 const RESTART_STATES = ["stopping", "stopped", "starting", "recovering", "catching_up"];
 
-const loadLatest = latestOnly();
 let lastAnnounced;
 
-/** Shows the current roll. The last status stays visible after the process exits. */
-export async function showRoll(section, body, finalStatus) {
-  const children = await loadLatest(async () => {
-    let roll = finalStatus;
-    try {
-      roll ??= await getOptional(CURRENT_ROLL_PATH);
-    } catch {
-      return undefined;
-    }
-    return roll ? renderRoll(roll) : [element("div", { class: "panel" }, emptyState("Waiting for the first check of the cluster."))];
-  });
-  if (children) {
-    section.hidden = false;
-    updateChildren(body, children);
-  }
+/** Shows a roll, which is undefined until the cluster has been checked. */
+export function showRoll(section, body, roll) {
+  section.hidden = false;
+  updateChildren(body, roll ? renderRoll(roll) : [element("div", { class: "panel" }, emptyState("Waiting for the first check of the cluster."))]);
 }
 
 const seconds = (count) => (count < 1 ? "0s" : formatDuration(Math.round(count) * 1000));

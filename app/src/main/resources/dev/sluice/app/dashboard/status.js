@@ -66,7 +66,7 @@ export function findProblems(cluster) {
   const problems = [];
   const add = (tone, message) => problems.push({ tone, message });
   if (state === "failed") {
-    const next = cluster.retry?.at ? `Next retry at ${formatTime(cluster.retry.at)}.` : "No automatic retry is scheduled. Fix the cause, then retry.";
+    const next = cluster.retry?.at ? `Next retry at ${formatTime(cluster.retry.at)}.` : "No automatic retry is scheduled. Fix the cause, then start it.";
     add("error", `${cluster.lastFailure?.message ?? cluster.reason.message} Attempt ${cluster.attempts}. ${next}`);
   }
   const unreachable = upstream?.brokers.filter(({ reachable }) => reachable === false) ?? [];

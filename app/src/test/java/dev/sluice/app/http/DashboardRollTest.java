@@ -24,7 +24,6 @@ import dev.sluice.planner.snapshot.ServerInfo;
 import dev.sluice.planner.snapshot.StartupConfig;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollActionExecutor.ActionResult;
-import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollStatusTracker;
@@ -78,7 +77,7 @@ class DashboardRollTest {
       browser.awaitText("#roll-body", "Waiting for the first check of the cluster.");
       browser.awaitText("#live[data-live=yes]", "live");
 
-      var firstBatch = runNextBatch(server);
+      var firstBatch = runNextBatch();
       browser.awaitText(".roll-batch[data-status=active]", "Batch 1");
       assertThat(browser.text("[data-key=time-left]")).contains("No estimate yet");
       assertThat(browser.text("[data-key=batches]"))
@@ -91,9 +90,9 @@ class DashboardRollTest {
           "document.querySelector('[data-key=\"Batch size limits\"] summary').focus()");
       browser.press(HeadlessBrowser.Key.ENTER);
 
-      var secondBatch = runNextBatch(server);
+      var secondBatch = runNextBatch();
       now = now.plus(POLL_INTERVAL);
-      decide(server, observe(Set.copyOf(secondBatch)));
+      decide(observe(Set.copyOf(secondBatch)));
       browser.awaitText(".roll-batch[data-status=active]", "10s so far");
       assertThat(browser.text(".roll-batch[data-status=done]")).contains("Batch 1");
       assertThat(browser.text(".roll-batch[data-status=planned]"))
@@ -108,10 +107,9 @@ class DashboardRollTest {
       browser.press(HeadlessBrowser.Key.ENTER);
       verifyLayout(browser, "roll-running");
 
-      completeBatch(server);
+      completeBatch();
       laggingNodeIds.addAll(firstBatch);
       awaitDecision(
-          server,
           decision -> decision instanceof RollDecision.Wait wait && wait.reason().isBlocked());
       browser.awaitText(".roll-next", "Blocked by a safety check");
       assertThat(browser.text(".roll-next"))
@@ -121,9 +119,9 @@ class DashboardRollTest {
       assertThat(browser.text(".roll-reasons details")).contains("min ISR 2", "out of sync");
       verifyLayout(browser, "roll-blocked");
 
-      var halt = awaitDecision(server, RollDecision.Halt.class::isInstance);
+      var halt = awaitDecision(RollDecision.Halt.class::isInstance);
       var logTails = new TreeMap<>(Map.of(1, List.of("ERROR <b>Disk error</b> in /var/lib/kafka")));
-      finishRoll(server, new RollOutcome.Halted((RollDecision.Halt) halt, logTails, List.of()));
+      tracker.onRollEnded(new RollOutcome.Halted((RollDecision.Halt) halt, logTails, List.of()));
       browser.awaitText(".roll-log", "ERROR <b>Disk error</b>");
       assertThat(browser.text("[data-roll]")).isEqualTo("halted");
       assertThat(browser.text(".roll-problem .notice"))
@@ -131,7 +129,7 @@ class DashboardRollTest {
       assertThat(browser.text(".roll-next")).contains("is needed to maintain min ISR");
       verifyLayout(browser, "roll-halted");
 
-      finishRoll(server, new RollOutcome.Stopped("reached the deadline"));
+      tracker.onRollEnded(new RollOutcome.Stopped("reached the deadline"));
       browser.awaitText(".roll-problem", "Reached the deadline");
     }
   }
@@ -140,11 +138,11 @@ class DashboardRollTest {
   void shouldShowStoppingAndFaultyNodeAndFinalHealthCheck() throws Exception {
     try (var browser = HeadlessBrowser.start(directory);
         var server = RollStatusServer.start(0, Optional.empty(), tracker, () -> "")) {
-      int nodeId = runNextBatch(server).getFirst();
+      int nodeId = runNextBatch().getFirst();
       var tile = ".roll-node[data-key='" + nodeId + "']";
       restartTimes.remove(nodeId);
       now = now.plus(POLL_INTERVAL);
-      decide(server, observe(Set.of(nodeId)));
+      decide(observe(Set.of(nodeId)));
       browser.open("http://127.0.0.1:" + server.port() + "/");
       browser.awaitText("#live[data-live=yes]", "live");
       browser.awaitText(tile + "[data-status=active]", "stopping");
@@ -152,18 +150,18 @@ class DashboardRollTest {
 
       restartTimes.put(nodeId, now);
       faultyNodeIds.add(nodeId);
-      awaitDecision(server, RollDecision.Halt.class::isInstance);
+      awaitDecision(RollDecision.Halt.class::isInstance);
       browser.awaitText(tile + "[data-status=failed]", "faulty");
       assertThat(browser.text(tile)).contains("Kafka 4.4");
       assertThat(browser.text(".roll-problem")).contains("log directory /data is offline");
 
       faultyNodeIds.clear();
       while (restartTimes.size() < brokerCount) {
-        runNextBatch(server);
+        runNextBatch();
       }
-      completeBatch(server);
+      completeBatch();
       laggingNodeIds.add(nodeId);
-      decide(server, observe(Set.of()));
+      decide(observe(Set.of()));
       browser.awaitText(".roll-next", "node " + nodeId + " has left the ISR");
       assertThat(browser.text(".roll-headline")).contains("as healthy as before");
     }
@@ -175,7 +173,7 @@ class DashboardRollTest {
     try (var browser = HeadlessBrowser.start(directory);
         var server = RollStatusServer.start(0, Optional.empty(), tracker, () -> "")) {
       for (int batch = 0; batch < 12; batch++) {
-        runNextBatch(server);
+        runNextBatch();
       }
       browser.open("http://127.0.0.1:" + server.port() + "/");
       browser.awaitText(".roll-batch[data-status=active]", "Batch 12");
@@ -184,9 +182,9 @@ class DashboardRollTest {
       verifyLayout(browser, "roll-100-nodes");
 
       while (restartTimes.size() < brokerCount) {
-        runNextBatch(server);
+        runNextBatch();
       }
-      awaitDecision(server, RollDecision.Done.class::isInstance);
+      awaitDecision(RollDecision.Done.class::isInstance);
       browser.awaitText("[data-roll]", "idle");
       assertThat(browser.text(".roll-timeline")).contains("Timeline of the last roll");
       assertThat(browser.texts(".roll-node[data-status=done]")).hasSize(100);
@@ -230,28 +228,26 @@ class DashboardRollTest {
   }
 
   /** Advances to the next batch, simulates its restart and returns its node IDs. */
-  private List<Integer> runNextBatch(RollStatusServer server) {
-    var act = (RollDecision.Execute) awaitDecision(server, RollDecision.Execute.class::isInstance);
+  private List<Integer> runNextBatch() {
+    var act = (RollDecision.Execute) awaitDecision(RollDecision.Execute.class::isInstance);
     var results = new ArrayList<ActionResult>();
     act.targets().keySet().forEach(id -> results.add(new ActionResult(id, Optional.empty())));
-    for (var listener : List.<RollListener>of(tracker, server)) {
-      listener.onBatchStarted(act);
-      listener.onBatchExecuted(act, results);
-    }
+    tracker.onBatchStarted(act);
+    tracker.onBatchExecuted(act, results);
     history = history.after(act);
     act.targets().keySet().forEach(id -> restartTimes.put(id, now.plusSeconds(1)));
     return List.copyOf(act.targets().keySet());
   }
 
   /** Advances until the running batch is verified, without starting the next one. */
-  private void completeBatch(RollStatusServer server) {
-    var next = awaitDecision(server, decision -> !(decision instanceof RollDecision.Wait));
+  private void completeBatch() {
+    var next = awaitDecision(decision -> !(decision instanceof RollDecision.Wait));
     history = history.after(new RollDecision.Done(now, next.nodes(), List.of()));
   }
 
-  private RollDecision awaitDecision(RollStatusServer server, Predicate<RollDecision> expected) {
+  private RollDecision awaitDecision(Predicate<RollDecision> expected) {
     for (int polls = 0; polls < MAX_POLLS; polls++) {
-      var decision = decide(server, observe(Set.of()));
+      var decision = decide(observe(Set.of()));
       if (expected.test(decision)) {
         return decision;
       }
@@ -262,19 +258,13 @@ class DashboardRollTest {
     throw new AssertionError("The planner never returned the expected decision");
   }
 
-  private RollDecision decide(RollStatusServer server, Observation observation) {
+  private RollDecision decide(Observation observation) {
     history = Planner.track(observation.snapshot(), history, POLICY);
     var currentHistory = history;
     var decision = Planner.decide(observation.snapshot(), currentHistory, POLICY);
-    for (var listener : List.<RollListener>of(tracker, server)) {
-      listener.onPlan(() -> Planner.plan(observation.snapshot(), currentHistory, POLICY));
-      listener.onDecision(observation, decision);
-    }
+    tracker.onPlan(() -> Planner.plan(observation.snapshot(), currentHistory, POLICY));
+    tracker.onDecision(observation, decision);
     return decision;
-  }
-
-  private void finishRoll(RollStatusServer server, RollOutcome outcome) {
-    List.<RollListener>of(tracker, server).forEach(listener -> listener.onRollEnded(outcome));
   }
 
   private Observation observe(Set<Integer> downNodeIds) {

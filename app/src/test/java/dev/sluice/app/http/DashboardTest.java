@@ -72,7 +72,7 @@ class DashboardTest {
   }
 
   @Test
-  void shouldShowFailureReasonAndRetryCluster() throws Exception {
+  void shouldShowFailureReasonAndStartCluster() throws Exception {
     var basePort = LoopbackPorts.consecutive(4);
     var conflictingSocket = LoopbackPorts.occupy(basePort + 2);
     resources.add(conflictingSocket);
@@ -88,8 +88,8 @@ class DashboardTest {
         .contains("payments");
 
     conflictingSocket.close();
-    browser.click("[data-cluster=payments] [data-action=retry]");
-    browser.awaitText("#prompt-title", "Retry payments?");
+    browser.click("[data-cluster=payments] [data-action=start]");
+    browser.awaitText("#prompt-title", "Start payments?");
     browser.click("#prompt button[value=yes]");
 
     browser.awaitText("[data-cluster=payments] .badge", "serving");

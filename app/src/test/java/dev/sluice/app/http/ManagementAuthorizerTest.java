@@ -92,7 +92,7 @@ class ManagementAuthorizerTest {
       assertThat(status("GET", path)).as(path).isEqualTo(401);
     }
     assertThat(status("GET", "/")).isEqualTo(200);
-    assertThat(status("GET", "/api/v1/events", TOKEN)).isEqualTo(200);
+    assertThat(status("GET", CLUSTERS, TOKEN)).isEqualTo(200);
   }
 
   @Test
@@ -116,7 +116,6 @@ class ManagementAuthorizerTest {
       browser.awaitText("#counts", "1 serving");
       browser.awaitText("#live[data-live=yes]", "live");
 
-      // The page learns of a reload only from the event stream.
       assertThat(status("POST", RELOAD, TOKEN)).isEqualTo(200);
       browser.awaitText("#reload-body strong", "unchanged");
     }
@@ -250,11 +249,8 @@ class ManagementAuthorizerTest {
     return "http://127.0.0.1:" + server.port();
   }
 
-  /** Does not read the body, which for the event stream never ends. */
   private int status(String method, String path, String... headers) throws Exception {
-    var response = http.send(request(method, path, "", headers), BodyHandlers.ofInputStream());
-    response.body().close();
-    return response.statusCode();
+    return send(method, path, "", headers).statusCode();
   }
 
   private HttpResponse<String> send(String method, String path, String body, String... headers)

@@ -1,12 +1,9 @@
 package dev.sluice.app.cli.client;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.NullNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.http.Json;
-import dev.sluice.app.proxy.api.ReloadJson;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -16,7 +13,6 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -41,7 +37,6 @@ public final class ManagementClient implements AutoCloseable {
   /** Distinguishes a server that went away from one that was never reachable. */
   private boolean receivedResponse;
 
-  private final ObjectMapper mapper = new ObjectMapper();
   private final HttpClient http;
 
   /** Creates a client that uses the JVM's default trust store. */
@@ -86,7 +81,7 @@ public final class ManagementClient implements AutoCloseable {
   }
 
   public JsonNode get(String path) throws InterruptedException {
-    return execute(newRequest(path).GET().build());
+    return parseResponse(send(newRequest(path).GET().build()));
   }
 
   /** Sends a GET request and returns empty on 404. */
@@ -98,11 +93,12 @@ public final class ManagementClient implements AutoCloseable {
   }
 
   public JsonNode post(String path) throws InterruptedException {
-    return execute(newRequest(path).POST(BodyPublishers.noBody()).build());
+    return parseResponse(send(newRequest(path).POST(BodyPublishers.noBody()).build()));
   }
 
   /**
-   * Starts an operation, and returns its result however long that takes.
+   * Starts an operation, and returns its result however long that takes. An error response that has
+   * the {@code state} in which the operation ended is a result too.
    *
    * @param whileWaiting called about ten times a second
    */
@@ -116,7 +112,8 @@ public final class ManagementClient implements AutoCloseable {
     try {
       while (true) {
         try {
-          return parseResponse(response.get(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS));
+          return parseResult(
+              response.get(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS), "state");
         } catch (TimeoutException _) {
           whileWaiting.update();
         }
@@ -147,16 +144,7 @@ public final class ManagementClient implements AutoCloseable {
    */
   public JsonNode postForOutcome(String path, String text) throws InterruptedException {
     var body = text.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(text);
-    var response = send(newRequest(path).POST(body).build());
-    try {
-      var json = mapper.readTree(response.body());
-      if (json.has("outcome")) {
-        return json;
-      }
-    } catch (JsonProcessingException _) {
-      // Reported by parseResponse below.
-    }
-    return parseResponse(response);
+    return parseResult(send(newRequest(path).POST(body).build()), "outcome");
   }
 
   public boolean isReachable() throws InterruptedException {
@@ -189,10 +177,6 @@ public final class ManagementClient implements AutoCloseable {
     }
   }
 
-  private JsonNode execute(HttpRequest request) throws InterruptedException {
-    return parseResponse(send(request));
-  }
-
   private HttpResponse<String> send(HttpRequest request) throws InterruptedException {
     try {
       var response = http.send(request, BodyHandlers.ofString());
@@ -214,39 +198,33 @@ public final class ManagementClient implements AutoCloseable {
     }
   }
 
-  private JsonNode parseResponse(HttpResponse<String> response) {
-    if (response.statusCode() >= MIN_ERROR_STATUS) {
-      throw new CommandFailedException(errorMessage(response));
-    }
-    try {
-      return response.body().isEmpty() ? NullNode.getInstance() : mapper.readTree(response.body());
-    } catch (JsonProcessingException e) {
-      throw new CommandFailedException(
-          "The response from "
-              + response.uri()
-              + " is not valid JSON. Check that the URL points to a Sluice management API.",
-          e);
-    }
+  /** Returns a body that has the field even if the status is an error. */
+  private static JsonNode parseResult(HttpResponse<String> response, String field) {
+    var body = parseBody(response);
+    return body.has(field) ? body : parseResponse(response);
   }
 
-  private String errorMessage(HttpResponse<String> response) {
-    try {
-      var problem = mapper.readTree(response.body());
-      if (problem.hasNonNull("detail")) {
-        var lines = new ArrayList<String>();
-        if (problem.has("issues")) {
-          lines.addAll(Json.fromTree(problem, ReloadJson.class).formatIssues());
-        }
-        lines.add(problem.get("detail").asText());
-        return String.join("\n", lines);
-      }
-    } catch (JsonProcessingException _) {
-      // Not a problem document; fall back to the HTTP status.
+  private static JsonNode parseResponse(HttpResponse<String> response) {
+    var body = parseBody(response);
+    if (response.statusCode() >= MIN_ERROR_STATUS) {
+      var fallback =
+          "Request to %s failed with HTTP status %d."
+              .formatted(response.uri(), response.statusCode());
+      throw new CommandFailedException(body.path("detail").asText(fallback));
     }
-    return "Request to "
-        + response.uri()
-        + " failed with HTTP status "
-        + response.statusCode()
-        + ".";
+    if (body.isMissingNode()) {
+      throw new CommandFailedException(
+          "The response from %s is not valid JSON. Check that the URL points to a Sluice management API."
+              .formatted(response.uri()));
+    }
+    return body;
+  }
+
+  private static JsonNode parseBody(HttpResponse<String> response) {
+    try {
+      return Json.deserialize(response.body(), JsonNode.class);
+    } catch (IOException _) {
+      return MissingNode.getInstance();
+    }
   }
 }

@@ -1,9 +1,7 @@
 package dev.sluice.app.cli.proxy;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.app.cli.client.ManagementClient;
 import dev.sluice.app.cli.client.ManagementClientOptions;
-import dev.sluice.app.cli.client.PathEncoder;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ConfirmationPrompt;
 import dev.sluice.app.console.ExitStatus;
@@ -122,18 +120,19 @@ public final class ConnectionsCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     validateOptions();
-    var path = "/api/v1/virtual-clusters/" + PathEncoder.encode(name) + "/connections";
+    var path = ApiPaths.cluster(name) + "/connections";
     try (var client = management.createClient(terminal)) {
       if (closeId != null) {
         return close(client, path + "/" + closeId + "/close", "connection " + closeId);
       } else if (closePrincipal != null) {
         return close(
             client,
-            path + "/close?principal=" + PathEncoder.encode(closePrincipal),
+            path + "/close?principal=" + ApiPaths.encode(closePrincipal),
             "all connections of principal '" + closePrincipal + "'");
       } else {
         var response = client.get(path + query());
-        print(response, ConnectionTable.format(Json.fromTree(response, ConnectionJson.Page.class)));
+        var page = Json.fromTree(response, ConnectionJson.Page.class);
+        output.print(terminal, response, ConnectionTable.format(page));
       }
     }
     return ExitStatus.SUCCESS;
@@ -172,7 +171,7 @@ public final class ConnectionsCommand implements Callable<Integer> {
 
   private static void add(StringJoiner query, String parameter, @Nullable Object value) {
     if (value != null) {
-      query.add(parameter + "=" + PathEncoder.encode(value.toString()));
+      query.add(parameter + "=" + ApiPaths.encode(value.toString()));
     }
   }
 
@@ -192,19 +191,10 @@ public final class ConnectionsCommand implements Callable<Integer> {
           "Virtual cluster %s has no connection of principal '%s'. Give the name as 'sluice connections %s' shows it, without 'User:'."
               .formatted(name, closePrincipal, name));
     }
-    print(
-        response,
-        List.of(
-            "Closed %s of %s. Clients can reconnect."
-                .formatted(Plurals.count(count, "connection"), name)));
+    var message =
+        "Closed %s of %s. Clients can reconnect."
+            .formatted(Plurals.count(count, "connection"), name);
+    output.print(terminal, response, List.of(message));
     return ForcedCloses.exitStatus("Closing", result.forcedConnections());
-  }
-
-  private void print(JsonNode response, List<String> table) {
-    if (output.format() == OutputOption.Format.table) {
-      table.forEach(terminal.out()::println);
-    } else {
-      terminal.out().println(output.serialize(response));
-    }
   }
 }

@@ -8,7 +8,6 @@ import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.api.ShutdownJson;
 import dev.sluice.lifecycle.DurationFormat;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -43,7 +42,7 @@ public final class StopCommand implements Callable<Integer> {
 
   private static void awaitExit(ManagementClient client, ShutdownJson response)
       throws InterruptedException {
-    var timeout = Duration.parse(Objects.requireNonNullElse(response.shutdownTimeout(), "PT60S"));
+    var timeout = Duration.parse(response.shutdownTimeout());
     var deadlineNanos = System.nanoTime() + timeout.plusSeconds(5).toNanos();
     while (client.isReachable()) {
       if (System.nanoTime() - deadlineNanos > 0) {

@@ -1,13 +1,11 @@
 package dev.sluice.app.cli.proxy;
 
-import dev.sluice.app.config.ConfigIssue;
 import dev.sluice.app.config.ConfigIssue.Severity;
 import dev.sluice.app.console.ExitStatus;
+import dev.sluice.app.console.Plurals;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
-import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Rejected;
 import dev.sluice.app.proxy.config.TlsConfigValidator;
-import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -32,47 +30,23 @@ public final class ValidateCommand implements Callable<Integer> {
   public Integer call() {
     var file = configOption.file();
     var result = loaderFactory.load(file);
-    result.issues().forEach(issue -> terminal.out().println(issue.format(file.toString())));
-    return switch (result) {
-      case Accepted(var config, var issues) -> {
-        var tlsErrors = TlsConfigValidator.validate(config);
-        if (!tlsErrors.isEmpty()) {
-          tlsErrors.forEach(error -> terminal.out().println(file + ": " + error));
-          terminal
-              .out()
-              .println(
-                  file
-                      + ": not valid, "
-                      + pluralize(tlsErrors.size(), "error")
-                      + warningSuffix(issues));
-          yield ExitStatus.FAILURE;
-        }
-        var clusters = config.proxy().virtualClusters().size();
-        terminal
-            .out()
-            .println(
-                file
-                    + ": valid, "
-                    + pluralize(clusters, "virtual cluster")
-                    + warningSuffix(issues));
-        yield ExitStatus.SUCCESS;
+    var out = terminal.out();
+    result.issues().forEach(issue -> out.println(issue.format(file.toString())));
+    long warnings =
+        result.issues().stream().filter(issue -> issue.severity() == Severity.WARNING).count();
+    var warningSuffix = warnings == 0 ? "" : ", " + Plurals.count(warnings, "warning");
+    long errors = result.issues().size() - warnings;
+    if (result instanceof Accepted(var config, _)) {
+      var tlsErrors = TlsConfigValidator.validate(config);
+      if (tlsErrors.isEmpty()) {
+        var clusters = Plurals.count(config.proxy().virtualClusters().size(), "virtual cluster");
+        out.println(file + ": valid, " + clusters + warningSuffix);
+        return ExitStatus.SUCCESS;
       }
-      case Rejected(var issues) -> {
-        var errors = issues.stream().filter(issue -> issue.severity() == Severity.ERROR).count();
-        terminal
-            .out()
-            .println(file + ": not valid, " + pluralize(errors, "error") + warningSuffix(issues));
-        yield ExitStatus.FAILURE;
-      }
-    };
-  }
-
-  private static String warningSuffix(List<ConfigIssue> issues) {
-    var warnings = issues.stream().filter(issue -> issue.severity() == Severity.WARNING).count();
-    return warnings == 0 ? "" : ", " + pluralize(warnings, "warning");
-  }
-
-  private static String pluralize(long count, String noun) {
-    return count + " " + noun + (count == 1 ? "" : "s");
+      tlsErrors.forEach(error -> out.println(file + ": " + error));
+      errors += tlsErrors.size();
+    }
+    out.println(file + ": not valid, " + Plurals.count(errors, "error") + warningSuffix);
+    return ExitStatus.FAILURE;
   }
 }

@@ -3,7 +3,6 @@ package dev.sluice.app.cli.proxy;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.app.cli.client.ManagementClient;
 import dev.sluice.app.cli.client.ManagementClientOptions;
-import dev.sluice.app.cli.client.PathEncoder;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.OutputOption;
@@ -12,6 +11,7 @@ import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.api.ImpactJson;
 import dev.sluice.app.proxy.api.VirtualClusterJson;
+import java.util.ArrayList;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
@@ -35,18 +35,14 @@ final class VirtualClusterCommandMixin {
     var progress = new ProgressLine(terminal);
     try (var client = management.createClient(terminal)) {
       response =
-          client.postAndWait(clusterPath() + "/" + operation, () -> showProgress(client, progress));
+          client.postAndWait(
+              ApiPaths.cluster(name) + "/" + operation, () -> showProgress(client, progress));
     } finally {
       progress.clear();
     }
     var status = parse(response);
     var state = status.state();
-    var message =
-        name
-            + (state.equals("failed") ? " has " : " is ")
-            + state
-            + ": "
-            + status.reason().message();
+    var message = status.describeState();
     if (output.format() != OutputOption.Format.table) {
       terminal.out().println(output.serialize(response));
     } else if (state.equals(targetState)) {
@@ -65,7 +61,7 @@ final class VirtualClusterCommandMixin {
       throws InterruptedException {
     try {
       progress.update(
-          name + ": " + DrainFormatter.formatProgress(parse(client.get(clusterPath()))));
+          name + ": " + DrainFormatter.formatProgress(parse(client.get(ApiPaths.cluster(name)))));
     } catch (CommandFailedException _) {
       // Only the operation's own response decides the result.
     }
@@ -79,20 +75,12 @@ final class VirtualClusterCommandMixin {
   int dryRun(String operation, Terminal terminal) throws InterruptedException {
     JsonNode impact;
     try (var client = management.createClient(terminal)) {
-      impact = client.post(clusterPath() + "/" + operation);
+      impact = client.post(ApiPaths.cluster(name) + "/" + operation);
     }
-    if (output.format() == OutputOption.Format.table) {
-      ImpactTable.format(name, Json.fromTree(impact, ImpactJson.class))
-          .forEach(terminal.out()::println);
-      terminal.out().println("Dry run; nothing was changed.");
-    } else {
-      terminal.out().println(output.serialize(impact));
-    }
+    var lines = new ArrayList<>(ImpactTable.format(name, Json.fromTree(impact, ImpactJson.class)));
+    lines.add("Dry run; nothing was changed.");
+    output.print(terminal, impact, lines);
     return impact.has("warning") ? ExitStatus.FAILURE : ExitStatus.SUCCESS;
-  }
-
-  private String clusterPath() {
-    return "/api/v1/virtual-clusters/" + PathEncoder.encode(name);
   }
 
   private static VirtualClusterJson parse(JsonNode response) {

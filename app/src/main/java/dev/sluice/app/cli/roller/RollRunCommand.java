@@ -163,7 +163,6 @@ public final class RollRunCommand implements Callable<Integer> {
     listeners.add(new RollProgressPrinter(terminal, execution.verbose()));
 
     var server = maybeStartServer(tracker, registry);
-    server.ifPresent(listeners::add);
     try {
 
       var outcome =

@@ -146,8 +146,7 @@ public final class RollServeCommand implements Callable<Integer> {
             config,
             health,
             new CompositeRollListener(
-                List.of(
-                    health, tracker, metrics, new RollProgressPrinter(terminal, false), server)));
+                List.of(health, tracker, metrics, new RollProgressPrinter(terminal, false))));
       }
       return ExitStatus.SUCCESS;
     } catch (IOException e) {

@@ -1,11 +1,10 @@
 package dev.sluice.app.proxy.api;
 
-import dev.sluice.app.http.ProblemException;
+import dev.sluice.app.http.QueryParameters;
 import dev.sluice.proxy.connection.ConnectionInfo;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -23,18 +22,6 @@ record ConnectionQuery(
 
   private static final int DEFAULT_LIMIT = 100;
   private static final int MAX_LIMIT = 1000;
-
-  private static final List<String> PARAMETERS =
-      List.of(
-          "search",
-          "principal",
-          "clientId",
-          "nodeId",
-          "removedApiVersions",
-          "sort",
-          "order",
-          "offset",
-          "limit");
 
   private static final Map<String, Comparator<ConnectionInfo>> SORT_KEYS =
       Map.of(
@@ -55,7 +42,18 @@ record ConnectionQuery(
 
   /** Parses the query parameters, or fails with 400. An empty value counts as absent. */
   static ConnectionQuery parse(Map<String, List<String>> query) {
-    var parameters = new Parameters(query, PARAMETERS);
+    var parameters =
+        new QueryParameters(
+            query,
+            "search",
+            "principal",
+            "clientId",
+            "nodeId",
+            "removedApiVersions",
+            "sort",
+            "order",
+            "offset",
+            "limit");
     var sort = parameters.oneOf("sort", new TreeSet<>(SORT_KEYS.keySet()), "id");
     var order = Objects.requireNonNull(SORT_KEYS.get(sort)).thenComparingLong(ConnectionInfo::id);
     boolean descending = parameters.oneOf("order", List.of("asc", "desc"), "asc").equals("desc");
@@ -66,7 +64,7 @@ record ConnectionQuery(
         parameters.integer("limit", 1, MAX_LIMIT).orElse(DEFAULT_LIMIT));
   }
 
-  private static Predicate<ConnectionInfo> parseFilter(Parameters parameters) {
+  private static Predicate<ConnectionInfo> parseFilter(QueryParameters parameters) {
     var search = parameters.get("search").map(text -> text.toLowerCase(Locale.ROOT));
     var principal = parameters.get("principal");
     var clientId = parameters.get("clientId");
@@ -146,70 +144,5 @@ record ConnectionQuery(
 
   private static Comparator<ConnectionInfo> ignoringCase(Function<ConnectionInfo, String> key) {
     return Comparator.comparing(key, String.CASE_INSENSITIVE_ORDER);
-  }
-
-  /**
-   * The query parameters of a request. Unknown and repeated ones are rejected, because ignoring one
-   * would select other connections than the caller meant.
-   */
-  static final class Parameters {
-
-    private final Map<String, List<String>> values;
-
-    Parameters(Map<String, List<String>> values, List<String> supported) {
-      this.values = values;
-      values.forEach(
-          (name, list) -> {
-            if (!supported.contains(name)) {
-              throw badRequest(
-                  "Unknown query parameter '%s'. Supported parameters: %s."
-                      .formatted(
-                          name, supported.isEmpty() ? "none" : String.join(", ", supported)));
-            }
-            if (list.size() > 1) {
-              throw badRequest("Query parameter " + name + " must not be repeated.");
-            }
-          });
-    }
-
-    Optional<String> get(String name) {
-      return values.getOrDefault(name, List.of()).stream()
-          .filter(value -> !value.isEmpty())
-          .findFirst();
-    }
-
-    String require(String name) {
-      return get(name)
-          .orElseThrow(() -> badRequest("Query parameter " + name + " is missing or empty."));
-    }
-
-    private String oneOf(String name, Collection<String> allowed, String defaultValue) {
-      var value = get(name).orElse(defaultValue);
-      if (!allowed.contains(value)) {
-        throw invalid(name, "one of " + String.join(", ", allowed), value);
-      }
-      return value;
-    }
-
-    private OptionalInt integer(String name, int min, int max) {
-      var text = get(name);
-      if (text.isEmpty()) {
-        return OptionalInt.empty();
-      }
-      long value = text.get().matches("[0-9]{1,10}") ? Long.parseLong(text.get()) : -1;
-      if (value < min || value > max) {
-        throw invalid(name, "a number from " + min + " to " + max, text.get());
-      }
-      return OptionalInt.of((int) value);
-    }
-
-    private static ProblemException invalid(String name, String expected, String value) {
-      return badRequest(
-          "Query parameter %s must be %s, but is '%s'.".formatted(name, expected, value));
-    }
-
-    private static ProblemException badRequest(String message) {
-      return new ProblemException(400, "Bad Request", message);
-    }
   }
 }

@@ -1,15 +1,17 @@
 package dev.sluice.app.proxy.api;
 
-import dev.sluice.app.http.Json;
+import static dev.sluice.app.http.HttpServers.respond;
+import static dev.sluice.app.proxy.api.VirtualClusterRoutes.WAIT;
+
 import dev.sluice.app.http.ProblemException;
+import dev.sluice.app.http.QueryFlags;
+import dev.sluice.app.http.QueryParameters;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.connection.ConnectionInfo;
 import dev.sluice.proxy.drain.CloseOperation;
 import io.javalin.config.RoutesConfig;
-import io.javalin.http.ContentType;
 import io.javalin.http.Context;
-import java.time.Clock;
-import java.util.List;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Predicate;
 
@@ -18,12 +20,10 @@ final class ConnectionRoutes {
 
   private final Proxy proxy;
   private final VirtualClusterRoutes clusters;
-  private final Clock clock;
 
-  ConnectionRoutes(Proxy proxy, VirtualClusterRoutes clusters, Clock clock) {
+  ConnectionRoutes(Proxy proxy, VirtualClusterRoutes clusters) {
     this.proxy = proxy;
     this.clusters = clusters;
-    this.clock = clock;
   }
 
   /**
@@ -41,43 +41,35 @@ final class ConnectionRoutes {
     var name = ctx.pathParam("name");
     var query = ConnectionQuery.parse(ctx.queryParamMap());
     var connections = proxy.connections(name).orElseThrow(() -> clusters.notFound(name));
-    respond(ctx, 200, query.apply(connections, clock.instant()));
+    respond(ctx, query.apply(connections, Instant.now()));
   }
 
   private void closeByPrincipal(Context ctx) {
-    var principal =
-        new ConnectionQuery.Parameters(
-                ctx.queryParamMap(), List.of("principal", VirtualClusterRoutes.WAIT))
-            .require("principal");
-    var started =
-        close(
-            ctx,
-            connection -> connection.identity().principal().equals(Optional.of(principal)),
-            "principal " + principal);
-    respondToClose(ctx, started);
+    var query = new QueryParameters(ctx.queryParamMap(), "principal", WAIT);
+    boolean wait = query.flag(WAIT);
+    var principal = query.require("principal");
+    Predicate<ConnectionInfo> selector =
+        connection -> connection.identity().principal().equals(Optional.of(principal));
+    respondToClose(ctx, close(ctx, selector, "principal " + principal), wait);
   }
 
   private void closeById(Context ctx) {
-    var _ = new ConnectionQuery.Parameters(ctx.queryParamMap(), List.of(VirtualClusterRoutes.WAIT));
+    boolean wait = QueryFlags.parse(ctx, WAIT).contains(WAIT);
     var id = ctx.pathParam("id");
     var started = close(ctx, connection -> Long.toString(connection.id()).equals(id), "ID " + id);
     if (started.connections() == 0) {
       throw new ProblemException(
           404,
-          "Not Found",
           "Virtual cluster %s has no connection with ID %s. It may have closed already."
               .formatted(ctx.pathParam("name"), id));
     }
-    respondToClose(ctx, started);
+    respondToClose(ctx, started, wait);
   }
 
-  private static void respondToClose(Context ctx, CloseOperation.Started started) {
-    if (VirtualClusterRoutes.shouldWait(ctx)) {
-      var forced = started.forced().toCompletableFuture().join();
-      respond(ctx, 200, new ConnectionJson.Closing(started.connections(), forced));
-    } else {
-      respond(ctx, 202, new ConnectionJson.Closing(started.connections(), null));
-    }
+  private static void respondToClose(Context ctx, CloseOperation.Started started, boolean wait) {
+    var forced = wait ? started.forced().toCompletableFuture().join() : null;
+    respond(
+        ctx.status(wait ? 200 : 202), new ConnectionJson.Closing(started.connections(), forced));
   }
 
   private CloseOperation.Started close(
@@ -87,9 +79,5 @@ final class ConnectionRoutes {
         proxy
             .closeConnections(name, selector, description)
             .orElseThrow(() -> clusters.notFound(name)));
-  }
-
-  private static void respond(Context ctx, int status, Object body) {
-    ctx.status(status).contentType(ContentType.JSON).result(Json.serialize(body));
   }
 }

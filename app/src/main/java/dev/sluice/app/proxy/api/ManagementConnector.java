@@ -1,5 +1,6 @@
 package dev.sluice.app.proxy.api;
 
+import dev.sluice.app.http.HttpServers;
 import dev.sluice.app.http.TlsRequiredException;
 import dev.sluice.app.proxy.config.ManagementConfig;
 import dev.sluice.app.proxy.reload.ManagementTlsReloader;
@@ -9,7 +10,7 @@ import dev.sluice.proxy.tls.ServerTlsContext;
 import dev.sluice.proxy.tls.SslContextLoader;
 import dev.sluice.proxy.tls.TlsConfig;
 import dev.sluice.proxy.tls.TlsMaterialException;
-import io.javalin.config.JavalinConfig;
+import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
 import java.nio.channels.ServerSocketChannel;
 import java.time.Instant;
 import java.util.List;
@@ -25,7 +26,6 @@ import org.eclipse.jetty.server.DetectorConnectionFactory;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.Request;
-import org.eclipse.jetty.server.SecureRequestCustomizer;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.SslConnectionFactory;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
@@ -101,27 +101,19 @@ public final class ManagementConnector implements ManagementTlsReloader {
     inheritedSocket = Optional.of(socket);
   }
 
-  void register(JavalinConfig javalinConfig) {
-    javalinConfig.jetty.addConnector(
-        (server, httpConfig) -> {
-          var connector =
-              config.tls().isPresent()
-                  ? createTlsConnector(server, httpConfig)
-                  : new SharedSocketConnector(server, new HttpConnectionFactory(httpConfig));
-          connector.setHost(config.bindAddress());
-          connector.setPort(config.port());
-          inheritedSocket.ifPresent(connector::inherit);
-          return connector;
-        });
+  SharedSocketConnector createConnector(Server server, HttpConfiguration httpConfig) {
+    var connector =
+        config.tls().isPresent()
+            ? createTlsConnector(server, httpConfig)
+            : new SharedSocketConnector(server, new HttpConnectionFactory(httpConfig));
+    inheritedSocket.ifPresent(socket -> connector.inherit(socket, config.port()));
+    return connector;
   }
 
   private SharedSocketConnector createTlsConnector(Server server, HttpConfiguration baseConfig) {
-    var httpsConfig = new HttpConfiguration(baseConfig);
-    // Disable the SNI host check: clients verify the name, and probes connect by IP address.
-    httpsConfig.addCustomizer(new SecureRequestCustomizer(false));
-    httpsConfig.addCustomizer(ManagementConnector::requireTls);
-    httpsConfig.addCustomizer(this::requireTrust);
-    var http = new HttpConnectionFactory(httpsConfig);
+    var http = HttpServers.https(baseConfig);
+    http.getHttpConfiguration().addCustomizer(ManagementConnector::requireTls);
+    http.getHttpConfiguration().addCustomizer(this::requireTrust);
     var tls = new SslConnectionFactory(sslContextFactory, http.getProtocol());
     // Non-TLS connections fall through to HTTP, so that they receive a readable error.
     var connector = new SharedSocketConnector(server, new DetectorConnectionFactory(tls), http);
@@ -146,7 +138,7 @@ public final class ManagementConnector implements ManagementTlsReloader {
     return request;
   }
 
-  /** Ends idle connections and event streams, which send no further request. */
+  /** Ends the connections that are idle or wait for a response, and so send no further request. */
   private void closeUntrustedConnections() {
     var connector = tlsConnector;
     if (connector != null) {
@@ -193,17 +185,8 @@ public final class ManagementConnector implements ManagementTlsReloader {
     sslContextFactory.setIncludeCipherSuites(
         defaultSuites ? NO_SUITES : tls.cipherSuites().toArray(String[]::new));
     sslContextFactory.setUseCipherSuitesOrder(true);
-    switch (tls.clientAuth()) {
-      case NONE -> {
-        sslContextFactory.setNeedClientAuth(false);
-        sslContextFactory.setWantClientAuth(false);
-      }
-      case REQUESTED -> {
-        sslContextFactory.setNeedClientAuth(false);
-        sslContextFactory.setWantClientAuth(true);
-      }
-      case REQUIRED -> sslContextFactory.setNeedClientAuth(true);
-    }
+    sslContextFactory.setNeedClientAuth(tls.clientAuth() == ClientAuth.REQUIRED);
+    sslContextFactory.setWantClientAuth(tls.clientAuth() == ClientAuth.REQUESTED);
   }
 
   @Override

@@ -1,6 +1,10 @@
 package dev.sluice.app.proxy.api;
 
-import dev.sluice.app.http.EventBroadcaster;
+import static dev.sluice.app.http.HttpServers.respond;
+import static dev.sluice.app.proxy.api.VirtualClusterRoutes.WAIT;
+
+import dev.sluice.app.http.Dashboard;
+import dev.sluice.app.http.HttpServers;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.http.ManagementAuthorizer;
 import dev.sluice.app.http.Probes;
@@ -12,11 +16,12 @@ import dev.sluice.lifecycle.Readiness;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import io.javalin.config.RoutesConfig;
+import io.javalin.http.ContentType;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -40,20 +45,16 @@ final class ManagementRoutes {
   private static final Duration STUCK_THREAD_TIMEOUT = Duration.ofSeconds(20);
 
   private static final int MAX_BODY_BYTES = 16 * 1024;
-  private static final String JSON = "application/json";
-  private static final String PROMETHEUS_TEXT = "text/plain; version=0.0.4; charset=utf-8";
 
   record ReadinessJson(boolean ready, @Nullable List<String> reasons) {}
 
   private final Proxy proxy;
-  private final Readiness.Policy readinessPolicy;
-  private final boolean readinessRequiresUpstream;
+  private final ManagementConfig config;
   private final Duration shutdownTimeout;
   private final ManagementAuthorizer authorizer;
-  private final EventBroadcaster events;
   private final ConfigReloader reloader;
   private final TrafficHistory traffic;
-  private final Clock clock;
+  private final Supplier<String> scrape;
   private final ReentrantReadWriteLock stopResponses = new ReentrantReadWriteLock();
 
   ManagementRoutes(
@@ -61,23 +62,21 @@ final class ManagementRoutes {
       Duration shutdownTimeout,
       Proxy proxy,
       ConfigReloader reloader,
-      EventBroadcaster events,
-      TrafficHistory traffic) {
+      TrafficHistory traffic,
+      Supplier<String> scrape) {
     this.proxy = proxy;
-    this.readinessPolicy = config.readiness();
-    this.readinessRequiresUpstream = config.readinessRequiresUpstream();
+    this.config = config;
     this.shutdownTimeout = shutdownTimeout;
     this.authorizer = new ManagementAuthorizer(config.tokenFile());
-    this.events = events;
     this.reloader = reloader;
     this.traffic = traffic;
-    this.clock = Clock.systemUTC();
+    this.scrape = scrape;
   }
 
   void register(RoutesConfig routes) {
     routes.before(authorizer::authorize);
     routes.before(ManagementRoutes::checkBody);
-    Probes.register(routes, Probes.LIVENESS, this::respondToLivenessProbe);
+    Probes.registerLiveness(routes, () -> proxy.stuckThreads(STUCK_THREAD_TIMEOUT).isEmpty());
     Probes.register(routes, Probes.READINESS, ctx -> respondToProbe(ctx, readiness()));
     Probes.register(
         routes,
@@ -85,41 +84,16 @@ final class ManagementRoutes {
         ctx -> respondToProbe(ctx, readiness(ctx.pathParam("name"))));
     routes.get(CLUSTERS_PATH, ctx -> respond(ctx, snapshot()));
     routes.get("/api/v1/traffic", ctx -> respond(ctx, traffic.overview()));
-    var clusterRoutes = new VirtualClusterRoutes(proxy);
-    routes.get(
-        CLUSTER_PATH + "/traffic",
-        ctx ->
-            respond(
-                ctx,
-                traffic.cluster(
-                    clusterRoutes.requireCluster(ctx.pathParam("name")).lifecycle().name())));
-    routes.get(
-        CLUSTER_PATH + "/config",
-        ctx ->
-            respond(
-                ctx, ConfigJson.of(clusterRoutes.requireCluster(ctx.pathParam("name")).config())));
-    routes.get(
-        CLUSTER_PATH,
-        ctx ->
-            respond(
-                ctx,
-                VirtualClusterJson.withHistory(
-                    clusterRoutes.requireCluster(ctx.pathParam("name")))));
+    var clusterRoutes = new VirtualClusterRoutes(proxy, traffic);
     clusterRoutes.register(routes, CLUSTER_PATH);
-    new ConnectionRoutes(proxy, clusterRoutes, clock).register(routes, CLUSTER_PATH);
+    new ConnectionRoutes(proxy, clusterRoutes).register(routes, CLUSTER_PATH);
     routes.post("/api/v1/stop", this::stop);
     new ReloadRoutes(reloader, authorizer).register(routes);
-    routes.get(EventBroadcaster.PATH, ctx -> events.serve(ctx, this::snapshot));
-    routes.get("/openapi.json", ctx -> ctx.contentType(JSON).result(openApi()));
-  }
-
-  /**
-   * Adds {@code GET /metrics}.
-   *
-   * @param scrape supplies the metrics in Prometheus text format
-   */
-  static void registerMetrics(RoutesConfig routes, Supplier<String> scrape) {
-    routes.get("/metrics", ctx -> ctx.contentType(PROMETHEUS_TEXT).result(scrape.get()));
+    routes.get("/openapi.json", ctx -> ctx.contentType(ContentType.JSON).result(openApi()));
+    Dashboard.register(routes);
+    if (config.prometheus()) {
+      HttpServers.registerMetrics(routes, scrape);
+    }
   }
 
   /** Rejects chunked and oversized bodies. Only the reload route reads its body. */
@@ -129,20 +103,14 @@ final class ManagementRoutes {
     if (ctx.header("Transfer-Encoding") != null) {
       discardBody(ctx);
       throw new ProblemException(
-          411,
-          "Length Required",
-          "Chunked request bodies are not supported. Send a Content-Length header.");
+          411, "Chunked request bodies are not supported. Send a Content-Length header.");
     }
     if (ctx.contentLength() > maxBytes) {
       discardBody(ctx);
       throw new ProblemException(
           413,
-          "Content Too Large",
-          "The request body of "
-              + ctx.contentLength()
-              + " bytes exceeds the limit of "
-              + maxBytes
-              + " bytes.");
+          "The request body of %d bytes exceeds the limit of %d bytes."
+              .formatted(ctx.contentLength(), maxBytes));
     }
   }
 
@@ -158,15 +126,9 @@ final class ManagementRoutes {
     }
   }
 
-  private void respondToLivenessProbe(Context ctx) {
-    boolean alive = proxy.stuckThreads(STUCK_THREAD_TIMEOUT).isEmpty();
-    respond(ctx.status(alive ? 200 : 503), Map.of("alive", alive));
-  }
-
   private void respondToProbe(Context ctx, Readiness readiness) {
     var reasons = authorizer.mayReadStatus(ctx) ? readiness.reasons() : null;
-    ctx.status(readiness.ready() ? 200 : 503);
-    respond(ctx, new ReadinessJson(readiness.ready(), reasons));
+    Probes.respond(ctx, readiness.ready(), new ReadinessJson(readiness.ready(), reasons));
   }
 
   /**
@@ -179,7 +141,7 @@ final class ManagementRoutes {
     clusters.forEach(status -> problems.putAll(upstreamProblem(status, !status.startedLater())));
     var lifecycles = clusters.stream().map(VirtualClusterStatus::lifecycle).toList();
     return unlessStoppingOrStuck(
-        Readiness.of(readinessPolicy, lifecycles, problems, clock.instant()));
+        Readiness.of(config.readiness(), lifecycles, problems, Instant.now()));
   }
 
   /** An unknown name is merely not ready, so that anonymous callers cannot tell the difference. */
@@ -189,8 +151,7 @@ final class ManagementRoutes {
             .virtualCluster(name)
             .map(
                 status ->
-                    Readiness.of(
-                        status.lifecycle(), upstreamProblem(status, true), clock.instant()))
+                    Readiness.of(status.lifecycle(), upstreamProblem(status, true), Instant.now()))
             .orElseGet(() -> new Readiness(false, List.of("No virtual cluster has this name."))));
   }
 
@@ -219,7 +180,7 @@ final class ManagementRoutes {
               .map(error -> "cannot discover its brokers: " + error + ".")
               .orElse("is discovering its brokers."));
     }
-    return readinessRequiresUpstream && !status.upstream().isAnyReachable()
+    return config.readinessRequiresUpstream() && !status.upstream().isAnyReachable()
         ? Map.of(name, "cannot reach any broker.")
         : Map.of();
   }
@@ -230,18 +191,18 @@ final class ManagementRoutes {
 
   private void stop(Context ctx) throws IOException {
     // There is no dry run, so a request for one must not stop the proxy.
-    QueryFlags.parse(ctx, VirtualClusterRoutes.WAIT);
+    boolean wait = QueryFlags.parse(ctx, WAIT).contains(WAIT);
     stopResponses.readLock().lock();
     try {
       var shutdown = proxy.stop("requested through the management API");
-      if (!VirtualClusterRoutes.shouldWait(ctx)) {
+      if (!wait) {
         respond(ctx.status(202), new ShutdownJson(shutdownTimeout.toString(), null));
         return;
       }
       int forced = shutdown.toCompletableFuture().join().forcedConnections();
       var body = Json.serialize(new ShutdownJson(shutdownTimeout.toString(), forced));
       // Written now, because the server stops as soon as the lock is free.
-      try (var out = ctx.contentType(JSON).res().getOutputStream()) {
+      try (var out = ctx.contentType(ContentType.JSON).res().getOutputStream()) {
         out.write(body.getBytes(StandardCharsets.UTF_8));
       }
     } finally {
@@ -260,14 +221,9 @@ final class ManagementRoutes {
     }
   }
 
-  static void respond(Context ctx, Object body) {
-    ctx.contentType(JSON).result(Json.serialize(body));
-  }
-
-  private static String openApi() throws IOException {
+  private static byte[] openApi() throws IOException {
     try (var in = ManagementRoutes.class.getResourceAsStream("openapi.json")) {
-      return new String(
-          Objects.requireNonNull(in, "openapi.json").readAllBytes(), StandardCharsets.UTF_8);
+      return Objects.requireNonNull(in, "openapi.json").readAllBytes();
     }
   }
 }

@@ -1,8 +1,7 @@
 package dev.sluice.app.proxy.api;
 
 import dev.sluice.app.http.Dashboard;
-import dev.sluice.app.http.EventBroadcaster;
-import dev.sluice.app.http.HttpServerDefaults;
+import dev.sluice.app.http.HttpServers;
 import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.lifecycle.Readiness;
 import dev.sluice.proxy.Proxy;
@@ -10,6 +9,9 @@ import io.javalin.Javalin;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,21 +27,24 @@ public final class ManagementServer implements AutoCloseable {
 
   private final Javalin javalin;
   private final ManagementRoutes routes;
-  private final EventBroadcaster events;
-  private final DrainEventPublisher drainEvents;
-  private final TrafficSampler traffic;
+  private final Proxy proxy;
+  private final TrafficHistory traffic = new TrafficHistory();
+  private final ScheduledExecutorService trafficSampler =
+      Executors.newSingleThreadScheduledExecutor(
+          Thread.ofVirtual().name("traffic-sampler").factory());
 
   private ManagementServer(
-      Javalin javalin,
-      ManagementRoutes routes,
-      EventBroadcaster events,
-      DrainEventPublisher drainEvents,
-      TrafficSampler traffic) {
-    this.javalin = javalin;
-    this.routes = routes;
-    this.events = events;
-    this.drainEvents = drainEvents;
-    this.traffic = traffic;
+      ManagementConnector connector,
+      Duration shutdownTimeout,
+      Proxy proxy,
+      ConfigReloader reloader,
+      Supplier<String> scrape) {
+    var config = connector.config();
+    this.proxy = proxy;
+    this.routes = new ManagementRoutes(config, shutdownTimeout, proxy, reloader, traffic, scrape);
+    this.javalin =
+        HttpServers.start(
+            config.bindAddress(), config.port(), connector::createConnector, routes::register);
   }
 
   /**
@@ -56,28 +61,13 @@ public final class ManagementServer implements AutoCloseable {
       ConfigReloader reloader,
       Supplier<String> scrape) {
     var config = connector.config();
-    var events = new EventBroadcaster();
-    var traffic = new TrafficSampler(proxy);
-    var routes =
-        new ManagementRoutes(config, shutdownTimeout, proxy, reloader, events, traffic.history());
-    var javalin =
-        Javalin.create(
-            javalinConfig -> {
-              HttpServerDefaults.apply(javalinConfig);
-              connector.register(javalinConfig);
-              routes.register(javalinConfig.routes);
-              Dashboard.register(javalinConfig.routes);
-              if (config.prometheus()) {
-                ManagementRoutes.registerMetrics(javalinConfig.routes, scrape);
-              }
-            });
-    javalin.start(config.bindAddress(), config.port());
+    var server = new ManagementServer(connector, shutdownTimeout, proxy, reloader, scrape);
     // With "serve: none", a failed virtual cluster may already have triggered shutdown.
     (proxy.isStopping() ? LOG.atDebug() : LOG.atInfo())
         .addKeyValue("bindAddress", config.bindAddress())
-        .addKeyValue("port", javalin.port())
+        .addKeyValue("port", server.port())
         .addKeyValue("scheme", config.scheme())
-        .addKeyValue("dashboard", config.localUrl(javalin.port()))
+        .addKeyValue("dashboard", config.localUrl(server.port()))
         .log("Management API is listening");
     if (config.isExposedWithoutTls()) {
       LOG.atWarn()
@@ -85,13 +75,12 @@ public final class ManagementServer implements AutoCloseable {
           .log(
               "The management API accepts plaintext connections from other hosts, so requests and tokens can be intercepted. Set management.tls or bind to a loopback address.");
     }
-    var publisher = new ProxyEventPublisher(events);
-    var _ = proxy.addListener(publisher);
-    reloader.addListener(publisher);
-    var drainEvents = new DrainEventPublisher(proxy, events::publish);
-    drainEvents.start();
-    traffic.start();
-    return new ManagementServer(javalin, routes, events, drainEvents, traffic);
+    server.sampleTraffic();
+    long intervalMs = TrafficHistory.INTERVAL.toMillis();
+    var _ =
+        server.trafficSampler.scheduleWithFixedDelay(
+            server::sampleTraffic, intervalMs, intervalMs, TimeUnit.MILLISECONDS);
+    return server;
   }
 
   /** Returns the bound port. */
@@ -99,9 +88,9 @@ public final class ManagementServer implements AutoCloseable {
     return javalin.port();
   }
 
-  /** Adds a point to the traffic history without waiting for the next interval. For tests. */
-  public void sampleTraffic() {
-    traffic.sample();
+  /** Adds a point to the traffic history. Public, so that tests need not wait for the interval. */
+  public synchronized void sampleTraffic() {
+    traffic.record(proxy.traffic(), System.currentTimeMillis(), System.nanoTime());
   }
 
   /** Returns what {@code /readyz} reports. */
@@ -125,8 +114,7 @@ public final class ManagementServer implements AutoCloseable {
    */
   public void stopAccepting() throws InterruptedException {
     var connector = connector();
-    connector.close(); // Otherwise an event stream could reconnect to this process.
-    events.close();
+    connector.close();
     connector.drain(DRAIN_TIMEOUT);
   }
 
@@ -143,12 +131,10 @@ public final class ManagementServer implements AutoCloseable {
         .toList();
   }
 
-  /** Closes the event streams and stops the server. Call when the proxy shuts down. */
+  /** Stops the server. Call when the proxy shuts down. */
   @Override
   public void close() {
-    traffic.close();
-    drainEvents.close();
-    events.close();
+    trafficSampler.shutdownNow();
     routes.awaitStopResponses(STOP_RESPONSE_TIMEOUT);
     javalin.stop();
   }

@@ -45,9 +45,9 @@ final class SharedSocketConnector extends LimitedConnector {
   }
 
   /** Uses a non-blocking socket instead of binding, and waits for {@link #startAccepting}. */
-  void inherit(ServerSocketChannel inherited) {
+  void inherit(ServerSocketChannel inherited, int port) {
     channel = inherited;
-    localPort = getPort();
+    localPort = port;
   }
 
   @Override

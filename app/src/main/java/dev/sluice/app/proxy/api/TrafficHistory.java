@@ -2,16 +2,20 @@ package dev.sluice.app.proxy.api;
 
 import dev.sluice.proxy.metrics.TrafficTotals;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SequencedMap;
+import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the last 15 minutes of traffic in ring buffers of about 4 KB per virtual cluster.
+ * Keeps the last 15 minutes of traffic, in less than 20 KB per virtual cluster.
  *
  * <p>Thread-safe.
  */
@@ -20,39 +24,11 @@ final class TrafficHistory {
   static final int MAX_POINTS = 180;
   static final int OVERVIEW_POINTS = 30;
 
-  /** The points of one virtual cluster, at the same positions as their timestamps. */
-  private static final class Buffers {
-    final float[] requestBytes = emptyBuffer();
-    final float[] responseBytes = emptyBuffer();
-    final float[] requests = emptyBuffer();
-    final float[] latency = emptyBuffer();
-    final float[] connections = emptyBuffer();
-    private @Nullable TrafficTotals previous;
+  /** The traffic of every virtual cluster during the interval that ended at the timestamp. */
+  private record Sample(long timestampMs, Map<String, TrafficPoint> points) {}
 
-    void record(int slot, TrafficTotals totals, long elapsedNanos) {
-      var point =
-          previous == null
-              ? TrafficPoint.first(totals)
-              : TrafficPoint.between(previous, totals, elapsedNanos);
-      previous = totals;
-      requestBytes[slot] = (float) point.requestBytesPerSecond();
-      responseBytes[slot] = (float) point.responseBytesPerSecond();
-      requests[slot] = (float) point.requestsPerSecond();
-      latency[slot] = (float) point.latencyP99Ms();
-      connections[slot] = (float) point.connections();
-    }
-
-    private static float[] emptyBuffer() {
-      var buffer = new float[MAX_POINTS];
-      Arrays.fill(buffer, Float.NaN);
-      return buffer;
-    }
-  }
-
-  private final long[] timestamps = new long[MAX_POINTS];
-  private Map<String, Buffers> clusters = Map.of();
-  private int nextSlot;
-  private int size;
+  private final Deque<Sample> samples = new ArrayDeque<>();
+  private SequencedMap<String, TrafficTotals> previousTotals = new LinkedHashMap<>();
   private long previousNanos;
 
   /**
@@ -63,62 +39,64 @@ final class TrafficHistory {
    */
   synchronized void record(SequencedMap<String, TrafficTotals> totals, long nowMs, long nowNanos) {
     // Keeps the timestamps ascending if the clock was set back.
-    while (size > 0 && timestamps[slot(1)] >= nowMs) {
-      nextSlot = slot(1);
-      size--;
+    samples.removeIf(sample -> sample.timestampMs() >= nowMs);
+    for (var name : previousTotals.keySet()) {
+      if (!totals.containsKey(name)) {
+        samples.forEach(sample -> sample.points().remove(name));
+      }
     }
-    var current = new LinkedHashMap<String, Buffers>();
+    var points = new HashMap<String, TrafficPoint>();
     totals.forEach(
-        (name, reading) -> {
-          var existing = clusters.get(name);
-          var buffers = existing == null ? new Buffers() : existing;
-          buffers.record(nextSlot, reading, nowNanos - previousNanos);
-          current.put(name, buffers);
+        (name, current) -> {
+          var previous = previousTotals.get(name);
+          points.put(
+              name,
+              previous == null
+                  ? TrafficPoint.first(current)
+                  : TrafficPoint.between(previous, current, nowNanos - previousNanos));
         });
-    clusters = current;
-    timestamps[nextSlot] = nowMs;
+    samples.addLast(new Sample(nowMs, points));
+    if (samples.size() > MAX_POINTS) {
+      samples.removeFirst();
+    }
+    previousTotals = totals;
     previousNanos = nowNanos;
-    nextSlot = (nextSlot + 1) % MAX_POINTS;
-    size = Math.min(size + 1, MAX_POINTS);
   }
 
   /** Returns all points of a virtual cluster. They have no data if it was added very recently. */
   synchronized TrafficJson cluster(String name) {
-    var buffers = clusters.getOrDefault(name, new Buffers());
-    return new TrafficJson(INTERVAL.toMillis(), timestamps(size), series(name, buffers, size));
+    return new TrafficJson(INTERVAL.toMillis(), timestamps(samples), series(name, samples));
   }
 
   /** Returns the most recent points of all virtual clusters. */
   synchronized TrafficJson.Overview overview() {
-    int points = Math.min(size, OVERVIEW_POINTS);
-    var series = new ArrayList<TrafficJson.Series>();
-    clusters.forEach((name, buffers) -> series.add(series(name, buffers, points)));
-    return new TrafficJson.Overview(INTERVAL.toMillis(), timestamps(points), series);
+    var recent = samples.stream().skip(Math.max(0, samples.size() - OVERVIEW_POINTS)).toList();
+    var series = previousTotals.keySet().stream().map(name -> series(name, recent)).toList();
+    return new TrafficJson.Overview(INTERVAL.toMillis(), timestamps(recent), series);
   }
 
-  private List<Long> timestamps(int points) {
-    var values = new ArrayList<Long>(points);
-    for (int age = points; age > 0; age--) {
-      values.add(timestamps[slot(age)]);
-    }
-    return values;
+  private static List<Long> timestamps(Collection<Sample> samples) {
+    return samples.stream().map(Sample::timestampMs).toList();
   }
 
-  private TrafficJson.Series series(String name, Buffers buffers, int points) {
+  private static TrafficJson.Series series(String name, Collection<Sample> samples) {
+    var points =
+        samples.stream()
+            .map(sample -> sample.points().getOrDefault(name, TrafficPoint.NONE))
+            .toList();
     return new TrafficJson.Series(
         name,
-        values(buffers.requestBytes, points),
-        values(buffers.responseBytes, points),
-        values(buffers.requests, points),
-        values(buffers.latency, points),
-        values(buffers.connections, points));
+        values(points, TrafficPoint::requestBytesPerSecond),
+        values(points, TrafficPoint::responseBytesPerSecond),
+        values(points, TrafficPoint::requestsPerSecond),
+        values(points, TrafficPoint::latencyP99Ms),
+        values(points, TrafficPoint::connections));
   }
 
-  private List<@Nullable Number> values(float[] buffer, int points) {
-    List<@Nullable Number> values = new ArrayList<>(points);
-    for (int age = points; age > 0; age--) {
-      values.add(round(buffer[slot(age)]));
-    }
+  private static List<@Nullable Number> values(
+      List<TrafficPoint> points, ToDoubleFunction<TrafficPoint> field) {
+    List<@Nullable Number> values = new ArrayList<>(points.size());
+    points.forEach(point -> values.add(round(field.applyAsDouble(point))));
     return values;
   }
 
@@ -131,10 +109,5 @@ final class TrafficHistory {
       return Math.round(value);
     }
     return Math.round(value * 100) / 100.0;
-  }
-
-  /** Returns the position of a point, where age 1 is the newest. */
-  private int slot(int age) {
-    return Math.floorMod(nextSlot - age, MAX_POINTS);
   }
 }

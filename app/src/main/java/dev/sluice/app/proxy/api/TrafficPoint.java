@@ -10,6 +10,9 @@ record TrafficPoint(
     double latencyP99Ms,
     double connections) {
 
+  static final TrafficPoint NONE =
+      new TrafficPoint(Double.NaN, Double.NaN, Double.NaN, Double.NaN, Double.NaN);
+
   /** Returns the point of a reading that has no predecessor, and therefore no rates. */
   static TrafficPoint first(TrafficTotals totals) {
     return new TrafficPoint(Double.NaN, Double.NaN, Double.NaN, Double.NaN, totals.connections());

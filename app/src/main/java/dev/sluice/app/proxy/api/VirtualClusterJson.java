@@ -108,6 +108,11 @@ public record VirtualClusterJson(
     }
   }
 
+  /** Returns the state and its reason as a sentence. */
+  public String describeState() {
+    return name + (state.equals("failed") ? " has " : " is ") + state + ": " + reason.message();
+  }
+
   /** Converts a status without its history. */
   static VirtualClusterJson of(VirtualClusterStatus status) {
     return create(status, status.lastDrain(), null);

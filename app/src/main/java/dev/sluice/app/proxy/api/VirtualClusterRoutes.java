@@ -1,12 +1,14 @@
 package dev.sluice.app.proxy.api;
 
+import static dev.sluice.app.http.HttpServers.respond;
 import static dev.sluice.app.proxy.api.ReloadRoutes.DRY_RUN;
 
 import dev.sluice.app.http.ProblemException;
 import dev.sluice.app.http.QueryFlags;
-import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.lifecycle.TransitionReason;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterLifecycle;
+import dev.sluice.lifecycle.VirtualClusterState.Kind;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.cluster.DryRunResult;
 import dev.sluice.proxy.cluster.RestartMode;
@@ -15,14 +17,14 @@ import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
 
 /**
- * Routes that retry, drain, start and restart a virtual cluster. They respond once the operation
- * has started or, with {@code wait=true}, with its result.
+ * Routes that show, drain, start and restart a virtual cluster. An operation responds once it has
+ * started or, with {@code wait=true}, with its result.
  */
 final class VirtualClusterRoutes {
 
@@ -33,9 +35,11 @@ final class VirtualClusterRoutes {
   private static final String CLOSE_CONNECTIONS = "closeConnections";
 
   private final Proxy proxy;
+  private final TrafficHistory traffic;
 
-  VirtualClusterRoutes(Proxy proxy) {
+  VirtualClusterRoutes(Proxy proxy, TrafficHistory traffic) {
     this.proxy = proxy;
+    this.traffic = traffic;
   }
 
   /** Submits an operation, returning empty if the virtual cluster does not exist. */
@@ -49,17 +53,28 @@ final class VirtualClusterRoutes {
    * @param clusterPath the path template of a virtual cluster, containing {@code {name}}
    */
   void register(RoutesConfig routes, String clusterPath) {
-    routes.post(clusterPath + "/retry", ctx -> executeWithoutFlags(ctx, proxy::retry));
+    routes.get(clusterPath, ctx -> respond(ctx, VirtualClusterJson.withHistory(status(ctx))));
+    routes.get(clusterPath + "/config", ctx -> respond(ctx, ConfigJson.of(status(ctx).config())));
+    routes.get(clusterPath + "/traffic", this::showTraffic);
     routes.post(clusterPath + "/drain", this::drain);
-    routes.post(clusterPath + "/start", ctx -> executeWithoutFlags(ctx, proxy::start));
+    routes.post(clusterPath + "/start", this::start);
     routes.post(clusterPath + "/restart", this::restart);
   }
 
+  private void showTraffic(Context ctx) {
+    respond(ctx, traffic.cluster(status(ctx).lifecycle().name()));
+  }
+
+  private void start(Context ctx) {
+    execute(ctx, QueryFlags.parse(ctx, WAIT), proxy::start, Kind.SERVING);
+  }
+
   private void drain(Context ctx) {
-    if (QueryFlags.parse(ctx, DRY_RUN, WAIT).contains(DRY_RUN)) {
+    var flags = QueryFlags.parse(ctx, DRY_RUN, WAIT);
+    if (flags.contains(DRY_RUN)) {
       dryRun(ctx, proxy::planDrain);
     } else {
-      execute(ctx, proxy::drain);
+      execute(ctx, flags, proxy::drain, Kind.STOPPED);
     }
   }
 
@@ -72,90 +87,71 @@ final class VirtualClusterRoutes {
     if (flags.contains(DRY_RUN)) {
       dryRun(ctx, name -> proxy.planRestart(name, mode));
     } else {
-      execute(ctx, name -> proxy.restart(name, mode));
+      execute(ctx, flags, name -> proxy.restart(name, mode), Kind.SERVING);
     }
   }
 
   private void dryRun(Context ctx, Operation<DryRunResult> operation) {
     var name = ctx.pathParam("name");
     switch (await(operation.submit(name).orElseThrow(() -> notFound(name)))) {
-      case DryRunResult.Planned(_, var impact) ->
-          ManagementRoutes.respond(ctx, ImpactJson.of(impact));
+      case DryRunResult.Planned(_, var impact) -> respond(ctx, ImpactJson.of(impact));
       case DryRunResult.Rejected(var message) ->
-          throw new ProblemException(409, "Conflict", name + ": " + message);
+          throw new ProblemException(409, name + ": " + message);
     }
   }
 
-  /** A caller that expects a dry run here must not start the real operation. */
-  private void executeWithoutFlags(Context ctx, Operation<TransitionResult> operation) {
-    QueryFlags.parse(ctx, WAIT);
-    execute(ctx, operation);
-  }
-
-  private void execute(Context ctx, Operation<TransitionResult> operation) {
+  /** With {@code wait=true}, fails unless the operation ends in the target state. */
+  private void execute(
+      Context ctx, Set<String> flags, Operation<TransitionResult> operation, Kind target) {
     var name = ctx.pathParam("name");
-    if (shouldWait(ctx)) {
-      var outcome =
-          proxy
-              .runToCompletion(name, operation::submit)
-              .orElseThrow(() -> notFound(name))
-              .toCompletableFuture()
-              .join();
-      failIfRejected(name, outcome.result());
-      ManagementRoutes.respond(ctx, VirtualClusterJson.of(outcome));
-    } else {
+    if (!flags.contains(WAIT)) {
       failIfRejected(name, await(operation.submit(name).orElseThrow(() -> notFound(name))));
-      ManagementRoutes.respond(ctx, VirtualClusterJson.of(requireCluster(name)));
+      respond(ctx, VirtualClusterJson.of(status(ctx)));
+      return;
     }
-  }
-
-  /** Returns whether the caller wants the result of the operation, however long it takes. */
-  static boolean shouldWait(Context ctx) {
-    return "true".equals(ctx.queryParam(WAIT));
+    var completion =
+        proxy.runToCompletion(name, operation::submit).orElseThrow(() -> notFound(name));
+    var outcome = completion.toCompletableFuture().join();
+    failIfRejected(name, outcome.result());
+    var cluster = VirtualClusterJson.of(outcome);
+    if (!cluster.state().equals(target.label())) {
+      throw new ProblemException(409, "Conflict", cluster.describeState(), cluster);
+    }
+    respond(ctx, cluster);
   }
 
   private static void failIfRejected(String name, TransitionResult result) {
     if (result.reason().code() == TransitionReason.Code.PREPARE_FAILED_NEXT_GENERATION) {
       // The cluster is still healthy, so its status would not show the failure.
       throw new ProblemException(
-          409,
-          "Conflict",
-          "Cannot restart virtual cluster " + name + ". " + result.reason().message());
+          409, "Cannot restart virtual cluster " + name + ". " + result.reason().message());
     }
     if (result instanceof TransitionResult.Rejected) {
-      throw new ProblemException(409, "Conflict", name + ": " + result.reason().message());
+      throw new ProblemException(409, name + ": " + result.reason().message());
     }
   }
 
-  /** Returns the status of a virtual cluster, or fails with 404. */
-  VirtualClusterStatus requireCluster(String name) {
+  /** Returns the status of the virtual cluster in the path, or fails with 404. */
+  private VirtualClusterStatus status(Context ctx) {
+    var name = ctx.pathParam("name");
     return proxy.virtualCluster(name).orElseThrow(() -> notFound(name));
   }
 
   ProblemException notFound(String name) {
-    var knownNames =
-        proxy.virtualClusters().stream().map(status -> status.lifecycle().name()).toList();
+    var known =
+        proxy.lifecycles().stream()
+            .map(VirtualClusterLifecycle::name)
+            .collect(Collectors.joining(", "));
     return new ProblemException(
-        404,
-        "Not Found",
-        "Unknown virtual cluster '"
-            + name
-            + "'. Known virtual clusters: "
-            + String.join(", ", knownNames)
-            + ".");
+        404, "Unknown virtual cluster '%s'. Known virtual clusters: %s.".formatted(name, known));
   }
 
   static <T> T await(CompletionStage<T> future) {
-    try {
-      return future.toCompletableFuture().get(TRANSITION_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (ExecutionException e) {
-      throw new IllegalStateException(e.getCause());
-    } catch (TimeoutException e) {
-      throw new IllegalStateException(
-          "Lifecycle transition timed out after " + DurationFormat.format(TRANSITION_TIMEOUT), e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException(e);
-    }
+    // A copy, so that the timeout does not complete the proxy's own future.
+    return future
+        .toCompletableFuture()
+        .copy()
+        .orTimeout(TRANSITION_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+        .join();
   }
 }

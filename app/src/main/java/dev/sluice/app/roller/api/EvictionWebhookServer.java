@@ -1,7 +1,7 @@
 package dev.sluice.app.roller.api;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.sluice.app.http.HttpServerDefaults;
+import dev.sluice.app.http.HttpServers;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.http.LimitedConnector;
 import dev.sluice.app.http.Probes;
@@ -18,6 +18,7 @@ import dev.sluice.proxy.tls.TlsConfig;
 import dev.sluice.proxy.tls.TlsMaterialException;
 import dev.sluice.proxy.tls.TrustConfig;
 import io.javalin.Javalin;
+import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -28,8 +29,7 @@ import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.server.HttpConfiguration;
-import org.eclipse.jetty.server.HttpConnectionFactory;
-import org.eclipse.jetty.server.SecureRequestCustomizer;
+import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.SslConnectionFactory;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +49,6 @@ public final class EvictionWebhookServer implements AutoCloseable {
 
   private static final String API_VERSION = "admission.k8s.io/v1";
   private static final String KIND = "AdmissionReview";
-  private static final String JSON = "application/json";
   private static final int TOO_MANY_REQUESTS = 429;
   private static final int MAX_BODY_BYTES = 64 * 1024;
   private static final int MAX_CONCURRENT_REVIEWS = 64;
@@ -97,29 +96,22 @@ public final class EvictionWebhookServer implements AutoCloseable {
     this.currentKey = readKey(config);
     sslContextFactory.setSslContext(load(currentKey));
     this.javalin =
-        Javalin.create(
-            server -> {
-              HttpServerDefaults.apply(server);
-              server.jetty.modifyServer(jetty -> jetty.setStopTimeout(STOP_TIMEOUT.toMillis()));
-              server.jetty.addConnector(
-                  (jetty, httpConfig) -> {
-                    var httpsConfig = new HttpConfiguration(httpConfig);
-                    // Disable the SNI host check, because probes connect by IP address.
-                    httpsConfig.addCustomizer(new SecureRequestCustomizer(false));
-                    var http = new HttpConnectionFactory(httpsConfig);
-                    var tls = new SslConnectionFactory(sslContextFactory, http.getProtocol());
-                    var connector = new LimitedConnector(jetty, tls, http);
-                    connector.setShutdownIdleTimeout(STOP_TIMEOUT.toMillis());
-                    connector.setHost(config.bindAddress());
-                    connector.setPort(config.port());
-                    return connector;
-                  });
-              Probes.register(
-                  server.routes,
-                  Probes.LIVENESS,
-                  ctx -> ctx.contentType(JSON).result("{\"alive\":true}"));
-              server.routes.post(PATH, this::respond);
-            });
+        HttpServers.start(
+            config.bindAddress(), config.port(), this::createConnector, this::register);
+  }
+
+  private LimitedConnector createConnector(Server server, HttpConfiguration httpConfig) {
+    var http = HttpServers.https(httpConfig);
+    var tls = new SslConnectionFactory(sslContextFactory, http.getProtocol());
+    var connector = new LimitedConnector(server, tls, http);
+    server.setStopTimeout(STOP_TIMEOUT.toMillis());
+    connector.setShutdownIdleTimeout(STOP_TIMEOUT.toMillis());
+    return connector;
+  }
+
+  private void register(RoutesConfig routes) {
+    Probes.registerLiveness(routes, () -> true);
+    routes.post(PATH, this::respond);
   }
 
   /**
@@ -129,9 +121,7 @@ public final class EvictionWebhookServer implements AutoCloseable {
    * @throws io.javalin.util.JavalinBindException if the port is in use
    */
   public static EvictionWebhookServer start(Config config, Reviewer reviewer) throws IOException {
-    var server = new EvictionWebhookServer(config, reviewer);
-    server.javalin.start();
-    return server;
+    return new EvictionWebhookServer(config, reviewer);
   }
 
   /** Returns the bound port. */
@@ -160,7 +150,7 @@ public final class EvictionWebhookServer implements AutoCloseable {
                         request.eviction().namespace(),
                         Annotations.ALLOW_EVICTION));
     var response = new AdmissionResponse(request.uid(), decision.allowed(), status);
-    ctx.contentType(JSON).result(Json.serialize(new AdmissionReview(API_VERSION, KIND, response)));
+    HttpServers.respond(ctx, new AdmissionReview(API_VERSION, KIND, response));
   }
 
   private Decision review(Request request) throws InterruptedException {
@@ -178,12 +168,11 @@ public final class EvictionWebhookServer implements AutoCloseable {
     try {
       var body = ctx.bodyInputStream().readNBytes(MAX_BODY_BYTES + 1);
       if (body.length > MAX_BODY_BYTES) {
-        throw new ProblemException(
-            413, "Content Too Large", "The request body exceeds " + MAX_BODY_BYTES + " bytes.");
+        throw new ProblemException(413, "The request body exceeds " + MAX_BODY_BYTES + " bytes.");
       }
       return new String(body, StandardCharsets.UTF_8);
     } catch (IOException _) {
-      throw new ProblemException(400, "Bad Request", "The request body is incomplete.");
+      throw new ProblemException(400, "The request body is incomplete.");
     }
   }
 
@@ -220,7 +209,7 @@ public final class EvictionWebhookServer implements AutoCloseable {
       // Reported below.
     }
     throw new ProblemException(
-        400, "Bad Request", "Expected an " + API_VERSION + " " + KIND + " for pods/eviction.");
+        400, "Expected an " + API_VERSION + " " + KIND + " for pods/eviction.");
   }
 
   /** The name becomes part of a request to the API server. */

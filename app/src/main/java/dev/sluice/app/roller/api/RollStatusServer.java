@@ -1,59 +1,60 @@
 package dev.sluice.app.roller.api;
 
 import dev.sluice.app.http.Dashboard;
-import dev.sluice.app.http.EventBroadcaster;
-import dev.sluice.app.http.HttpServerDefaults;
-import dev.sluice.app.http.Json;
+import dev.sluice.app.http.HttpServers;
 import dev.sluice.app.http.LimitedConnector;
 import dev.sluice.app.http.ManagementAuthorizer;
 import dev.sluice.app.http.Probes;
 import dev.sluice.app.http.ProblemException;
 import dev.sluice.kubernetes.RollControllerHealth;
-import dev.sluice.planner.model.RollDecision;
-import dev.sluice.roller.Observation;
-import dev.sluice.roller.RollActionExecutor.ActionResult;
-import dev.sluice.roller.RollListener;
-import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollStatusTracker;
 import io.javalin.Javalin;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.eclipse.jetty.server.HttpConnectionFactory;
 
-/**
- * Read-only HTTP server for a roll's status, events, metrics and dashboard.
- *
- * <p>Register it as a listener after the status tracker, so that events never precede the status.
- */
-public final class RollStatusServer implements RollListener, AutoCloseable {
-
+/** Read-only HTTP server for a roll's status, metrics and dashboard. */
+public final class RollStatusServer implements AutoCloseable {
   private static final String LOOPBACK = "127.0.0.1";
-  private static final int OK = 200;
-  private static final int UNAVAILABLE = 503;
-  private static final String JSON = "application/json";
-  private static final String PROMETHEUS_TEXT = "text/plain; version=0.0.4; charset=utf-8";
+
+  /** The dashboard and {@code roll status --watch} poll more often than this. */
+  private static final Duration MAX_POLL_INTERVAL = Duration.ofSeconds(3);
+
+  /** A client that has not polled for this long has left. */
+  private static final Duration WATCH_TIMEOUT = Duration.ofSeconds(10);
 
   record Health(boolean alive, boolean leader, boolean healthy, String at, String message) {}
 
   /** The health fields that unauthenticated callers may read. */
   record PublicHealth(boolean alive, boolean healthy) {}
 
-  record DecisionEvent(String at, String message) {}
-
-  private final Javalin javalin;
-  private final EventBroadcaster events;
+  private final ManagementAuthorizer authorizer;
   private final RollStatusTracker tracker;
+  private final Javalin javalin;
 
-  private RollStatusServer(Javalin javalin, EventBroadcaster events, RollStatusTracker tracker) {
-    this.javalin = javalin;
+  /** When a client last saw that the roll was in progress. */
+  private volatile Instant watchedAt = Instant.EPOCH;
+
+  private RollStatusServer(
+      String bindAddress,
+      int port,
+      Optional<Path> tokenFile,
+      RollStatusTracker tracker,
+      Supplier<String> scrape,
+      Optional<RollControllerHealth> health) {
+    this.authorizer = new ManagementAuthorizer(tokenFile);
     this.tracker = tracker;
-    this.events = events;
+    this.javalin =
+        HttpServers.start(
+            bindAddress,
+            port,
+            (server, http) -> new LimitedConnector(server, new HttpConnectionFactory(http)),
+            routes -> register(routes, scrape, health));
   }
 
   /**
@@ -66,15 +67,7 @@ public final class RollStatusServer implements RollListener, AutoCloseable {
    */
   public static RollStatusServer start(
       int port, Optional<Path> tokenFile, RollStatusTracker tracker, Supplier<String> scrape) {
-    return start(
-        LOOPBACK,
-        port,
-        new ManagementAuthorizer(tokenFile),
-        tracker,
-        scrape,
-        routes ->
-            Probes.register(
-                routes, Probes.LIVENESS, ctx -> ctx.contentType(JSON).result("{\"alive\":true}")));
+    return new RollStatusServer(LOOPBACK, port, tokenFile, tracker, scrape, Optional.empty());
   }
 
   /**
@@ -90,73 +83,52 @@ public final class RollStatusServer implements RollListener, AutoCloseable {
       RollStatusTracker tracker,
       Supplier<String> scrape,
       RollControllerHealth health) {
-    var authorizer = new ManagementAuthorizer(tokenFile);
-    return start(
-        bindAddress,
-        port,
-        authorizer,
-        tracker,
-        scrape,
-        routes -> {
-          Probes.register(
-              routes,
-              Probes.LIVENESS,
-              ctx -> respondWithHealth(ctx, authorizer, health, health.isAlive()));
-          Probes.register(
-              routes,
-              Probes.READINESS,
-              ctx ->
-                  respondWithHealth(
-                      ctx, authorizer, health, health.isAlive() && health.status().healthy()));
-        });
+    return new RollStatusServer(bindAddress, port, tokenFile, tracker, scrape, Optional.of(health));
   }
 
-  private static void respondWithHealth(
-      Context ctx, ManagementAuthorizer authorizer, RollControllerHealth health, boolean healthy) {
+  private void register(
+      RoutesConfig routes, Supplier<String> scrape, Optional<RollControllerHealth> health) {
+    routes.before(authorizer::authorize);
+    routes.get("/api/v1/rolls/current", this::respondWithStatus);
+    HttpServers.registerMetrics(routes, scrape);
+    Dashboard.register(routes);
+    if (health.isPresent()) {
+      Probes.register(routes, Probes.LIVENESS, ctx -> respondWithHealth(ctx, health.get(), false));
+      Probes.register(routes, Probes.READINESS, ctx -> respondWithHealth(ctx, health.get(), true));
+    } else {
+      Probes.registerLiveness(routes, () -> true);
+    }
+  }
+
+  private void respondWithHealth(Context ctx, RollControllerHealth health, boolean mustBeHealthy) {
+    boolean alive = health.isAlive();
     var status = health.status();
     var body =
         authorizer.mayReadStatus(ctx)
             ? new Health(
-                health.isAlive(),
+                alive,
                 status.leader(),
                 status.healthy(),
                 status.updatedAt().toString(),
                 status.message())
-            : new PublicHealth(health.isAlive(), status.healthy());
-    ctx.status(healthy ? OK : UNAVAILABLE).contentType(JSON).result(Json.serialize(body));
+            : new PublicHealth(alive, status.healthy());
+    Probes.respond(ctx, alive && (status.healthy() || !mustBeHealthy), body);
   }
 
-  private static RollStatusServer start(
-      String bindAddress,
-      int port,
-      ManagementAuthorizer authorizer,
-      RollStatusTracker tracker,
-      Supplier<String> scrape,
-      Consumer<RoutesConfig> probeRoutes) {
-    var events = new EventBroadcaster();
-    var javalin =
-        Javalin.create(
-            config -> {
-              HttpServerDefaults.apply(config);
-              config.jetty.addConnector(
-                  (server, httpConfig) -> {
-                    var connector =
-                        new LimitedConnector(server, new HttpConnectionFactory(httpConfig));
-                    connector.setHost(bindAddress);
-                    connector.setPort(port);
-                    return connector;
-                  });
-              config.routes.before(authorizer::authorize);
-              Dashboard.register(config.routes);
-              probeRoutes.accept(config.routes);
-              config.routes.get("/api/v1/rolls/current", ctx -> respondWithStatus(ctx, tracker));
-              config.routes.get(
-                  EventBroadcaster.PATH, ctx -> events.serve(ctx, RollStatusServer::initialEvent));
-              config.routes.get(
-                  "/metrics", ctx -> ctx.contentType(PROMETHEUS_TEXT).result(scrape.get()));
-            });
-    javalin.start(bindAddress, port);
-    return new RollStatusServer(javalin, events, tracker);
+  private void respondWithStatus(Context ctx) {
+    var current = tracker.status();
+    if (!hasEnded(current)) {
+      watchedAt = Instant.now();
+    }
+    if (current.isEmpty()) {
+      throw new ProblemException(
+          404, "No roll status is available until the first cluster check completes.");
+    }
+    HttpServers.respond(ctx, RollJson.of(current.get()));
+  }
+
+  private static boolean hasEnded(Optional<RollStatusTracker.Status> status) {
+    return status.isPresent() && status.get().outcome().isPresent();
   }
 
   /** Returns the bound port. */
@@ -164,48 +136,19 @@ public final class RollStatusServer implements RollListener, AutoCloseable {
     return javalin.port();
   }
 
-  private static void respondWithStatus(Context ctx, RollStatusTracker tracker) {
-    var current = tracker.status();
-    if (current.isEmpty()) {
-      throw new ProblemException(
-          404, "Not Found", "No roll status is available until the first cluster check completes.");
-    }
-    ctx.contentType(JSON).result(Json.serialize(RollJson.of(current.get())));
-  }
-
-  /** Identifies this server as a roller. Clients fetch the status separately. */
-  private static Map<String, Boolean> initialEvent() {
-    return Map.of("rolls", true);
-  }
-
-  @Override
-  public void onDecision(Observation observation, RollDecision decision) {
-    publish(decision);
-  }
-
-  @Override
-  public void onBatchStarted(RollDecision.Execute act) {
-    publish(act);
-  }
-
-  @Override
-  public void onBatchExecuted(RollDecision.Execute act, List<ActionResult> results) {
-    publish(act);
-  }
-
-  /** Publishes the full status, because the process may exit before clients can fetch it. */
-  @Override
-  public void onRollEnded(RollOutcome outcome) {
-    tracker.status().ifPresent(current -> events.publish("roll", RollJson.of(current)));
-  }
-
-  private void publish(RollDecision decision) {
-    events.publish("roll", new DecisionEvent(decision.time().toString(), decision.message()));
-  }
-
+  /**
+   * Stops the server. If the roll has ended while it was watched, first serves its result for one
+   * more poll.
+   */
   @Override
   public void close() {
-    events.flushAndClose();
+    try {
+      if (hasEnded(tracker.status()) && watchedAt.plus(WATCH_TIMEOUT).isAfter(Instant.now())) {
+        Thread.sleep(MAX_POLL_INTERVAL);
+      }
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
     javalin.stop();
   }
 }

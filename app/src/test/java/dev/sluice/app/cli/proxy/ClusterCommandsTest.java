@@ -78,7 +78,7 @@ class ClusterCommandsTest {
       text = responses.remove();
     }
     var body = text.getBytes(StandardCharsets.UTF_8);
-    exchange.sendResponseHeaders(200, body.length);
+    exchange.sendResponseHeaders(text.equals(FAILED) ? 409 : 200, body.length);
     exchange.getResponseBody().write(body);
     exchange.close();
   }
@@ -89,19 +89,19 @@ class ClusterCommandsTest {
   }
 
   @Test
-  void shouldWaitUntilServingAfterRetry() {
+  void shouldWaitUntilServingAfterStart() {
     responses.add(cluster("serving", "Accepting connections."));
 
-    assertThat(run("retry")).isEqualTo(ExitStatus.SUCCESS);
+    assertThat(run("start")).isEqualTo(ExitStatus.SUCCESS);
     assertThat(out.toString()).contains("orders is serving: Accepting connections.");
     assertThat(responses).isEmpty();
   }
 
   @Test
-  void shouldFailWithReasonWhenRetryFails() {
+  void shouldFailWithReasonWhenStartFails() {
     responses.add(FAILED);
 
-    assertThat(run("retry")).isEqualTo(ExitStatus.FAILURE);
+    assertThat(run("start")).isEqualTo(ExitStatus.FAILURE);
     assertThat(err.toString()).contains("orders has failed: port 9192 is in use");
   }
 
@@ -182,13 +182,6 @@ class ClusterCommandsTest {
   }
 
   @Test
-  void shouldWaitUntilServingAfterStart() {
-    responses.add(cluster("serving", "Up."));
-
-    assertThat(run("start")).isEqualTo(ExitStatus.SUCCESS);
-  }
-
-  @Test
   void shouldCloseHttpConnectionWhenCommandCompletes() throws Exception {
     var sockets = new ArrayBlockingQueue<Socket>(1);
     try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
@@ -226,9 +219,7 @@ class ClusterCommandsTest {
   }
 
   private String statusAfterReload(String outcome, String fields) {
-    responses.add(
-        withFields(
-            cluster("serving", "Up."), "\"name\":\"orders\",\"since\":\"2026-01-01T00:00:00Z\""));
+    responses.add(withFields(cluster("serving", "Up."), "\"since\":\"2026-01-01T00:00:00Z\""));
     responses.add(
         "{\"outcome\":\"%s\",\"source\":\"proxy.yaml\",\"at\":\"2026-01-02T00:00:00Z\",%s}"
             .formatted(outcome, fields));
@@ -274,8 +265,7 @@ class ClusterCommandsTest {
       skipRequest(lines);
       var body =
           withFields(
-              cluster("serving", "Accepting connections."),
-              "\"name\":\"orders\",\"since\":\"2026-01-01T00:00:00Z\"");
+              cluster("serving", "Accepting connections."), "\"since\":\"2026-01-01T00:00:00Z\"");
       var head = "HTTP/1.1 200 OK\r\nContent-Length: " + body.length() + "\r\n\r\n";
       socket.getOutputStream().write((head + body).getBytes(US_ASCII));
       skipRequest(lines);
@@ -332,6 +322,7 @@ class ClusterCommandsTest {
   }
 
   private static String cluster(String state, String reason) {
-    return "{\"state\":\"%s\",\"reason\":{\"message\":\"%s\"}}".formatted(state, reason);
+    return "{\"name\":\"orders\",\"state\":\"%s\",\"reason\":{\"message\":\"%s\"}}"
+        .formatted(state, reason);
   }
 }

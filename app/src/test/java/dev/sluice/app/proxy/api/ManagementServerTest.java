@@ -1,12 +1,14 @@
 package dev.sluice.app.proxy.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.app.HttpFlood;
 import dev.sluice.app.LoopbackPorts;
+import dev.sluice.app.OpenApiValidator;
 import dev.sluice.app.TestReloaders;
 import dev.sluice.app.proxy.config.ManagementConfig;
 import dev.sluice.filter.ApiSelector;
@@ -49,7 +51,6 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.time.Duration;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -196,7 +197,7 @@ class ManagementServerTest {
             orders + "drain?dryrun=true",
             orders + "drain?dryRun",
             orders + "drain?dryRun=false&dryRun=true",
-            "/api/v1/virtual-clusters/payments/retry?dryRun=true",
+            "/api/v1/virtual-clusters/payments/start?dryRun=true",
             "/api/v1/stop?dryRun=true")) {
       assertThat(post(path).statusCode()).as(path).isEqualTo(400);
     }
@@ -223,7 +224,7 @@ class ManagementServerTest {
 
   @Test
   void shouldReturnNotFoundForOperationOnUnknownCluster() throws Exception {
-    for (var operation : List.of("retry", "drain", "start", "restart")) {
+    for (var operation : List.of("drain", "start", "restart")) {
       assertThat(post("/api/v1/virtual-clusters/oders/" + operation).statusCode()).isEqualTo(404);
     }
   }
@@ -293,10 +294,10 @@ class ManagementServerTest {
   }
 
   @Test
-  void shouldRecoverFailedClusterOnRetry() throws Exception {
+  void shouldRecoverFailedClusterOnStart() throws Exception {
     conflictingSocket.close();
 
-    assertThat(post("/api/v1/virtual-clusters/payments/retry").statusCode()).isEqualTo(200);
+    assertThat(post("/api/v1/virtual-clusters/payments/start").statusCode()).isEqualTo(200);
     await("payments is serving").atMost(TIMEOUT).until(() -> states().get(1).equals("serving"));
   }
 
@@ -304,7 +305,7 @@ class ManagementServerTest {
   void shouldNotShowOldFailureAfterRecovery() throws Exception {
     conflictingSocket.close();
 
-    post("/api/v1/virtual-clusters/payments/retry");
+    post("/api/v1/virtual-clusters/payments/start");
 
     await().atMost(TIMEOUT).until(() -> states().get(1).equals("serving"));
     assertHealthy("payments");
@@ -346,12 +347,22 @@ class ManagementServerTest {
   }
 
   @Test
-  void shouldReturnConflictWhenRetryingServingCluster() throws Exception {
-    var response = post("/api/v1/virtual-clusters/orders/retry");
+  void shouldRespondWithResultOfOperationWhenAskedToWait() throws Exception {
+    var failed = post("/api/v1/virtual-clusters/payments/start?wait=true");
 
-    assertThat(response.statusCode()).isEqualTo(409);
-    assertThat(json(response).at("/detail").asText())
-        .isEqualTo("orders: Cannot retry a virtual cluster that is already serving.");
+    assertThat(failed.statusCode()).isEqualTo(409);
+    assertThat(json(failed).at("/state").asText()).isEqualTo("failed");
+    assertThat(json(failed).at("/detail").asText()).startsWith("payments has failed: ");
+
+    conflictingSocket.close();
+    for (var operation : List.of("start", "restart", "drain")) {
+      var response = post("/api/v1/virtual-clusters/payments/" + operation + "?wait=true");
+
+      assertThat(response.statusCode()).as(operation).isEqualTo(200);
+      assertThat(json(response).at("/state").asText())
+          .isEqualTo(operation.equals("drain") ? "stopped" : "serving");
+    }
+    assertThat(json(post("/api/v1/stop?wait=true")).at("/forcedConnections").asInt(-1)).isZero();
   }
 
   @Test
@@ -398,40 +409,6 @@ class ManagementServerTest {
   }
 
   @Test
-  void shouldStreamSnapshotThenTransitions() throws Exception {
-    var request = HttpRequest.newBuilder(uri("/api/v1/events")).build();
-    try (var lines = http.send(request, BodyHandlers.ofLines()).body()) {
-      var events = lines.iterator();
-      assertThat(nextLine(events, "event: ")).isEqualTo("event: snapshot");
-      assertThat(nextLine(events, "data: ")).contains("\"orders\"");
-
-      conflictingSocket.close();
-      post("/api/v1/virtual-clusters/payments/retry");
-
-      assertThat(nextLine(events, "event: ")).isEqualTo("event: transition");
-      assertThat(mapper.readTree(nextLine(events, "data: ").substring(6)).at("/to").asText())
-          .isEqualTo("initializing");
-    }
-  }
-
-  @Test
-  void shouldStreamDrainReport() throws Exception {
-    var request = HttpRequest.newBuilder(uri("/api/v1/events")).build();
-    try (var lines = http.send(request, BodyHandlers.ofLines()).body()) {
-      var events = lines.iterator();
-      assertThat(nextLine(events, "event: ")).isEqualTo("event: snapshot");
-      post("/api/v1/virtual-clusters/orders/drain");
-
-      var event = nextLine(events, "event: ");
-      while (!event.equals("event: drained")) {
-        event = nextLine(events, "event: ");
-      }
-      assertThat(nextLine(events, "data: "))
-          .contains("\"virtualCluster\":\"orders\"", "durationMs");
-    }
-  }
-
-  @Test
   void shouldRejectOversizedBody() throws Exception {
     var request =
         HttpRequest.newBuilder(uri("/api/v1/stop"))
@@ -461,7 +438,7 @@ class ManagementServerTest {
   void shouldFailProbesWhileControlThreadIsStuck() throws Exception {
     var unblock = new Semaphore(0);
     try (var _ = proxy.addListener((_, _, _) -> unblock.acquireUninterruptibly())) {
-      var _ = proxy.retry("payments");
+      var _ = proxy.start("payments");
 
       await().atMost(TIMEOUT).until(() -> get("/livez").statusCode() == 503);
 
@@ -552,6 +529,7 @@ class ManagementServerTest {
         assertThat(post(path + "/close" + query).statusCode()).as(query).isEqualTo(400);
       }
       assertThat(post(close + "?dryRun=true").statusCode()).isEqualTo(400);
+      assertThat(post(close + "?wait=yes").statusCode()).isEqualTo(400);
       assertThat(post(close.replace("orders", "payments")).statusCode()).isEqualTo(404);
       assertThat(get(path.replace("orders", "unknown")).statusCode()).isEqualTo(404);
       assertThat(post(path + "/close?principal=alice").body()).isEqualTo("{\"connections\":0}");
@@ -563,6 +541,20 @@ class ManagementServerTest {
       assertThat(response.body()).isEqualTo("{\"connections\":1}");
       client.setSoTimeout((int) TIMEOUT.toMillis());
       assertThat(client.getInputStream().read()).isEqualTo(-1);
+    }
+  }
+
+  @Test
+  void shouldNoticeResponseThatDiffersFromOpenApiDocument() throws Exception {
+    var body = get("/api/v1/virtual-clusters").body();
+    OpenApiValidator.validateBody("Proxy", body);
+
+    for (var change :
+        Map.of("\"exhausted\"", "\"undocumented\"", "\"partial\"", "\"unknown state\"")
+            .entrySet()) {
+      var changed = body.replace(change.getKey(), change.getValue());
+      assertThatThrownBy(() -> OpenApiValidator.validateBody("Proxy", changed))
+          .isInstanceOf(AssertionError.class);
     }
   }
 
@@ -611,18 +603,9 @@ class ManagementServerTest {
         LimitsConfig.DEFAULT);
   }
 
-  private static String nextLine(Iterator<String> lines, String prefix) {
-    while (lines.hasNext()) {
-      var line = lines.next();
-      if (line.startsWith(prefix)) {
-        return line;
-      }
-    }
-    throw new AssertionError("The stream ended without a line starting with '" + prefix + "'");
-  }
-
   private HttpResponse<String> get(String path) throws Exception {
-    return http.send(HttpRequest.newBuilder(uri(path)).build(), BodyHandlers.ofString());
+    return OpenApiValidator.validate(
+        http.send(HttpRequest.newBuilder(uri(path)).build(), BodyHandlers.ofString()));
   }
 
   private HttpResponse<String> post(String path, String... headers) throws Exception {
@@ -630,7 +613,7 @@ class ManagementServerTest {
     for (int i = 0; i < headers.length; i += 2) {
       request.header(headers[i], headers[i + 1]);
     }
-    return http.send(request.build(), BodyHandlers.ofString());
+    return OpenApiValidator.validate(http.send(request.build(), BodyHandlers.ofString()));
   }
 
   /** Uses a plain socket, because {@code HttpClient} does not allow setting the Host header. */

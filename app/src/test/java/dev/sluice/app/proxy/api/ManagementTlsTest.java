@@ -176,7 +176,7 @@ class ManagementTlsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"revoked", "clientAuth", "protocol"})
-  void shouldCloseEventStreamThatIsNoLongerTrusted(String change) throws Exception {
+  void shouldCloseIdleConnectionThatIsNoLongerTrusted(String change) throws Exception {
     var authority = TestCertificateAuthority.create("operators");
     var alice = authority.issue("alice");
     Files.writeString(dir.resolve("operators.pem"), authority.root().toPem());
@@ -187,8 +187,9 @@ class ManagementTlsTest {
     var context = clientContext(change.equals("clientAuth") ? null : alice);
     try (var untrusted = connect(context, "TLSv1.2");
         var trusted = connect(clientContext(authority.issue("bob")), "TLSv1.3")) {
-      assertThat(get(untrusted, "/api/v1/events")).contains("200");
+      // The trusted connection is idle for longer, so an idle timeout would close it first.
       trusted.startHandshake();
+      assertThat(get(untrusted, "/api/v1/virtual-clusters")).contains("200");
       switch (change) {
         case "revoked" -> Files.writeString(crl, authority.crl(alice));
         case "clientAuth" -> writeConfig(tls(trust.replace("REQUESTED", "REQUIRED")));
@@ -236,7 +237,7 @@ class ManagementTlsTest {
   /** Returns the start of the status line. */
   private static String get(SSLSocket socket, String path) throws IOException {
     var request =
-        "GET %s HTTP/1.1\r\nHost: 127.0.0.1\r\nAccept: text/event-stream\r\nAuthorization: Bearer %s\r\n\r\n"
+        "GET %s HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Bearer %s\r\n\r\n"
             .formatted(path, TOKEN);
     socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
     return new String(socket.getInputStream().readNBytes(12), StandardCharsets.US_ASCII);

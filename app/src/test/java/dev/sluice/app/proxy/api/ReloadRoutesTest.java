@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.app.LoopbackPorts;
+import dev.sluice.app.OpenApiValidator;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.proxy.config.ProxyConfigLoader;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
@@ -382,7 +383,7 @@ class ReloadRoutesTest {
   }
 
   private HttpResponse<String> get(String path) throws Exception {
-    return http.send(request(path).build(), BodyHandlers.ofString());
+    return OpenApiValidator.validate(http.send(request(path).build(), BodyHandlers.ofString()));
   }
 
   private HttpResponse<String> post(String query) throws Exception {
@@ -394,7 +395,7 @@ class ReloadRoutesTest {
         request("/api/v1/reload" + query)
             .POST(body.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(body))
             .build();
-    return http.send(request, BodyHandlers.ofString());
+    return OpenApiValidator.validate(http.send(request, BodyHandlers.ofString()));
   }
 
   private HttpRequest.Builder request(String path) {

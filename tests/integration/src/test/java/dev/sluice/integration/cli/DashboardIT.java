@@ -140,7 +140,7 @@ class DashboardIT {
       browser.awaitText("[data-cluster=orders] .notice", "Cannot listen: port " + port);
       browser.awaitText("#proxy", "1 of 2 serving");
     }
-    clickAndConfirm("orders", "retry");
+    clickAndConfirm("orders", "start");
     browser.awaitText("[data-cluster=orders] .badge", "serving");
     browser.awaitText("#proxy[data-state=serving]", "serving");
   }

@@ -155,7 +155,7 @@ class ProxyDashboardIT {
     openCluster("billing");
 
     assertThat(browser.text("#cluster-header"))
-        .contains("failed", "port " + gatewayPort(3), "Retry");
+        .contains("failed", "port " + gatewayPort(3), "Start");
     assertThat(browser.text("#history")).contains("initializing → failed");
     assertThat(browser.text("#clients")).contains("No clients are connected.");
     saveScreenshots("cluster-failed");

@@ -48,7 +48,7 @@ record GuideShell(
   private static final String EXIT_STATUS_PREFIX = "exit status ";
 
   /** Commands that recover from a failure that does not occur in the test. */
-  private static final Set<String> ALLOWED_TO_FAIL = Set.of("sluice retry orders");
+  private static final Set<String> ALLOWED_TO_FAIL = Set.of("sluice start orders");
 
   static GuideShell create(Path dir) throws IOException {
     var command = SluiceProcess.home().resolve("bin").resolve("sluice");

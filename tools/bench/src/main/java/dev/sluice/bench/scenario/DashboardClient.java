@@ -38,8 +38,8 @@ record DashboardClient(RunningVariant variant, int connections) {
   }
 
   /**
-   * Holds the event stream open and polls during a measurement. The first poll is after half an
-   * interval, so that the number of polls is proportional to the duration.
+   * Polls during a measurement. The first poll is after half an interval, so that the number of
+   * polls is proportional to the duration.
    */
   <T> T whileOpen(Measurement<T> measurement) throws IOException, InterruptedException {
     var finished = new CountDownLatch(1);
@@ -53,7 +53,7 @@ record DashboardClient(RunningVariant variant, int connections) {
               }
               return true;
             });
-    try (var _ = open("/api/v1/events")) {
+    try {
       Thread.ofPlatform().start(poller);
       var result = measurement.run();
       finished.countDown();
