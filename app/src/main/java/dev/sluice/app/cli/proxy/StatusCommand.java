@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.app.cli.client.ManagementClient;
 import dev.sluice.app.cli.client.ManagementClientOptions;
-import dev.sluice.app.cli.client.PathEncoder;
 import dev.sluice.app.console.AppendingRenderer;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.OutputOption;
@@ -18,7 +17,6 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -61,17 +59,12 @@ public final class StatusCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    JsonNode status;
     try (var client = management.createClient(terminal)) {
       if (watch) {
         watch(client);
       }
-      status = fetchStatus(client);
-    }
-    if (output.format() == OutputOption.Format.table) {
-      format(status).forEach(terminal.out()::println);
-    } else {
-      terminal.out().println(output.serialize(status));
+      var status = fetchStatus(client);
+      output.print(terminal, status, format(status));
     }
     return ExitStatus.SUCCESS;
   }
@@ -87,11 +80,7 @@ public final class StatusCommand implements Callable<Integer> {
   }
 
   private JsonNode fetchStatus(ManagementClient client) throws InterruptedException {
-    var status =
-        client.get(
-            Optional.ofNullable(name)
-                .map(n -> "/api/v1/virtual-clusters/" + PathEncoder.encode(n))
-                .orElse("/api/v1/virtual-clusters"));
+    var status = client.get(name == null ? ApiPaths.CLUSTERS : ApiPaths.cluster(name));
     if (status instanceof ObjectNode fields) {
       client.find("/api/v1/reloads/last").ifPresent(reload -> fields.set(LAST_RELOAD, reload));
     }
@@ -110,14 +99,13 @@ public final class StatusCommand implements Callable<Integer> {
   private List<String> formatClusters(JsonNode status) {
     if (name != null) {
       var cluster = Json.fromTree(status, VirtualClusterJson.class);
-      var details = new ArrayList<>(StatusTable.brokerAddresses(cluster));
-      details.addAll(TlsStatusFormatter.format(cluster));
+      var details = new ArrayList<>(StatusDetails.gateways(cluster));
       if (cluster.configHash() != null) {
         details.add("Configuration hash: " + cluster.configHash());
       }
       // Every probe changes the table, which would flood a log that --watch appends to.
       if (!watch || terminal.interactive()) {
-        details.addAll(UpstreamTable.format(cluster));
+        details.addAll(StatusDetails.brokers(cluster));
       }
       return formatTable(List.of(cluster), details);
     }

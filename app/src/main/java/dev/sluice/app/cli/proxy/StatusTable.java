@@ -8,7 +8,6 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Help.Ansi;
 
 /** Formats the status of virtual clusters as a table followed by warnings. */
@@ -27,8 +26,6 @@ final class StatusTable {
           "REASON");
   private static final int STATE_COLUMN = 1;
   private static final int UPSTREAM_COLUMN = 2;
-
-  private static final int MAX_LISTED_PORTS = 6;
 
   private StatusTable() {}
 
@@ -51,25 +48,20 @@ final class StatusTable {
                     interactive && (column == STATE_COLUMN || column == UPSTREAM_COLUMN)
                         ? colorize(cell, padded)
                         : padded));
-    clusters.forEach(
-        cluster -> {
-          lines.addAll(UpstreamTable.discoveryWarning(cluster));
-          lines.addAll(UpstreamTable.warnings(cluster));
-          lines.addAll(blockingConnections(cluster));
-          lines.addAll(retiredPorts(cluster));
-          lines.addAll(unmappedNodeWarnings(cluster));
-          lines.addAll(removedApiWarning(cluster));
-          lines.addAll(TlsStatusFormatter.expiryWarnings(cluster, now));
-        });
+    for (var cluster : clusters) {
+      lines.addAll(blockingConnections(cluster));
+      lines.addAll(StatusWarnings.format(cluster, now));
+    }
     return lines;
   }
 
   private static List<String> row(VirtualClusterJson cluster, Instant now, boolean interactive) {
     var since = cluster.since();
+    var upstream = cluster.upstream();
     return List.of(
         cluster.name(),
         cluster.state(),
-        UpstreamTable.summary(cluster),
+        upstream == null || upstream.brokers().isEmpty() ? "-" : upstream.status(),
         interactive ? formatAge(Duration.between(since, now)) : since.toString(),
         String.valueOf(cluster.generation()),
         String.valueOf(cluster.connections()),
@@ -103,63 +95,6 @@ final class StatusTable {
       lines.add(name + ": drain blocked by " + omitted + " more");
     }
     return lines;
-  }
-
-  /** Lists the advertised broker addresses, with one line for each gateway that has any. */
-  static List<String> brokerAddresses(VirtualClusterJson cluster) {
-    return cluster.gateways().stream()
-        .filter(gateway -> !gateway.brokers().isEmpty())
-        .map(
-            gateway ->
-                gateway.brokers().stream()
-                    .map(broker -> "broker " + broker.nodeId() + " at " + broker.address())
-                    .collect(
-                        Collectors.joining(
-                            ", ", "Gateway " + gateway.name() + " advertises ", ".")))
-        .toList();
-  }
-
-  /** Lists the ports that remain open only for clients with stale metadata. */
-  private static List<String> retiredPorts(VirtualClusterJson cluster) {
-    var ports = cluster.retiredPorts();
-    if (ports.isEmpty()) {
-      return List.of();
-    }
-    var listed = new ArrayList<String>();
-    var latestDeadline = Instant.MIN;
-    for (var port : ports) {
-      if (listed.size() < MAX_LISTED_PORTS) {
-        listed.add(String.valueOf(port.port()));
-      }
-      var deadline = port.until();
-      latestDeadline = deadline.isAfter(latestDeadline) ? deadline : latestDeadline;
-    }
-    if (ports.size() > listed.size()) {
-      listed.add(ports.size() - listed.size() + " more");
-    }
-    return List.of(
-        "%s: previous ports (%s) stay open for clients with stale metadata until %s at the latest."
-            .formatted(cluster.name(), String.join(", ", listed), latestDeadline));
-  }
-
-  private static List<String> unmappedNodeWarnings(VirtualClusterJson cluster) {
-    var warnings = new ArrayList<String>();
-    for (int nodeId : cluster.unmappedNodeIds()) {
-      warnings.add(
-          "%s: broker %d has no port, so clients cannot use the partitions it leads. Increase nodePortCount or, if the gateway already has nodeIdRanges, add the ID at their end."
-              .formatted(cluster.name(), nodeId));
-    }
-    return warnings;
-  }
-
-  /** Omits the number of requests, so that {@code --watch} does not print every increase. */
-  private static List<String> removedApiWarning(VirtualClusterJson cluster) {
-    if (cluster.removedApiRequests() == 0) {
-      return List.of();
-    }
-    return List.of(
-        "%1$s: since the proxy started, clients have used API versions that Kafka 4.0 removed (KIP-896). List those that are connected with 'sluice connections %1$s --removed-api-versions'."
-            .formatted(cluster.name()));
   }
 
   private static String colorize(String state, String padded) {

@@ -81,7 +81,7 @@ class StatusTableTest {
     assertThat(lines.subList(2, lines.size()))
         .containsExactly(
             "orders: broker 1 at a:1 is unreachable (last response at 2026-01-01T00:00:01Z): connection refused");
-    assertThat(UpstreamTable.format(parse(cluster)))
+    assertThat(StatusDetails.brokers(parse(cluster)))
         .containsExactly(
             "",
             "BROKER     ADDRESS  REACHABLE  LAST RESPONSE         LAST ERROR",
@@ -127,7 +127,7 @@ class StatusTableTest {
         .asString()
         .contains("certificate expired at");
     assertThat(format(cluster.formatted("1970-03-03T00:00:00Z"))).hasSize(2);
-    assertThat(TlsStatusFormatter.format(parse(cluster.formatted("1970-03-03T00:00:00Z"))))
+    assertThat(StatusDetails.gateways(parse(cluster.formatted("1970-03-03T00:00:00Z"))))
         .containsExactly(
             "orders, gateway tls: TLSv1.3; client certificate required; server certificate CN=orders for a.example, b.example, valid until 1970-03-03T00:00:00Z");
   }

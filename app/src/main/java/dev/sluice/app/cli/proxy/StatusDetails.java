@@ -1,0 +1,82 @@
+package dev.sluice.app.cli.proxy;
+
+import dev.sluice.app.console.TableFormatter;
+import dev.sluice.app.proxy.api.GatewayJson;
+import dev.sluice.app.proxy.api.UpstreamJson;
+import dev.sluice.app.proxy.api.VirtualClusterJson;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.StringJoiner;
+
+/** Formats the gateways and brokers that {@code sluice status NAME} shows. */
+final class StatusDetails {
+  private static final List<String> BROKER_HEADERS =
+      List.of("BROKER", "ADDRESS", "REACHABLE", "LAST RESPONSE", "LAST ERROR");
+
+  private StatusDetails() {}
+
+  /** Returns the broker addresses that each gateway advertises, and its TLS settings. */
+  static List<String> gateways(VirtualClusterJson cluster) {
+    var lines = new ArrayList<String>();
+    for (var gateway : cluster.gateways()) {
+      if (!gateway.brokers().isEmpty()) {
+        var brokers = new StringJoiner(", ");
+        gateway
+            .brokers()
+            .forEach(it -> brokers.add("broker " + it.nodeId() + " at " + it.address()));
+        lines.add("Gateway " + gateway.name() + " advertises " + brokers + ".");
+      }
+    }
+    for (var gateway : cluster.gateways()) {
+      if (gateway.tls() != null) {
+        lines.add(cluster.name() + ", gateway " + gateway.name() + ": " + formatTls(gateway.tls()));
+      }
+    }
+    return lines;
+  }
+
+  private static String formatTls(GatewayJson.Tls tls) {
+    var clientAuth =
+        switch (tls.clientAuth()) {
+          case REQUIRED -> "client certificate required";
+          case REQUESTED -> "client certificate optional";
+          case NONE -> "client certificate not requested";
+        };
+    var certificate = tls.certificate();
+    if (certificate == null) {
+      return "TLS not initialized; " + clientAuth;
+    }
+    var protocols = String.join(", ", tls.protocols());
+    var names =
+        certificate.names().isEmpty() ? "no hostnames" : String.join(", ", certificate.names());
+    return "%s; %s; server certificate %s for %s, valid until %s"
+        .formatted(protocols, clientAuth, certificate.subject(), names, certificate.notAfter());
+  }
+
+  /** Returns an empty line and a table of all brokers, or nothing if there are none. */
+  static List<String> brokers(VirtualClusterJson cluster) {
+    var upstream = cluster.upstream();
+    if (upstream == null || upstream.brokers().isEmpty()) {
+      return List.of();
+    }
+    var lines = new ArrayList<>(List.of(""));
+    if (upstream.clusterId() != null) {
+      lines.add("Kafka cluster ID: " + upstream.clusterId());
+    }
+    var rows = new ArrayList<>(List.of(BROKER_HEADERS));
+    upstream.brokers().forEach(broker -> rows.add(row(broker)));
+    lines.addAll(TableFormatter.format(rows));
+    return lines;
+  }
+
+  private static List<String> row(UpstreamJson.Broker broker) {
+    var reachable = broker.reachable();
+    return List.of(
+        Objects.toString(broker.nodeId(), "bootstrap"),
+        broker.address(),
+        reachable == null ? "unknown" : reachable ? "yes" : "no",
+        Objects.toString(broker.lastResponseAt(), "-"),
+        broker.lastError() == null ? "-" : broker.lastErrorAt() + " " + broker.lastError());
+  }
+}

@@ -1,0 +1,79 @@
+package dev.sluice.app.cli.proxy;
+
+import dev.sluice.app.proxy.api.UpstreamJson;
+import dev.sluice.app.proxy.api.VirtualClusterJson;
+import dev.sluice.app.proxy.api.VirtualClusterJson.RetiredPort;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.StringJoiner;
+
+/** Formats the problems of a virtual cluster that {@code sluice status} lists below its table. */
+final class StatusWarnings {
+  private static final int MAX_LISTED_PORTS = 6;
+  private static final Duration EXPIRY_WARNING_PERIOD = Duration.ofDays(14);
+
+  private StatusWarnings() {}
+
+  /** Returns one line per problem. */
+  static List<String> format(VirtualClusterJson cluster, Instant now) {
+    var name = cluster.name();
+    var lines = new ArrayList<String>();
+    var upstream = cluster.upstream();
+    if (upstream != null) {
+      if (upstream.discoveryError() != null) {
+        lines.add(name + ": cannot discover the brokers: " + upstream.discoveryError());
+      }
+      upstream.brokers().stream()
+          .filter(broker -> Boolean.FALSE.equals(broker.reachable()))
+          .forEach(broker -> lines.add(name + ": " + unreachable(broker)));
+    }
+    if (!cluster.retiredPorts().isEmpty()) {
+      lines.add(name + ": " + retiredPorts(cluster.retiredPorts()));
+    }
+    for (int nodeId : cluster.unmappedNodeIds()) {
+      lines.add(
+          "%s: broker %d has no port, so clients cannot use the partitions it leads. Increase nodePortCount or, if the gateway already has nodeIdRanges, add the ID at their end."
+              .formatted(name, nodeId));
+    }
+    if (cluster.removedApiRequests() > 0) {
+      // Omits the number of requests, so that --watch does not print every increase.
+      lines.add(
+          "%1$s: since the proxy started, clients have used API versions that Kafka 4.0 removed (KIP-896). List those that are connected with 'sluice connections %1$s --removed-api-versions'."
+              .formatted(name));
+    }
+    for (var gateway : cluster.gateways()) {
+      var certificate = gateway.tls() == null ? null : gateway.tls().certificate();
+      if (certificate != null && certificate.notAfter().isBefore(now.plus(EXPIRY_WARNING_PERIOD))) {
+        var verb = certificate.notAfter().isBefore(now) ? "expired" : "expires";
+        lines.add(
+            "%s, gateway %s: the server certificate %s at %s; renew it."
+                .formatted(name, gateway.name(), verb, certificate.notAfter()));
+      }
+    }
+    return lines;
+  }
+
+  private static String unreachable(UpstreamJson.Broker broker) {
+    var subject =
+        broker.nodeId() == null ? "bootstrap server" : "broker " + broker.nodeId() + " at";
+    var lastResponse =
+        broker.lastResponseAt() == null
+            ? "no Kafka response yet"
+            : "last response at " + broker.lastResponseAt();
+    return "%s %s is unreachable (%s): %s"
+        .formatted(subject, broker.address(), lastResponse, broker.lastError());
+  }
+
+  private static String retiredPorts(List<RetiredPort> ports) {
+    var listed = new StringJoiner(", ");
+    ports.stream().limit(MAX_LISTED_PORTS).forEach(port -> listed.add(String.valueOf(port.port())));
+    if (ports.size() > MAX_LISTED_PORTS) {
+      listed.add(ports.size() - MAX_LISTED_PORTS + " more");
+    }
+    var latest = ports.stream().map(RetiredPort::until).max(Instant::compareTo).orElseThrow();
+    return "previous ports (%s) stay open for clients with stale metadata until %s at the latest."
+        .formatted(listed, latest);
+  }
+}
