@@ -159,7 +159,6 @@ final class RollRunCommand implements Callable<Integer> {
     listeners.add(new RollProgressPrinter(terminal, execution.verbose()));
 
     var server = maybeStartServer(tracker, registry);
-    server.ifPresent(listeners::add);
     try {
 
       var outcome =
