@@ -1,7 +1,6 @@
 management:
   bindAddress: 0.0.0.0
   port: 9200
-  tokenFile: token
   readiness: any
   endpoints: { prometheus: {} }
 proxy:
@@ -13,17 +12,16 @@ proxy:
       messageFormat: "%s: %s, 100%% down"
       args: [VIRTUAL_CLUSTER, EXCEPTION_MESSAGE]
 shutdown: { closePortsFirst: true }
-reload: { watch: true, mode: atomic, strategy: drain, onFailure: keep-new }
+reload: { watch: true }
 network:
   proxy:
     workerThreadCount: 4
     shutdownTimeout: 20s
-    idleTimeout: 1h
-    authenticationTimeout: 5s
+    authenticatedIdleTimeout: 1h
+    unauthenticatedIdleTimeout: 5s
     partialFrameTimeout: 1m30s
     connectTimeout: 3s
     tlsHandshakeTimeout: 4s
-    logRateLimitInterval: 500ms
 clusterDefinitions:
   - name: east
     bootstrapServers: " kafka-0:9092 , [::1]:9093 "
@@ -31,11 +29,12 @@ clusterDefinitions:
 filterDefinitions:
   - { name: prefix, type: TopicPrefix, config: { prefix: "team-a." } }
   - { name: audit, type: AuditLog, timeout: 2s }
+proxyProtocol: { mode: allowed, trustedSenders: [ 192.0.2.0/24 ] }
+useIoUring: false
 defaultFilters: [ audit ]
 virtualClusters:
   - name: orders
     drainTimeout: 0s
-    drain: { throttleTime: 60ms, reconnectWait: 1s }
     target: { cluster: east }
     limits: { maxFrameSize: 64KiB, maxConnections: 7, maxInFlightRequests: 3 }
     filters: [ prefix ]

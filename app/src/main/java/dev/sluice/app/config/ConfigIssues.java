@@ -3,8 +3,10 @@ package dev.sluice.app.config;
 import dev.sluice.app.config.ConfigIssue.Severity;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /** Collects the issues of one document with their source positions. */
@@ -23,6 +25,7 @@ public final class ConfigIssues {
 
   private final Map<String, Position> positions;
   private final List<ConfigIssue> issues = new ArrayList<>();
+  private final Set<String> errorPaths = new HashSet<>();
 
   /** Maps environment values to their placeholders, longest value first. */
   private final Map<String, String> redactions =
@@ -38,10 +41,11 @@ public final class ConfigIssues {
   }
 
   public void error(String path, String message) {
-    add(Severity.ERROR, path, positionOf(path), message);
+    error(path, positionOf(path), message);
   }
 
   void error(String path, Position position, String message) {
+    errorPaths.add(path);
     add(Severity.ERROR, path, position, message);
   }
 
@@ -59,17 +63,16 @@ public final class ConfigIssues {
     }
   }
 
-  public int lineOf(String path) {
+  int lineOf(String path) {
     return positionOf(path).line();
   }
 
   boolean hasErrorAt(String path) {
-    return issues.stream()
-        .anyMatch(issue -> issue.severity() == Severity.ERROR && issue.path().equals(path));
+    return errorPaths.contains(path);
   }
 
   public boolean hasErrors() {
-    return issues.stream().anyMatch(issue -> issue.severity() == Severity.ERROR);
+    return !errorPaths.isEmpty();
   }
 
   /** Returns the distinct issues in document order. */

@@ -1,7 +1,6 @@
 package dev.sluice.app.config;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.networknt.schema.Error;
 import com.networknt.schema.InputFormat;
@@ -12,48 +11,45 @@ import com.networknt.schema.path.NodePath;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.List;
+import java.nio.file.Path;
+import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
 
 /**
- * The published JSON Schema that defines what a configuration may contain.
+ * The published JSON Schema that defines the keys of a configuration, and their defaults.
  *
- * <p>Error messages use a subschema's {@code title} to describe the expected value. A key that is
- * {@code deprecated} is ignored with a warning, and one titled {@value #NOT_SUPPORTED} is an error.
- * In both cases, the description is the message.
+ * <p>Error messages use a subschema's {@code title} to describe the expected value, and its {@code
+ * $comment} to explain a {@code oneOf} or an entry of {@code dependentSchemas}.
  */
 public final class ConfigSchema {
 
-  private static final String PROXY_RESOURCE = "sluice.schema.json";
-  private static final String ROLL_RESOURCE = "roll.schema.json";
-
-  private static final String NOT_SUPPORTED = "not supported";
-
   private final String json;
   private final Schema schema;
+  private final JsonNode inlined;
 
-  private ConfigSchema(String json) {
-    this.json = json;
+  private ConfigSchema(String resource) {
+    this.json = readResource(resource);
     this.schema =
         SchemaRegistry.withDefaultDialect(SpecificationVersion.DRAFT_2020_12)
             .getSchema(json, InputFormat.JSON);
+    this.inlined = inlineReferences(schema.getSchemaNode());
   }
 
   /** Loads the bundled schema of the proxy configuration. */
   public static ConfigSchema loadProxy() {
-    return load(PROXY_RESOURCE);
+    return new ConfigSchema("sluice.schema.json");
   }
 
   /** Loads the bundled schema of the roll configuration. */
   public static ConfigSchema loadRoll() {
-    return load(ROLL_RESOURCE);
+    return new ConfigSchema("roll.schema.json");
   }
 
-  private static ConfigSchema load(String resource) {
-    try (var in = ConfigSchema.class.getResourceAsStream(resource)) {
-      var bytes = Objects.requireNonNull(in, resource).readAllBytes();
-      return new ConfigSchema(new String(bytes, StandardCharsets.UTF_8));
+  /** Reads a file that is bundled next to the schemas. */
+  public static String readResource(String name) {
+    try (var in = ConfigSchema.class.getResourceAsStream(name)) {
+      return new String(Objects.requireNonNull(in, name).readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -64,184 +60,108 @@ public final class ConfigSchema {
     return json;
   }
 
-  /** Adds all schema violations to the document's issues. */
-  public void validate(YamlDocument document) {
+  /** Replaces each {@code $ref} with its target, whose keywords yield to those next to it. */
+  private JsonNode inlineReferences(JsonNode node) {
+    if (!(node instanceof ObjectNode object)) {
+      return node;
+    }
+    var copy = object.objectNode();
+    if (node.has("$ref")) {
+      var target = schema.getSchemaNode().at(node.get("$ref").asText().substring(1));
+      inlineReferences(target).forEachEntry(copy::set);
+    }
+    node.forEachEntry((keyword, value) -> copy.set(keyword, inlineReferences(value)));
+    return copy;
+  }
+
+  /**
+   * Adds all schema violations to the document's issues, and returns its root.
+   *
+   * @param directory the base for relative paths
+   * @param foreignKeys is offered each unknown key, and returns whether it has dealt with it
+   */
+  public ConfigNode validate(
+      YamlDocument document, Path directory, Predicate<ConfigNode> foreignKeys) {
+    var root = new ConfigNode(document, directory, "", document.root(), inlined);
     var errors = schema.validate(document.root());
-    if (errors.stream().filter(error -> maybeUnquote(error, document)).count() > 0) {
+    if (errors.stream().filter(error -> maybeUnquote(error, root)).count() > 0) {
       errors = schema.validate(document.root());
     }
-    errors.forEach(error -> report(error, document));
-  }
-
-  /** Warns about ignored keys. */
-  public void warnAboutIgnoredKeys(YamlDocument document) {
-    warnAboutIgnoredKeys("", document.root(), schema.getSchemaNode(), document.issues());
-  }
-
-  private void warnAboutIgnoredKeys(
-      String path, JsonNode value, JsonNode subschema, ConfigIssues issues) {
-    if (subschema.path("deprecated").asBoolean()) {
-      issues.warning(path, asMessage(subschema));
-    }
-    if (value instanceof ArrayNode array) {
-      var items = resolve(subschema.path("items"));
-      for (int i = 0; i < array.size(); i++) {
-        warnAboutIgnoredKeys(ConfigKeyPaths.child(path, i), array.get(i), items, issues);
-      }
-    }
-    for (var property : subschema.path("properties").properties()) {
-      var key = property.getKey();
-      if (value.has(key)) {
-        warnAboutIgnoredKeys(
-            ConfigKeyPaths.child(path, key), value.get(key), resolve(property.getValue()), issues);
-      }
-    }
-  }
-
-  private JsonNode resolve(JsonNode subschema) {
-    return subschema.has("$ref")
-        ? schema.getSchemaNode().at(subschema.get("$ref").asText().substring(1))
-        : subschema;
-  }
-
-  private static boolean isUnsupported(JsonNode subschema) {
-    return subschema.path("title").asText().equals(NOT_SUPPORTED);
-  }
-
-  /** Returns the description in the style of other messages, without the final period. */
-  private static String asMessage(JsonNode subschema) {
-    var sentence = subschema.path("description").asText();
-    var text = sentence.substring(0, sentence.length() - 1);
-    return text.startsWith("Sluice")
-        ? text
-        : Character.toLowerCase(text.charAt(0)) + text.substring(1);
+    errors.forEach(error -> report(error, nodeAt(root, error.getInstanceLocation()), foreignKeys));
+    return root;
   }
 
   /**
    * Converts a quoted environment variable with a type error to a number or boolean, and returns
    * whether the document changed.
    */
-  private static boolean maybeUnquote(Error error, YamlDocument document) {
-    var elements = elements(error.getInstanceLocation());
-    if (!error.getKeyword().equals("type") || elements.isEmpty()) {
-      return false;
+  private static boolean maybeUnquote(Error error, ConfigNode root) {
+    var location = error.getInstanceLocation();
+    var value = root.document().unquotedValue(nodeAt(root, location).path());
+    if (error.getKeyword().equals("type")
+        && value.isPresent()
+        && location.getNameCount() > 0
+        && nodeAt(root, location.getParent()).value() instanceof ObjectNode parent) {
+      parent.set(location.getName(-1), value.get());
+      return true;
     }
-    var value = document.unquotedValue(path(error.getInstanceLocation()));
-    var parent = nodeAt(document.root(), elements.subList(0, elements.size() - 1));
-    value.ifPresent(unquoted -> put(parent, elements.getLast(), unquoted));
-    return value.isPresent();
+    return false;
   }
 
-  private static void put(JsonNode parent, Object key, JsonNode value) {
-    switch (parent) {
-      case ObjectNode object -> object.set(key.toString(), value);
-      case ArrayNode array -> array.set(Integer.parseInt(key.toString()), value);
-      default -> {}
-    }
-  }
-
-  private void report(Error error, YamlDocument document) {
-    var issues = document.issues();
-    var path = path(error.getInstanceLocation());
-    var keywordPath = elements(error.getSchemaLocation().getFragment());
-    var oneOfIndex = keywordPath.indexOf("oneOf");
-    if (oneOfIndex >= 0) {
-      var subschema = nodeAt(keywordPath.subList(0, oneOfIndex));
-      issues.error(
-          path,
-          subschema.path("$comment").asText()
-              + "; "
-              + presentAlternatives(subschema, error, document));
-      return;
-    }
-    var subschema = nodeAt(keywordPath.subList(0, keywordPath.size() - 1));
-    if (isUnsupported(subschema)) {
-      issues.error(path, NOT_SUPPORTED + ": " + asMessage(subschema));
-      return;
+  private static void report(Error error, ConfigNode node, Predicate<ConfigNode> foreignKeys) {
+    var keywords = error.getSchemaLocation().getFragment();
+    for (int i = 0; i < keywords.getNameCount(); i++) {
+      if (keywords.getName(i).equals("dependentSchemas")) {
+        var key = keywords.getName(i + 1);
+        node.error(key, node.schema().at("/dependentSchemas/" + key + "/$comment").asText());
+        return;
+      }
+      if (keywords.getName(i).equals("oneOf")) {
+        node.error(node.schema().path("$comment").asText() + "; " + presentAlternatives(node));
+        return;
+      }
     }
     switch (error.getKeyword()) {
-      case "additionalProperties" ->
-          reportUnknownKey(path, error.getProperty(), subschema, document);
-      case "required" -> issues.error(path, "missing required key '" + error.getProperty() + "'");
-      default ->
-          issues.error(
-              path,
-              "must be "
-                  + subschema.path("title").asText(error.getMessage())
-                  + ", but is "
-                  + (isUnexpectedString(error) ? "the string " : "")
-                  + document.displayValue(path, error.getInstanceNode()));
-    }
-  }
-
-  /** A quoted number looks valid unless the message names its type. */
-  private static boolean isUnexpectedString(Error error) {
-    return error.getKeyword().equals("type") && error.getInstanceNode().isTextual();
-  }
-
-  private static String presentAlternatives(
-      JsonNode subschema, Error error, YamlDocument document) {
-    var instance = nodeAt(document.root(), elements(error.getInstanceLocation()));
-    var presentKeys = new ArrayList<String>();
-    for (var alternative : subschema.path("oneOf")) {
-      var key = alternative.path("required").path(0).asText();
-      if (instance.has(key)) {
-        presentKeys.add(key);
+      case "additionalProperties" -> {
+        if (!foreignKeys.test(node.child(error.getProperty()))) {
+          reportUnknownKey(node, error.getProperty());
+        }
+      }
+      case "required" -> node.error("missing required key '" + error.getProperty() + "'");
+      default -> {
+        // A quoted number looks valid unless the message names its type.
+        var type =
+            error.getKeyword().equals("type") && node.value().isTextual() ? "the string " : "";
+        var expected = node.schema().path("title").asText(error.getMessage());
+        node.error("must be " + expected + ", but is " + type + node.displayValue());
       }
     }
-    return presentKeys.isEmpty() ? "none is set" : String.join(" and ", presentKeys) + " are set";
   }
 
-  private void reportUnknownKey(
-      String path, String key, JsonNode subschema, YamlDocument document) {
-    var knownKeys = new ArrayList<String>();
-    var validKeys = new ArrayList<String>();
-    for (var property : subschema.path("properties").properties()) {
-      var propertySchema = resolve(property.getValue());
-      knownKeys.add(property.getKey());
-      if (!isUnsupported(propertySchema) && !propertySchema.has("deprecated")) {
-        validKeys.add(property.getKey());
-      }
-    }
-    var child = ConfigKeyPaths.child(path, key);
-    var hint =
-        SpellingSuggester.suggest(key, knownKeys)
-            .map(suggestion -> "; did you mean '" + suggestion + "'?")
-            .orElse(validKeys.isEmpty() ? "" : "; valid keys: " + String.join(", ", validKeys));
-    document.issues().error(child, document.keyPosition(child), "unknown key '" + key + "'" + hint);
+  private static String presentAlternatives(ConfigNode node) {
+    var keys =
+        node.schema().path("oneOf").findValues("required").stream()
+            .map(required -> required.path(0).asText())
+            .filter(node::has)
+            .toList();
+    return keys.isEmpty() ? "none is set" : String.join(" and ", keys) + " are set";
   }
 
-  private JsonNode nodeAt(List<Object> elements) {
-    return nodeAt(schema.getSchemaNode(), elements);
+  private static void reportUnknownKey(ConfigNode parent, String key) {
+    var keys = parent.schema().path("properties").propertyStream().map(Map.Entry::getKey).toList();
+    var path = parent.child(key).path();
+    var message = "unknown key '" + key + "'" + SpellingSuggester.hint(key, keys, "valid keys");
+    parent.document().issues().error(path, parent.document().keyPosition(path), message);
   }
 
-  private static JsonNode nodeAt(JsonNode root, List<Object> elements) {
+  private static ConfigNode nodeAt(ConfigNode root, NodePath location) {
     var node = root;
-    for (var element : elements) {
+    for (int i = 0; i < location.getNameCount(); i++) {
       node =
-          node.isArray()
-              ? node.path(Integer.parseInt(element.toString()))
-              : node.path(element.toString());
+          location.getElement(i) instanceof Integer index
+              ? node.item(index)
+              : node.child(location.getName(i));
     }
     return node;
-  }
-
-  private static List<Object> elements(NodePath path) {
-    var elements = new ArrayList<Object>();
-    for (int i = 0; i < path.getNameCount(); i++) {
-      elements.add(path.getElement(i));
-    }
-    return elements;
-  }
-
-  private static String path(NodePath location) {
-    var path = "";
-    for (var element : elements(location)) {
-      path =
-          element instanceof Integer index
-              ? ConfigKeyPaths.child(path, index)
-              : ConfigKeyPaths.child(path, element.toString());
-    }
-    return path;
   }
 }

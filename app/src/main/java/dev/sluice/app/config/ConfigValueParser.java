@@ -34,7 +34,7 @@ public final class ConfigValueParser {
   }
 
   /** Parses a size such as {@code 100MiB} or {@code 1048576} into bytes, saturating on overflow. */
-  static Optional<Long> parseSize(String text) {
+  public static Optional<Long> parseSize(String text) {
     var matcher = SIZE.matcher(text);
     if (!matcher.matches()) {
       return Optional.empty();
@@ -68,6 +68,11 @@ public final class ConfigValueParser {
     } catch (IllegalArgumentException _) {
       return Optional.empty();
     }
+  }
+
+  /** Returns whether a host is the address of all interfaces, such as {@code 0.0.0.0}. */
+  public static boolean isWildcard(String host) {
+    return parseIpAddress(host).filter(InetAddress::isAnyLocalAddress).isPresent();
   }
 
   private static long groupValue(Matcher matcher, int group) {

@@ -2,9 +2,6 @@ package dev.sluice.app.config;
 
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.Locale;
-import java.util.Optional;
-import java.util.stream.Stream;
 
 /** Suggests the closest known name for a misspelled one. */
 public final class SpellingSuggester {
@@ -12,27 +9,25 @@ public final class SpellingSuggester {
   private SpellingSuggester() {}
 
   /**
-   * Returns the closest candidate within two edits or a third of the length, whichever is greater.
+   * Returns the end of a message about an unknown name: the closest candidate within two edits or a
+   * third of the length, whichever is greater, or else all candidates.
+   *
+   * @param label introduces the list of all candidates
    */
-  public static Optional<String> suggest(String input, Collection<String> candidates) {
+  public static String hint(String input, Collection<String> candidates, String label) {
+    var all =
+        candidates.isEmpty() ? "none are defined" : label + ": " + String.join(", ", candidates);
     return candidates.stream()
-        .flatMap(name -> matchIfClose(name, distance(lower(input), lower(name)), input.length()))
-        .min(Comparator.comparingInt(Match::distance).thenComparing(Match::name))
-        .map(Match::name);
+        .filter(
+            name ->
+                distance(input, name) <= Math.max(2, Math.max(name.length(), input.length()) / 3))
+        .sorted()
+        .min(Comparator.comparingInt(name -> distance(input, name)))
+        .map(name -> "; did you mean '" + name + "'?")
+        .orElse("; " + all);
   }
 
-  private record Match(String name, int distance) {}
-
-  private static Stream<Match> matchIfClose(String name, int distance, int length) {
-    var maxDistance = Math.max(2, Math.max(name.length(), length) / 3);
-    return distance <= maxDistance ? Stream.of(new Match(name, distance)) : Stream.empty();
-  }
-
-  private static String lower(String text) {
-    return text.toLowerCase(Locale.ROOT);
-  }
-
-  /** Returns the Levenshtein distance. */
+  /** Returns the Levenshtein distance, ignoring case. */
   private static int distance(String a, String b) {
     var previous = new int[b.length() + 1];
     for (int j = 0; j <= b.length(); j++) {
@@ -42,7 +37,7 @@ public final class SpellingSuggester {
       var current = new int[b.length() + 1];
       current[0] = i;
       for (int j = 1; j <= b.length(); j++) {
-        var replaced = previous[j - 1] + (a.charAt(i - 1) == b.charAt(j - 1) ? 0 : 1);
+        var replaced = previous[j - 1] + (a.regionMatches(true, i - 1, b, j - 1, 1) ? 0 : 1);
         current[j] = Math.min(replaced, Math.min(previous[j], current[j - 1]) + 1);
       }
       previous = current;

@@ -9,9 +9,12 @@ import java.math.BigInteger;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
@@ -43,6 +46,11 @@ public final class YamlDocument {
   private static final Pattern KEY_WITH_VALUE = Pattern.compile("[:=\\s]");
   private static final Pattern PROBLEM_WITH_VALUE =
       Pattern.compile("undefined alias|undefined tag|Global tag");
+
+  private static final Pattern VARIABLE =
+      Pattern.compile("\\$\\{env:([A-Za-z_][A-Za-z0-9_]*)(?::-([^}]*))?}");
+
+  private static final int MAX_DISPLAY_LENGTH = 60;
 
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
   private static final Pattern INTEGER = Pattern.compile("[-+]?(0|[1-9][0-9]{0,30})");
@@ -99,9 +107,19 @@ public final class YamlDocument {
     if (ConfigKeyPaths.isSecret(path) || value.asText().contains("@")) {
       return "[hidden]";
     }
-    return unexpandedText(path)
-        .map(text -> "'" + text + "'")
-        .orElseGet(() -> ConfigValueFormatter.format(value));
+    if (unexpandedValues.containsKey(path)) {
+      return "'" + unexpandedValues.get(path) + "'";
+    }
+    var line = value.asText().replaceAll("\\s+", " ");
+    var text =
+        line.length() <= MAX_DISPLAY_LENGTH ? line : line.substring(0, MAX_DISPLAY_LENGTH) + "...";
+    return switch (value.getNodeType()) {
+      case OBJECT -> "a mapping";
+      case ARRAY -> value.isEmpty() ? "an empty list" : "a list";
+      case NULL, MISSING -> "empty";
+      case STRING -> "'" + text + "'";
+      default -> text;
+    };
   }
 
   /** Returns a scalar as it was written, if it refers to an environment variable. */
@@ -187,26 +205,32 @@ public final class YamlDocument {
     if (!SCALAR_TAGS.contains(scalar.getTag())) {
       issues.error(path, "unsupported YAML tag; quote a value that starts with !");
     }
-    var substitution = EnvSubstitution.expand(scalar.getValue(), environment);
-    if (substitution.replaced() && !variablesAllowed) {
-      issues.error(
-          path,
-          "a posted configuration cannot refer to environment variables; use a literal value or reload the proxy's own file");
-      return NODES.textNode(scalar.getValue());
+    var text = scalar.getValue();
+    var variables = VARIABLE.matcher(text);
+    if (variables.find()) {
+      if (!variablesAllowed) {
+        issues.error(
+            path,
+            "a posted configuration cannot refer to environment variables; use a literal value or reload the proxy's own file");
+        return NODES.textNode(text);
+      }
+      unexpandedValues.put(path, text);
+      text = variables.replaceAll(variable -> Matcher.quoteReplacement(expand(path, variable)));
+      if (!scalar.isPlain() && variables.reset().matches()) {
+        unquotedValues.put(path, parsePlainScalar(text));
+      }
     }
-    substitution.placeholders().forEach(issues::redact);
-    for (var name : substitution.missingVariables()) {
-      issues.error(path, "environment variable " + name + " is not set or is empty");
+    return scalar.isPlain() ? parsePlainScalar(text) : NODES.textNode(text);
+  }
+
+  /** Returns the value of {@code ${env:NAME}} or {@code ${env:NAME:-DEFAULT}}. */
+  private String expand(String path, MatchResult variable) {
+    var value = environment.apply(variable.group(1)).filter(text -> !text.isEmpty());
+    value.ifPresent(text -> issues.redact(text, variable.group()));
+    if (value.isEmpty() && variable.group(2) == null) {
+      issues.error(path, "environment variable " + variable.group(1) + " is not set or is empty");
     }
-    if (substitution.replaced()) {
-      unexpandedValues.put(path, scalar.getValue());
-    }
-    if (!scalar.isPlain() && EnvSubstitution.isVariable(scalar.getValue())) {
-      unquotedValues.put(path, parsePlainScalar(substitution.text()));
-    }
-    return scalar.isPlain()
-        ? parsePlainScalar(substitution.text())
-        : NODES.textNode(substitution.text());
+    return value.orElse(Objects.requireNonNullElse(variable.group(2), ""));
   }
 
   /**

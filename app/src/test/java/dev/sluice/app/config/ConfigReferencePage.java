@@ -33,8 +33,7 @@ final class ConfigReferencePage {
 
     ## Proxy configuration
 
-    A key without a value is an error. The keys that are ignored or not
-    supported come from [Kroxylicious](../proxy/migrating-from-kroxylicious.md).
+    A key without a value is an error. Some keys of [Kroxylicious](../proxy/migrating-from-kroxylicious.md) are ignored with a warning.
 
     Check the file with `sluice validate -c FILE` and run it with `sluice proxy -c FILE`.
 
@@ -78,9 +77,7 @@ final class ConfigReferencePage {
   }
 
   private void appendChildren(String path, JsonNode node) {
-    if (node.has("deprecated")) {
-      return;
-    }
+
     appendRows(path, node);
     if (node.path("additionalProperties").isObject()) {
       appendRow(path + ".*", resolve(node.get("additionalProperties")), false);

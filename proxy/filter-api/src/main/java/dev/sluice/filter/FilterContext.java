@@ -94,9 +94,10 @@ public final class FilterContext {
    * completes.
    *
    * <p>A request passes the later filters of the chain and queues behind the client's earlier
-   * requests. The wait is limited by {@code idleTimeout} and does not count toward the filter's
-   * {@code timeout}. Responses contain the brokers' real addresses and never reach the client.
-   * {@link FilterKafkaClient#sendTo} also passes the later filters, but uses another connection.
+   * requests. The wait is limited by {@code authenticatedIdleTimeout} and does not count toward the
+   * filter's {@code timeout}. Responses contain the brokers' real addresses and never reach the
+   * client. {@link FilterKafkaClient#sendTo} also passes the later filters, but uses another
+   * connection.
    */
   public FilterKafkaClient upstream() {
     return upstream;

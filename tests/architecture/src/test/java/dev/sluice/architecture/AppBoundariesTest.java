@@ -11,6 +11,7 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.config.ConfigKey;
 import dev.sluice.proxy.metrics.MetricDefinition;
 
 /** Keeps the proxy and the roller independent of each other within the app module. */
@@ -53,7 +54,7 @@ class AppBoundariesTest {
           .should()
           .dependOnClassesThat(
               PROXY_MODULES
-                  .and(not(belongToAnyOf(MetricDefinition.class, Endpoint.class)))
+                  .and(not(belongToAnyOf(MetricDefinition.class, Endpoint.class, ConfigKey.class)))
                   .and(not(resideInAnyPackage("dev.sluice.proxy.tls"))));
 
   /** Both sides use the management client, which loads PEM files the same way as the proxy. */

@@ -3,6 +3,7 @@ package dev.sluice.app.proxy.config;
 import dev.sluice.app.config.ConfigValueParser;
 import dev.sluice.lifecycle.Readiness;
 import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.config.ConfigKey;
 import dev.sluice.proxy.tls.TlsConfig;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -26,7 +27,7 @@ public record ManagementConfig(
     Optional<Path> tokenFile,
     Readiness.Policy readiness,
     boolean readinessRequiresUpstream,
-    boolean prometheus) {
+    @ConfigKey("endpoints.prometheus") boolean prometheus) {
 
   public static final String DEFAULT_BIND_ADDRESS = "127.0.0.1";
   public static final int DEFAULT_PORT = 9190;
@@ -58,10 +59,7 @@ public record ManagementConfig(
 
   /** Returns the URL at which a browser on this host reaches the API and the dashboard. */
   public String localUrl(int boundPort) {
-    boolean wildcard =
-        ConfigValueParser.parseIpAddress(bindAddress)
-            .filter(InetAddress::isAnyLocalAddress)
-            .isPresent();
+    boolean wildcard = ConfigValueParser.isWildcard(bindAddress);
     return scheme() + "://" + new Endpoint(wildcard ? "localhost" : bindAddress, boundPort);
   }
 
@@ -73,13 +71,9 @@ public record ManagementConfig(
   }
 
   boolean isLoopback() {
-    if (bindAddress.equals("localhost")) {
-      return true;
-    }
-    try {
-      return InetAddress.ofLiteral(bindAddress).isLoopbackAddress();
-    } catch (IllegalArgumentException _) {
-      return false;
-    }
+    return bindAddress.equals("localhost")
+        || ConfigValueParser.parseIpAddress(bindAddress)
+            .filter(InetAddress::isLoopbackAddress)
+            .isPresent();
   }
 }

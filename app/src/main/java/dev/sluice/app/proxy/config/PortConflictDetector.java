@@ -1,18 +1,19 @@
 package dev.sluice.app.proxy.config;
 
-import dev.sluice.app.config.ConfigIssues;
-import dev.sluice.app.config.ConfigTreeNode;
+import dev.sluice.app.config.ConfigNode;
 import dev.sluice.lifecycle.reload.BindAddress;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.LocalAddresses;
 import dev.sluice.proxy.config.SniHostPattern;
+import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -35,140 +36,110 @@ final class PortConflictDetector {
   /**
    * One use of a port.
    *
-   * @param sni the SNI binding, or null if the port is exclusive
+   * @param node the value that sets the port
+   * @param sni the gateway if it routes by SNI, or null if the port is exclusive
    */
   private record Claim(
-      List<BindAddress> addresses, String owner, int line, @Nullable SniBinding sni) {}
+      ConfigNode node, List<BindAddress> addresses, String owner, @Nullable GatewayConfig sni) {}
 
-  private record SniBinding(GatewayConfig gateway, SniHostPattern hostPattern) {
-    boolean isCompatibleWith(SniBinding other) {
-      return gateway.proxyProtocol() == other.gateway.proxyProtocol()
-          && gateway.trustedSenders().equals(other.gateway.trustedSenders());
-    }
-  }
-
-  private final ConfigIssues issues;
   private final Map<Integer, List<Claim>> claims = new HashMap<>();
 
   /** The first node port of each gateway that {@link #extendDefaultPorts} applies to. */
   private final Set<List<BindAddress>> defaultSized = new HashSet<>();
 
-  PortConflictDetector(ConfigIssues issues) {
-    this.issues = issues;
+  /** Claims a port exclusively and reports any conflict with both owners. */
+  void claim(ConfigNode node, List<BindAddress> addresses, String owner) {
+    claim(new Claim(node, addresses, owner, null));
   }
 
-  /**
-   * Claims a port exclusively and reports any conflict with both owners.
-   *
-   * @param path the path of the value that sets the port
-   */
-  void claim(String path, List<BindAddress> addresses, String owner) {
-    claim(
-        path, addresses.getFirst().port(), new Claim(addresses, owner, issues.lineOf(path), null));
-  }
-
-  /** Claims the port of an SNI gateway. */
-  void claimShared(
-      ConfigTreeNode section, GatewayConfig config, SniHostPattern hostPattern, String owner) {
-    var path = section.path("bootstrapAddress");
-    var claim =
-        new Claim(
-            config.bindAddresses(config.bootstrapAddress().port()),
-            owner,
-            issues.lineOf(path),
-            new SniBinding(config, hostPattern));
-    claim(path, config.bootstrapAddress().port(), claim);
-  }
-
-  private void claim(String path, int port, Claim claim) {
+  private void claim(Claim claim) {
+    int port = claim.addresses.getFirst().port();
     var portClaims = claims.computeIfAbsent(port, _ -> new ArrayList<>());
     for (var other : portClaims) {
-      var conflict =
-          LocalAddresses.conflict(claim.addresses(), other.addresses())
-              ? findConflict(port, claim, other)
-              : null;
-      if (conflict != null) {
-        issues.error(
-            path,
-            conflict + " " + claim.owner() + " and " + other.owner() + " on line " + other.line());
+      var conflict = findConflict(port, claim, other);
+      if (conflict.isPresent()) {
+        claim.node.error(
+            "%s %s and %s on line %d"
+                .formatted(conflict.get(), claim.owner, other.owner, other.node.line()));
         break;
       }
     }
     portClaims.add(claim);
   }
 
-  private static @Nullable String findConflict(int port, Claim claim, Claim other) {
-    if (claim.sni != null
-        && other.sni != null
-        && claim.addresses().getFirst().isWildcard() == other.addresses().getFirst().isWildcard()
-        && claim.sni.isCompatibleWith(other.sni)) {
-      return claim
-          .sni
-          .hostPattern()
-          .findOverlap(other.sni.hostPattern())
-          .map(name -> "hostname '" + name + "' is used by both")
-          .orElse(null);
+  private static Optional<String> findConflict(int port, Claim claim, Claim other) {
+    if (!LocalAddresses.conflict(claim.addresses, other.addresses)) {
+      return Optional.empty();
     }
-    return claim.sni != null && other.sni != null
-        ? "gateways that share port "
-            + port
-            + " must have the same bindAddress and proxyProtocol (a loopback bootstrapAddress implies a loopback bindAddress), but these differ between"
-        : "port " + port + " is used by both";
+    if (claim.sni == null || other.sni == null) {
+      return Optional.of("port " + port + " is used by both");
+    }
+    if (claim.addresses.getFirst().isWildcard() != other.addresses.getFirst().isWildcard()
+        || claim.sni.proxyProtocol() != other.sni.proxyProtocol()
+        || !claim.sni.trustedSenders().equals(other.sni.trustedSenders())) {
+      return Optional.of(
+          "gateways that share port %d must have the same bindAddress and proxyProtocol (a loopback bootstrapAddress implies a loopback bindAddress), but these differ between"
+              .formatted(port));
+    }
+    var overlap = SniHostPattern.of(claim.sni).findOverlap(SniHostPattern.of(other.sni));
+    return overlap.map(name -> "hostname '" + name + "' is used by both");
   }
 
-  /** Claims the bootstrap and node ports of a {@code portIdentifiesNode} gateway. */
-  void claimAll(
-      ConfigTreeNode section, GatewayConfig config, NodeRouting.ByPort nodes, String owner) {
-
-    var key = section.has("nodeStartPort") ? "nodeStartPort" : "bootstrapAddress";
-    claim(
-        section.path("bootstrapAddress"),
-        config.bindAddresses(config.bootstrapAddress().port()),
-        owner + " (bootstrap)");
-    long nodeCount = config.nodePortCount();
-    boolean hasDefaultSize = config.hasAutomaticPorts() && !section.has("nodePortCount");
-    if (!checkRange(section, key, nodes.startPort(), nodeCount, hasDefaultSize)) {
+  /**
+   * Claims the bootstrap and node ports of a gateway.
+   *
+   * @param section its {@code portIdentifiesNode} or {@code sniHostIdentifiesNode}
+   */
+  void claimAll(ConfigNode section, GatewayConfig config, String owner) {
+    var bootstrap = section.child("bootstrapAddress");
+    var addresses = config.bindAddresses(config.bootstrapAddress().port());
+    if (!(config.nodeRouting() instanceof NodeRouting.ByPort nodes)) {
+      claim(new Claim(bootstrap, addresses, owner, config));
       return;
     }
-    checkRange(
-        section,
-        section.has("advertisedNodeStartPort")
-            ? "advertisedNodeStartPort"
-            : "advertisedBootstrapAddress",
-        nodes.advertisedStartPort(),
-        nodeCount,
-        hasDefaultSize);
-    var port = nodes.startPort();
+    claim(bootstrap, addresses, owner + " (bootstrap)");
+    var start = section.has("nodeStartPort") ? section.child("nodeStartPort") : bootstrap;
+    long count = config.nodePortCount();
+    boolean hasDefaultSize = config.hasAutomaticPorts() && !section.has("nodePortCount");
+    if (!checkRange(start, nodes.startPort(), count, hasDefaultSize)) {
+      return;
+    }
+    checkRange(advertisedPortNode(section), nodes.advertisedStartPort(), count, hasDefaultSize);
+    int port = nodes.startPort();
     for (var range : nodes.ranges()) {
       for (long nodeId = range.start(); nodeId <= range.end(); nodeId++) {
-        claim(section.path(key), config.bindAddresses(port++), owner + " (node " + nodeId + ")");
+        claim(start, config.bindAddresses(port++), owner + " (node " + nodeId + ")");
       }
     }
     for (int i = 0; i < nodes.automaticPorts(); i++) {
-      claim(section.path(key), config.bindAddresses(port++), owner + " (broker port)");
+      claim(start, config.bindAddresses(port++), owner + " (broker port)");
     }
     if (hasDefaultSize) {
       defaultSized.add(config.bindAddresses(nodes.startPort()));
     }
   }
 
+  /** Returns the value that determines the advertised node ports. */
+  static ConfigNode advertisedPortNode(ConfigNode section) {
+    return section.child(
+        section.has("advertisedNodeStartPort")
+            ? "advertisedNodeStartPort"
+            : "advertisedBootstrapAddress");
+  }
+
   private static boolean checkRange(
-      ConfigTreeNode section, String key, int firstPort, long count, boolean hasDefaultSize) {
-    long lastPort = firstPort + count - 1;
-    if (firstPort >= 1 && lastPort <= MAX_PORT) {
+      ConfigNode node, int first, long count, boolean hasDefaultSize) {
+    long last = first + count - 1;
+    if (first >= 1 && last <= MAX_PORT) {
       return true;
     }
     var need =
         hasDefaultSize
             ? "brokers use up to %d ports from %d and need at least %d"
-                .formatted(DEFAULT_NODE_PORTS, firstPort, count)
-            : "%d nodes need ports %d to %d".formatted(count, firstPort, lastPort);
-    section.error(
-        key,
-        "%s, but the %s"
-            .formatted(
-                need,
-                firstPort < 1 ? "lowest valid port is 1" : "highest valid port is " + MAX_PORT));
+                .formatted(DEFAULT_NODE_PORTS, first, count)
+            : "%d nodes need ports %d to %d".formatted(count, first, last);
+    var limit = first < 1 ? "lowest valid port is 1" : "highest valid port is " + MAX_PORT;
+    node.error(need + ", but the " + limit);
     return false;
   }
 
@@ -176,31 +147,33 @@ final class PortConflictDetector {
    * Extends automatic ports without a {@code nodePortCount} to their default number, stopping at
    * the first port that has another use. Call this after all ports have been claimed.
    *
-   * @param bootstrapServers the bootstrap servers of all target clusters, which may be local
+   * @param servers the bootstrap servers of all target clusters, which may be local
    */
-  GatewayConfig extendDefaultPorts(GatewayConfig gateway, List<Endpoint> bootstrapServers) {
+  VirtualClusterConfig extendDefaultPorts(VirtualClusterConfig cluster, List<Endpoint> servers) {
+    return cluster.withGateways(
+        cluster.gateways().stream().map(gateway -> extend(gateway, servers)).toList());
+  }
+
+  private GatewayConfig extend(GatewayConfig gateway, List<Endpoint> servers) {
     if (!(gateway.nodeRouting() instanceof NodeRouting.ByPort nodes)
         || !defaultSized.contains(gateway.bindAddresses(nodes.startPort()))) {
       return gateway;
     }
-    int limit =
-        Math.min(
-            DEFAULT_NODE_PORTS,
-            MAX_PORT + 1 - Math.max(nodes.startPort(), nodes.advertisedStartPort()));
+    int room = MAX_PORT + 1 - Math.max(nodes.startPort(), nodes.advertisedStartPort());
     int count = nodes.automaticPorts();
-    while (count < limit && isUnused(gateway, nodes.startPort() + count, bootstrapServers)) {
+    while (count < Math.min(DEFAULT_NODE_PORTS, room)
+        && isUnused(gateway, nodes.startPort() + count, servers)) {
       count++;
     }
     return gateway.withNodeRouting(nodes.withAutomaticPorts(count));
   }
 
-  private boolean isUnused(GatewayConfig gateway, int port, List<Endpoint> bootstrapServers) {
+  private boolean isUnused(GatewayConfig gateway, int port, List<Endpoint> servers) {
     var addresses = gateway.bindAddresses(port);
     return claims.getOrDefault(port, List.of()).stream()
-            .noneMatch(claim -> LocalAddresses.conflict(claim.addresses(), addresses))
-        && bootstrapServers.stream()
-            .noneMatch(
-                server ->
-                    server.port() == port && TargetLoopDetector.listensOn(gateway, server.host()));
+            .noneMatch(claim -> LocalAddresses.conflict(claim.addresses, addresses))
+        && servers.stream()
+            .filter(server -> server.port() == port)
+            .noneMatch(server -> TargetLoopDetector.listensOn(gateway, server.host()));
   }
 }

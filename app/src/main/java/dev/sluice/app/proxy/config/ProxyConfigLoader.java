@@ -2,15 +2,9 @@ package dev.sluice.app.proxy.config;
 
 import dev.sluice.app.config.ConfigIssue;
 import dev.sluice.app.config.ConfigSchema;
-import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.app.config.FileReadResult;
-import dev.sluice.app.config.TlsConfigParser;
 import dev.sluice.app.config.YamlDocument;
-import dev.sluice.proxy.config.LocalAddresses;
-import dev.sluice.proxy.config.ProxyConfig;
-import dev.sluice.proxy.config.ShutdownConfig;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -81,46 +75,11 @@ public final class ProxyConfigLoader {
               "this is a roll configuration, not a proxy configuration; check it with 'sluice roll plan -c FILE'");
       return new Result.Rejected(document.issues().sorted());
     }
-    schema.warnAboutIgnoredKeys(document);
-    schema.validate(document);
-    var config = parse(document, directory);
+    var root = schema.validate(document, directory, KroxyliciousKeys::report);
+    var config = root.bind(ProxyFile.class).map(ProxyFile::toConfig);
     var issues = document.issues().sorted();
     return document.issues().hasErrors()
         ? new Result.Rejected(issues)
-        : new Result.Accepted(config, issues);
-  }
-
-  private static ProxyServerConfig parse(YamlDocument document, Path directory) {
-    var root = ConfigTreeNode.root(document);
-    var ports = new PortConflictDetector(document.issues());
-    var management = ManagementConfigParser.parse(root, directory);
-    if (management.port() != 0) {
-      ports.claim(
-          "management.port",
-          LocalAddresses.of(management.bindAddress(), management.port()),
-          "the management API");
-    }
-    var network = NetworkConfigParser.parse(root);
-    var tls = new TlsConfigParser(directory);
-    var targets = new TargetClusterConfigParser(root, tls);
-    var filters = new FilterConfigParser(root);
-    var clusters =
-        new VirtualClusterConfigParser(
-                targets, network, ports, filters, tls, new ConfigRedactor(root, directory))
-            .parse(root);
-    targets.warnAboutUnused();
-    filters.warnAboutUnused();
-    var shutdownNode = root.child("shutdown");
-    var shutdown =
-        new ShutdownConfig(
-            shutdownNode.getDuration("delay").orElse(Duration.ZERO),
-            shutdownNode.getBoolean("closePortsFirst").orElse(false));
-    var proxy =
-        new ProxyConfig(network, FailurePolicyConfigParser.parsePolicy(root), shutdown, clusters);
-    return new ProxyServerConfig(
-        management,
-        proxy,
-        FailurePolicyConfigParser.parseEscalation(root),
-        ReloadConfigParser.parse(root));
+        : new Result.Accepted(config.orElseThrow(), issues);
   }
 }

@@ -1,6 +1,6 @@
 package dev.sluice.app.proxy.config;
 
-import dev.sluice.app.config.ConfigTreeNode;
+import dev.sluice.app.config.ConfigNode;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.LocalAddresses;
 import dev.sluice.proxy.config.VirtualClusterConfig;
@@ -16,7 +16,7 @@ final class TargetLoopDetector {
    * chained, and an advertised name can resolve differently for the proxy than for its clients.
    */
   static void check(
-      ConfigTreeNode section, VirtualClusterConfig cluster, List<VirtualClusterConfig> all) {
+      ConfigNode section, VirtualClusterConfig cluster, List<VirtualClusterConfig> all) {
     var key = section.has("target") ? "target" : "targetCluster";
     for (var server : cluster.bootstrapServers()) {
       for (var owner : all) {

@@ -1,7 +1,6 @@
 package dev.sluice.app.roller.config;
 
-import dev.sluice.app.config.ConfigTreeNode;
-import dev.sluice.app.config.TlsConfigParser;
+import dev.sluice.app.config.ConfigNode;
 import dev.sluice.proxy.tls.PasswordSource;
 import dev.sluice.proxy.tls.TlsConfig;
 import java.io.IOException;
@@ -33,7 +32,7 @@ public record KafkaClientConfig(
         new Keys(
             "controllerProperties", "controllerPropertiesFile", "controllerTls", "controllerSasl");
 
-    boolean anySetIn(ConfigTreeNode kafka) {
+    boolean anySetIn(ConfigNode kafka) {
       return Stream.of(properties, propertiesFile, tls, sasl).anyMatch(kafka::has);
     }
   }
@@ -41,29 +40,19 @@ public record KafkaClientConfig(
   /** A login with PLAIN or SCRAM. */
   public record Sasl(String mechanism, String username, PasswordSource password) {}
 
-  static KafkaClientConfig parse(ConfigTreeNode kafka, Keys keys, Path directory) {
-    var parser = new TlsConfigParser(directory, "the roll cannot start");
-    var sasl = kafka.child(keys.sasl());
+  static KafkaClientConfig bind(ConfigNode kafka, Keys keys) {
+    var file = kafka.child(keys.propertiesFile());
     var config =
         new KafkaClientConfig(
             keys,
-            kafka.getPath(keys.propertiesFile(), directory),
-            kafka.getStringMap(keys.properties()),
-            parser.parse(kafka, keys.tls()),
-            parser
-                .parsePassword(sasl.child("password"))
-                .map(
-                    password ->
-                        new Sasl(
-                            sasl.getString("mechanism").orElse(""),
-                            sasl.getString("username").orElse(""),
-                            password)));
+            file.bind(Path.class),
+            kafka.child(keys.properties()).asStringMap(),
+            kafka.child(keys.tls()).bind(TlsConfig.class),
+            kafka.child(keys.sasl()).bind(Sasl.class));
     try {
       var _ = config.readProperties();
     } catch (IOException _) {
-      kafka.error(
-          keys.propertiesFile(),
-          "cannot read properties file " + kafka.displayValue(keys.propertiesFile()));
+      file.error("cannot read properties file " + file.displayValue());
     }
     return config;
   }

@@ -3,7 +3,6 @@ package dev.sluice.app.roller.config;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.app.config.ConfigIssue;
 import dev.sluice.app.config.ConfigSchema;
-import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.app.config.FileReadResult;
 import dev.sluice.app.config.YamlDocument;
 import java.nio.file.Path;
@@ -80,15 +79,20 @@ public final class RollConfigLoader {
               "this is a proxy configuration, not a roll configuration; check it with 'sluice validate -c FILE'");
       return new Result.Rejected(document.issues().sorted());
     }
-    if (document.root() instanceof ObjectNode root) {
-      overrides.accept(root);
+    if (document.root() instanceof ObjectNode mapping) {
+      overrides.accept(mapping);
     }
-    schema.validate(document);
-    var config =
-        new RollConfigParser(ConfigTreeNode.root(document), directory, environment).parse();
+    var root = schema.validate(document, directory, _ -> false);
+    var config = root.bind(RollFile.class).map(file -> file.toConfig(defaultStateDir()));
     var issues = document.issues().sorted();
-    return document.issues().hasErrors() || config.isEmpty()
+    return document.issues().hasErrors()
         ? new Result.Rejected(issues)
-        : new Result.Accepted(config.get(), issues);
+        : new Result.Accepted(config.orElseThrow(), issues);
+  }
+
+  private Path defaultStateDir() {
+    var home = environment.apply("XDG_STATE_HOME").filter(path -> path.startsWith("/"));
+    return Path.of(
+        home.orElse(System.getProperty("user.home") + "/.local/state"), "sluice", "rolls");
   }
 }

@@ -192,7 +192,7 @@ class ManagementTlsTest {
       switch (change) {
         case "revoked" -> Files.writeString(crl, authority.crl(alice));
         case "clientAuth" -> writeConfig(tls(trust.replace("REQUESTED", "REQUIRED")));
-        default -> writeConfig(tls(trust + ", protocols: { allow: [ TLSv1.3 ] }"));
+        default -> writeConfig(tls(trust + ", protocols: { allowed: [ TLSv1.3 ] }"));
       }
 
       assertThat(
@@ -296,7 +296,7 @@ class ManagementTlsTest {
 
   @Test
   void shouldNegotiateOnlyAllowedProtocols() throws Exception {
-    start(firstCert, "protocols: { allow: [ TLSv1.3 ] }");
+    start(firstCert, "protocols: { allowed: [ TLSv1.3 ] }");
 
     assertThat(handshake("TLSv1.3")).isEqualTo("TLSv1.3");
     assertThatThrownBy(() -> handshake("TLSv1.2")).isInstanceOf(SSLException.class);
@@ -388,7 +388,7 @@ class ManagementTlsTest {
 
   @Test
   void shouldRestoreDefaultCipherSuitesWhenAllowListIsRemoved() throws Exception {
-    start(firstCert, "cipherSuites: { allow: [ TLS_AES_128_GCM_SHA256 ] }");
+    start(firstCert, "cipherSuites: { allowed: [ TLS_AES_128_GCM_SHA256 ] }");
     assertThat(negotiatedCipherSuite()).isEqualTo("TLS_AES_128_GCM_SHA256");
     writeConfig(tls(""));
 

@@ -5,11 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.app.config.ConfigSchema;
-import dev.sluice.app.config.ConfigTreeNode;
 import dev.sluice.app.config.YamlDocument;
 import dev.sluice.filter.FilterFactory;
-import dev.sluice.filter.Settings;
-import dev.sluice.proxy.config.FilterConfig;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -17,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -24,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Redacts documents that have the same value in every position of the schema. */
 class ConfigRedactorTest {
   private static final ObjectMapper MAPPER = new ObjectMapper();
+  private static final ConfigSchema SCHEMA = ConfigSchema.loadProxy();
   private static final FilterFactory BUILT_IN =
       FilterFactoryRegistry.load().find("TopicPrefix").orElseThrow();
 
@@ -41,39 +40,40 @@ class ConfigRedactorTest {
   void shouldHideSecretInEveryPosition(String secret) throws IOException {
     var redacted = redact(secret, BUILT_IN);
 
-    assertThat(redacted.fieldNames())
-        .toIterable()
-        .contains("virtualClusters", "clusterDefinitions", "filterDefinitions", "proxyProtocol");
+    assertThat(redacted.findValues("bootstrapServers")).hasSize(2);
     assertThat(redacted.toString()).doesNotContain("canary");
   }
 
   @Test
-  void shouldHideOnlyPasswordsAndUnknownKeysIfValuesLookHarmless() throws IOException {
+  void shouldShowOnlyReviewedKeysIfValuesLookHarmless() throws IOException {
     var redacted = redact("plain.txt", BUILT_IN);
 
     assertThat(redacted.findValuesAsText("password")).containsOnly("[hidden]");
     assertThat(redacted.findValuesAsText("futureKey")).containsOnly("[hidden]");
-    // A key that is added to the schema must be listed here or in VISIBLE_KEYS.
-    assertThat(
-            redacted.findParents("futureKey").stream()
-                .flatMap(JsonNode::propertyStream)
-                .filter(property -> property.getValue().asText().equals("[hidden]"))
-                .map(Map.Entry::getKey))
+    // Add a new key here only if it cannot hold a secret. Otherwise, mark it writeOnly in the
+    // schema.
+    assertThat(visibleKeys(redacted))
         .containsOnly(
-            "password",
-            "passwordFile", // It does not exist, so its name may be the password.
-            "futureKey",
-            // Sluice ignores or rejects the following keys.
-            "bootstrapServerSelection",
-            "clusterNetworkAddressConfigProvider",
-            "connectTimeout",
-            "credentialSupplier",
-            "logFrames",
-            "logNetwork",
-            "namedGroups",
-            "router",
-            "subjectBuilder",
-            "topicNameCache");
+            """
+            name drainTimeout filters cluster bootstrapServers clusterId propertiesFile
+            maxFrameSize maxMemory maxConnections maxConnectionsPerAddress maxInFlightRequests
+            bootstrapAddress bindAddress nodeStartPort nodePortCount start end
+            advertisedBootstrapAddress advertisedNodeStartPort advertisedBrokerAddressPattern
+            mode trustedSenders certificateFile privateKeyFile storeFile storeType crlFile
+            insecure clientAuth allowed denied type timeout prefix
+            """
+                .split("\\s+"));
+  }
+
+  private static Stream<String> visibleKeys(JsonNode node) {
+    var own =
+        node.propertyStream()
+            .filter(
+                entry ->
+                    List.of("\"plain.txt\"", "[\"plain.txt\"]")
+                        .contains(entry.getValue().toString()))
+            .map(Map.Entry::getKey);
+    return Stream.concat(own, node.valueStream().flatMap(ConfigRedactorTest::visibleKeys));
   }
 
   @Test
@@ -91,24 +91,18 @@ class ConfigRedactorTest {
   }
 
   private static JsonNode redact(String value, FilterFactory factory) throws IOException {
-    JsonNode schema;
-    try (var in = ConfigSchema.class.getResourceAsStream("sluice.schema.json")) {
-      schema = MAPPER.readTree(in);
-    }
-    JsonNode document = MAPPER.valueToTree(fill(schema, schema, value));
-    document.withObject("/filterDefinitions/0/config").put("prefix", value);
-    var root =
-        ConfigTreeNode.root(YamlDocument.parse(document.toString(), _ -> Optional.of("canary")));
-    var filter =
-        new FilterConfig(
-            root.children("filterDefinitions").getFirst().getString("name").orElseThrow(),
-            factory,
-            Settings.of(List.of(), Map.of()),
-            FilterConfig.DEFAULT_TIMEOUT);
+    var schema = MAPPER.readTree(SCHEMA.json());
+    JsonNode json = MAPPER.valueToTree(fill(schema, schema, value));
+    json.withObject("/filterDefinitions/0").putObject("config").put("prefix", value);
+    var document = YamlDocument.parse(json.toString(), _ -> Optional.of("canary"));
+    var root = SCHEMA.validate(document, Path.of(""), _ -> false);
+    var filter = root.child("filterDefinitions").items().getFirst();
     return MAPPER.valueToTree(
-        new ConfigRedactor(root, Path.of(""))
-            .redact(root.children("virtualClusters").getFirst(), List.of(filter))
-            .sections());
+        Map.of(
+            "virtualClusters", ConfigRedactor.redact(root.child("virtualClusters")),
+            "clusterDefinitions", ConfigRedactor.redact(root.child("clusterDefinitions")),
+            "proxyProtocol", ConfigRedactor.redact(root.child("proxyProtocol")),
+            "filterDefinitions", List.of(ConfigRedactor.redactFilter(filter, factory))));
   }
 
   /** Returns an instance with every key of a subschema, and an unknown key in each mapping. */

@@ -80,7 +80,7 @@ class GatewayAccessConfigTest {
       delimiter = '|',
       textBlock =
           """
-          required                                          | requires the addresses of the load balancers
+          required                                          | must be a mapping such as { mode: required
           { mode: allowed }                                 | requires the addresses of the load balancers
           { mode: allowed, trustedSenders: [] }             | requires the addresses of the load balancers
           { mode: allowed, trustedSenders: 10.0.0.1 }       | must be a list of IP addresses
@@ -100,7 +100,7 @@ class GatewayAccessConfigTest {
 
   @Test
   void shouldInheritTrustedSendersAndNoticeTheirChange() {
-    var gateway = portGateway("a", "localhost:9192", "") + ", proxyProtocol: required";
+    var gateway = portGateway("a", "localhost:9192", "") + ", proxyProtocol: { mode: required }";
     var text =
         config("proxyProtocol: { mode: disabled, trustedSenders: [ 10.0.0.0/8, '::1' ] }", gateway);
 

@@ -92,12 +92,15 @@ class KroxyliciousConfigTest {
           gateway | tls:                                                 | must be a mapping
           target  | tls:                                                 | must be a mapping
           target  | tls: { trust: null }                                 | must be a mapping
-          target  | tls: { protocols: { deny: [ a ], denied: [ b ] } }   | set only one
           root    | proxyProtocol: { mode: sometimes }                   | must be required, allowed
-          root    | network: { proxy: { unauthenticatedIdleTimeout: 5s, authenticationTimeout: 5s } } | set only one
           root    | proxyProtocol: {}                                    | missing required key 'mode'
-          cluster | logFrame: true                                       | did you mean 'logFrames'?
-          cluster | topicNameCache: { maxSise: 5 }                       | did you mean 'maxSize'?
+          cluster | logFrame: true                                       | unknown key 'logFrame'
+          gateway | logFrames: true                                      | unknown key 'logFrames'
+          cluster | target: { cluster: a, router: b }                    | no routers
+          gateway | tls: { trust: { insecure: false } }                  | without verifying
+          gateway | tls: { trust: {} }                                   | none is set
+          root    | management: { tls: { trust: { insecure: true } } }   | without verifying
+          target  | tls: { trust: { storeFile: a, trustOptions: {} } }   | only to gateways
           target  | tls: { protocols: { denyed: [ a ] } }                | did you mean 'denied'?
           """)
   void shouldRejectWithExplanation(String place, String yaml, String message) {
@@ -124,12 +127,13 @@ class KroxyliciousConfigTest {
           cluster | filters:
           cluster | filters: ${env:EMPTY}
           cluster | limits:
+          cluster | logFrames:
           root    | defaultFilters:
           root    | management:
           root    | filterDefinitions: [ { name: a, type: ProduceValidation, config: } ]
           root    | filterDefinitions: [ { name: a, type: TopicPrefix, config: { prefix: "t-${env:EMPTY}" } } ]
-          target  | tls: { protocols: { deny: } }
-          target  | tls: { protocols: { allow: [] } }
+          target  | tls: { protocols: { denied: } }
+          target  | tls: { protocols: { allowed: [] } }
           target  | tls: { cipherSuites: { allowed: [] } }
           """)
   void shouldRejectEmptyValue(String place, String yaml) {
@@ -175,6 +179,13 @@ class KroxyliciousConfigTest {
     assertThat(accepted(LOADER.load(text, directory)).virtualClusters().getFirst().gateways())
         .extracting(GatewayConfig::proxyProtocol)
         .containsExactly(ProxyProtocol.REQUIRED, ProxyProtocol.ALLOWED);
+  }
+
+  @Test
+  void shouldNotTakeFilterSettingForIgnoredKey() {
+    var filter = "filterDefinitions: [ { name: a, type: AuditLog, config: { logFrames: true } } ]";
+
+    assertThat(load("root", filter)).isInstanceOf(Result.Rejected.class);
   }
 
   private Result load(String place, String yaml) {

@@ -35,12 +35,11 @@ class NonReloadableSectionsTest {
         "shutdown.closePortsFirst | shutdown: { closePortsFirst: true }",
         "network.proxy.workerThreadCount | network: { proxy: { workerThreadCount: 7 } }",
         "network.proxy.shutdownTimeout | network: { proxy: { shutdownTimeout: 7s } }",
-        "network.proxy.idleTimeout | network: { proxy: { idleTimeout: 7s } }",
-        "network.proxy.authenticationTimeout |"
-            + " network: { proxy: { authenticationTimeout: 7s } }",
+        "network.proxy.authenticatedIdleTimeout | network: { proxy: { authenticatedIdleTimeout: 7s } }",
+        "network.proxy.unauthenticatedIdleTimeout |"
+            + " network: { proxy: { unauthenticatedIdleTimeout: 7s } }",
         "network.proxy.partialFrameTimeout | network: { proxy: { partialFrameTimeout: 7s } }",
         "network.proxy.tlsHandshakeTimeout | network: { proxy: { tlsHandshakeTimeout: 7s } }",
-        "network.proxy.logRateLimitInterval | network: { proxy: { logRateLimitInterval: 7s } }",
         "network.proxy.connectTimeout | network: { proxy: { connectTimeout: 7s } }",
         "proxy.onVirtualClusterFailure.serve |"
             + " proxy: { onVirtualClusterFailure: { serve: remaining } }",
@@ -56,7 +55,7 @@ class NonReloadableSectionsTest {
 
   @Test
   void shouldAllowChangesToClustersAndReloadSettings() {
-    var other = "reload: { watch: false, mode: atomic }\n" + CLUSTERS.replace("orders", "payments");
+    var other = "reload: { watch: false }\n" + CLUSTERS.replace("orders", "payments");
 
     assertThat(NonReloadableSections.changedPaths(load(CLUSTERS), load(other))).isEmpty();
   }

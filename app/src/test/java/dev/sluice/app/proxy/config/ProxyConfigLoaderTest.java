@@ -18,6 +18,7 @@ import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.config.ShutdownConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.io.IOException;
 import java.net.URI;
@@ -63,6 +64,8 @@ class ProxyConfigLoaderTest {
     assertThat(config.proxy().network()).isEqualTo(NetworkConfig.DEFAULT);
     assertThat(config.proxy().onFailure()).isEqualTo(VirtualClusterFailurePolicy.DEFAULT);
     assertThat(config.escalation()).isEmpty();
+    assertThat(config.proxy().shutdown()).isEqualTo(ShutdownConfig.DEFAULT);
+    assertThat(config.reload()).isEqualTo(ReloadConfig.DEFAULT);
     assertThat(config.proxy().virtualClusters())
         .containsExactly(
             new VirtualClusterConfig(
@@ -104,18 +107,16 @@ class ProxyConfigLoaderTest {
               proxy:
                 workerThreadCount: 4
                 shutdownTimeout: 20s
-                idleTimeout: 1h
-                authenticationTimeout: 5s
+                authenticatedIdleTimeout: 1h
+                unauthenticatedIdleTimeout: 5s
                 partialFrameTimeout: 1m30s
                 connectTimeout: 3s
                 tlsHandshakeTimeout: 4s
-                logRateLimitInterval: 500ms
             clusterDefinitions:
               - { name: east, bootstrapServers: " kafka-0:9092 , [::1]:9093 " }
             virtualClusters:
               - name: orders
                 drainTimeout: 0s
-                drain: { throttleTime: 60ms, reconnectWait: 1s }
                 target: { cluster: east }
                 limits: { maxFrameSize: 64KiB, maxConnections: 7, maxInFlightRequests: 3, maxConnectionsPerAddress: 2, maxMemory: 4GiB }
                 gateways:
@@ -159,12 +160,12 @@ class ProxyConfigLoaderTest {
                 Duration.ofSeconds(90),
                 Duration.ofSeconds(3),
                 Duration.ofSeconds(4),
-                Duration.ofMillis(500)));
+                NetworkConfig.DEFAULT_LOG_RATE_LIMIT_INTERVAL));
     assertThat(config.proxy().virtualClusters())
         .containsExactly(
             new VirtualClusterConfig(
                 "orders",
-                new DrainConfig(Duration.ZERO, Duration.ofMillis(60), Duration.ofSeconds(1)),
+                DrainConfig.ofTimeout(Duration.ZERO),
                 List.of(new Endpoint("kafka-0", 9092), new Endpoint("::1", 9093)),
                 List.of(
                     new GatewayConfig(
@@ -322,13 +323,32 @@ class ProxyConfigLoaderTest {
   }
 
   @Test
-  void shouldRejectOutOfRangeDrainSettings() {
-    var drain = "drain: { throttleTime: 49ms, reconnectWait: 2001ms }\n    gateways:";
+  void shouldReportCrossFieldErrorsAlongWithSchemaErrors() {
+    var retry = "proxy: { onVirtualClusterFailure: { retry: { backoff: 2s, maxBackoff: 1s } } }\n";
+    var text = "management: { port: high }\n" + retry + MINIMAL_CONFIG + cluster("_payments", 9195);
 
-    assertThat(issues(MINIMAL_CONFIG.replace("gateways:", drain)))
+    assertThat(load(text).issues())
+        .extracting(ConfigIssue::path)
         .containsExactly(
-            "f:4:28: virtualClusters[0].drain.throttleTime: must be between 50ms and 200ms, but is '49ms'",
-            "f:4:49: virtualClusters[0].drain.reconnectWait: must be between 0s and 2s, but is '2001ms'");
+            "management.port",
+            "proxy.onVirtualClusterFailure.retry.maxBackoff",
+            "virtualClusters[1].name",
+            "virtualClusters[1].gateways[0].portIdentifiesNode.bootstrapAddress");
+  }
+
+  @Test
+  void shouldWatchFilesUnlessDisabled() {
+    assertThat(loadValid(MINIMAL_CONFIG).reload().watch()).isTrue();
+    assertThat(loadValid("reload: { watch: false }\n" + MINIMAL_CONFIG).reload().watch()).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"1023KiB", "1048575", "1025GiB"})
+  void shouldRejectMaxMemoryOutsideRange(String size) {
+    assertThat(issues(MINIMAL_CONFIG + "    limits: { maxMemory: " + size + " }\n"))
+        .singleElement()
+        .asString()
+        .contains("maxMemory: must be a size from 1MiB to 1024GiB", size);
   }
 
   @Test
@@ -430,12 +450,12 @@ class ProxyConfigLoaderTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"3GiB", "8589934592GiB", "9999999999GiB"})
+  @ValueSource(strings = {"2147483648", "3GiB", "8589934592GiB", "9999999999GiB"})
   void shouldRejectMaxFrameSizeAboveLimit(String size) {
     assertThat(issues(MINIMAL_CONFIG + "    limits: { maxFrameSize: " + size + " }\n"))
         .singleElement()
         .asString()
-        .contains("maxFrameSize: must be at most", size);
+        .contains("maxFrameSize: must be a size below 2GiB", size);
   }
 
   private static String cluster(String name, int port) {

@@ -59,8 +59,8 @@ class TlsConfigParserTest {
               storeFile: ca.p12
               storePassword: { passwordFile: ca.pw }
               trustOptions: { clientAuth: REQUESTED }
-            protocols: { allow: [ TLSv1.3 ] }
-            cipherSuites: { deny: [ TLS_AES_128_GCM_SHA256 ] }
+            protocols: { allowed: [ TLSv1.3 ] }
+            cipherSuites: { denied: [ TLS_AES_128_GCM_SHA256 ] }
             """);
 
     assertThat(tls)

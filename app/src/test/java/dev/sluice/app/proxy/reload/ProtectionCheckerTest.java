@@ -39,8 +39,8 @@ class ProtectionCheckerTest {
               proxyProtocol: { mode: required, trustedSenders: [ 10.0.0.2 ] }
               tls:
                 key: { storeFile: server.p12 }
-                protocols: { allow: [ TLSv1.3 ] }
-                cipherSuites: { deny: [ TLS_AES_128_GCM_SHA256 ] }
+                protocols: { allowed: [ TLSv1.3 ] }
+                cipherSuites: { denied: [ TLS_AES_128_GCM_SHA256 ] }
                 trust:
                   storeFile: clients.pem
                   crlFile: clients.crl

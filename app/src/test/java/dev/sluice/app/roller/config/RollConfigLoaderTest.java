@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
 import dev.sluice.app.roller.config.RollConfigLoader.Result;
+import dev.sluice.kubernetes.model.PodNodeMapping;
+import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.kubernetes.model.PodRollSettings.ConfigLocation;
 import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.policy.Exemption;
@@ -16,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class RollConfigLoaderTest {
@@ -125,7 +128,7 @@ class RollConfigLoaderTest {
             issues(
                 COMMAND_CONFIG.replace(
                     "status:", "hooks: { afterReady: { command: [''] } }, status:")))
-        .anyMatch(issue -> issue.contains("must start with the name of a program"));
+        .anyMatch(issue -> issue.contains("must be a list that starts with the name of a program"));
   }
 
   @Test
@@ -223,5 +226,50 @@ class RollConfigLoaderTest {
                     """))
         .anyMatch(issue -> issue.contains("maintenanceWindows[0].duration: must be at most 24h"))
         .anyMatch(issue -> issue.contains("maintenanceWindows[1].zone: must be a time zone"));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          agent: 'http://a', username: u                   | must be set together
+          agent: 'http://a', password: { password: p }     | must be set together
+          jmx: 'service:jmx:a', token: { password: p }     | a token requires agent
+          agent: 'http://a', username: u, password: { password: p }, token: { password: p } | a token requires agent
+          agent: 'http://a', tls: {}                       | must start with https://
+          username: u, password: { password: p }           | require agent or jmx
+          """)
+  void shouldRejectInconsistentRecoveryCredentials(String recovery, String message) {
+    assertThat(issues(COMMAND_CONFIG + "recovery: { " + recovery + " }"))
+        .singleElement()
+        .asString()
+        .contains(message);
+  }
+
+  @Test
+  void shouldParsePodSelectors() {
+    var config =
+        loadValid(
+            """
+            kafka: { bootstrapServers: "kafka:9092" }
+            platform:
+              kubernetes:
+                action: delete
+                pods:
+                  - { labels: { app: a }, roles: [broker], nodeIdOffset: 100 }
+                  - { labels: { app: b }, roles: [controller], nodeIdLabel: id }
+                configuration: { secret: s, key: k }
+            """);
+
+    var settings = ((PlatformConfig.Kubernetes) config.platform()).settings();
+    assertThat(settings.action()).isEqualTo(PodRollSettings.RestartMethod.DELETE);
+    assertThat(settings.container()).isEqualTo(PodRollSettings.DEFAULT_CONTAINER);
+    assertThat(settings.configuration()).contains(new ConfigLocation(true, "s", "k"));
+    assertThat(settings.selections())
+        .extracting(PodNodeMapping::nodeIdSource)
+        .containsExactly(
+            new PodNodeMapping.NodeIdSource.Ordinal(100),
+            new PodNodeMapping.NodeIdSource.Label("id"));
   }
 }

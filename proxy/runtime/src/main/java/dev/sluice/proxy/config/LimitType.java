@@ -13,9 +13,9 @@ public enum LimitType {
   /** The memory of one virtual cluster. Reaching it slows or pauses reads. */
   MAX_MEMORY("maxMemory"),
   /** The time without activity. */
-  IDLE_TIMEOUT("idleTimeout"),
+  IDLE_TIMEOUT("authenticatedIdleTimeout"),
   /** The time to log in with SASL. */
-  AUTHENTICATION_TIMEOUT("authenticationTimeout"),
+  AUTHENTICATION_TIMEOUT("unauthenticatedIdleTimeout"),
   /** The time that a partial frame makes no progress. */
   PARTIAL_FRAME_TIMEOUT("partialFrameTimeout"),
   /** The time to connect to one broker address. */

@@ -16,13 +16,13 @@ import java.time.Duration;
  *     this includes the TLS handshake
  * @param tlsHandshakeTimeout the timeout for a TLS handshake with a client or broker
  * @param logRateLimitInterval the minimum time between log messages about closed or rejected
- *     connections, per virtual cluster and cause
+ *     connections, per virtual cluster and cause; not configurable
  */
 public record NetworkConfig(
-    int workerThreads,
+    @ConfigKey("workerThreadCount") int workerThreads,
     Duration shutdownTimeout,
-    Duration idleTimeout,
-    Duration authenticationTimeout,
+    @ConfigKey("authenticatedIdleTimeout") Duration idleTimeout,
+    @ConfigKey("unauthenticatedIdleTimeout") Duration authenticationTimeout,
     Duration partialFrameTimeout,
     Duration connectTimeout,
     Duration tlsHandshakeTimeout,

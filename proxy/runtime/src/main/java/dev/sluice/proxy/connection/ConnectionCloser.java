@@ -428,7 +428,7 @@ final class ConnectionCloser {
         state.metrics().recordLimitReached(LimitType.AUTHENTICATION_TIMEOUT);
         close(
             DisconnectCause.UNAUTHENTICATED,
-            "the client did not authenticate within authenticationTimeout of "
+            "the client did not authenticate within unauthenticatedIdleTimeout of "
                 + DurationFormat.format(networkConfig.authenticationTimeout())
                 + "; check its security.protocol, and whether the broker or the proxy is overloaded");
       }

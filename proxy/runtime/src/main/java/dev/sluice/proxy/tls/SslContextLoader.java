@@ -370,7 +370,7 @@ public final class SslContextLoader {
     for (var name : selection.allow()) {
       if (!available.contains(name)) {
         throw TlsMaterialException.of(
-            configKey + ".allow",
+            configKey + ".allowed",
             "This JDK does not support '" + name + "'. Supported values: " + available);
       }
     }

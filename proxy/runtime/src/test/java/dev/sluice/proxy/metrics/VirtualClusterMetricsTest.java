@@ -111,7 +111,7 @@ class VirtualClusterMetricsTest {
 
     var _ = new ProxyMetrics(registry, TestLimits.handshakeTimeout(Duration.ofMillis(1_500)));
     assertThat(limitGauge("sluice.timeout", "tlsHandshakeTimeout")).isEqualTo(1.5);
-    assertThat(limitGauge("sluice.timeout", "idleTimeout")).isEqualTo(3_600);
+    assertThat(limitGauge("sluice.timeout", "authenticatedIdleTimeout")).isEqualTo(3_600);
     assertThat(registry.getMeters().stream().map(meter -> meter.getId().getName()))
         .containsAll(
             ProxyMetricDefinitions.PROXY_WIDE.stream().map(MetricDefinition::name).toList());

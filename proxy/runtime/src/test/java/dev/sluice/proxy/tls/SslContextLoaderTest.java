@@ -297,7 +297,7 @@ class SslContextLoaderTest {
     assertThat(
             catchThrowableOfType(
                 TlsMaterialException.class, () -> SslContextLoader.forClient(config)))
-        .hasMessageContaining("tls.protocols.allow")
+        .hasMessageContaining("tls.protocols.allowed")
         .hasMessageContaining("'TLSv1.9'");
   }
 

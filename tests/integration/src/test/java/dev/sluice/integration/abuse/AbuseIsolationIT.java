@@ -119,7 +119,7 @@ class AbuseIsolationIT {
       throws Exception {
     var settings =
         """
-        network: { proxy: { authenticationTimeout: 10m, partialFrameTimeout: 10m, connectTimeout: 10m } }
+        network: { proxy: { unauthenticatedIdleTimeout: 10m, partialFrameTimeout: 10m, connectTimeout: 10m } }
         filterDefinitions:
           - { name: validation, type: ProduceValidation }
           - { name: healthy, type: TopicPrefix, config: { prefix: "healthy-" } }

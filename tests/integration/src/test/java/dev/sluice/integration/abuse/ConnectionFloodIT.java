@@ -253,7 +253,7 @@ class ConnectionFloodIT {
     var yaml =
         """
         management: { port: %d }
-        network: { proxy: { authenticationTimeout: 1h, partialFrameTimeout: 1h, tlsHandshakeTimeout: 1h, connectTimeout: 1h } }
+        network: { proxy: { unauthenticatedIdleTimeout: 1h, partialFrameTimeout: 1h, tlsHandshakeTimeout: 1h, connectTimeout: 1h } }
         virtualClusters:
         """
                 .formatted(managementPort)

@@ -184,7 +184,6 @@ final class ProxyDeployment implements AutoCloseable {
     return """
           - name: %s
             drainTimeout: 10m
-            drain: { throttleTime: 200ms, reconnectWait: 1s }
             targetCluster: %s
             gateways:
               - name: shared

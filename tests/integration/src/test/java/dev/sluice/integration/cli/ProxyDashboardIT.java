@@ -417,7 +417,7 @@ class ProxyDashboardIT {
         """
         management: { port: %1$d, tokenFile: token }
         reload: { watch: false }
-        network: { proxy: { authenticationTimeout: 1h, partialFrameTimeout: 1h } }
+        network: { proxy: { unauthenticatedIdleTimeout: 1h, partialFrameTimeout: 1h } }
         proxy: { onVirtualClusterFailure: { serve: remaining } }
         filterDefinitions:
           - { name: audit, type: AuditLog }

@@ -212,7 +212,7 @@ class ProxyProcessIT {
     var yaml =
         """
         management: { port: %d }
-        network: { proxy: { shutdownTimeout: 1h, authenticationTimeout: 1h } }
+        network: { proxy: { shutdownTimeout: 1h, unauthenticatedIdleTimeout: 1h } }
         virtualClusters:
           - name: orders
             drainTimeout: 1h

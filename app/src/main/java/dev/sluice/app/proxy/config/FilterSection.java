@@ -1,0 +1,85 @@
+package dev.sluice.app.proxy.config;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.sluice.app.config.ConfigNode;
+import dev.sluice.app.config.ConfigValueParser;
+import dev.sluice.app.config.SpellingSuggester;
+import dev.sluice.filter.Setting;
+import dev.sluice.filter.Settings;
+import dev.sluice.proxy.config.FilterConfig;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Optional;
+
+/** An element of {@code filterDefinitions}, whose {@code config} the filter type defines. */
+record FilterSection(
+    ConfigNode node, String name, String type, ConfigNode config, Duration timeout) {
+
+  /** Returns the filter, or empty after reporting its errors. */
+  static Optional<FilterConfig> bind(ConfigNode node, FilterFactoryRegistry factories) {
+    return node.bind(FilterSection.class).flatMap(section -> section.toConfig(factories));
+  }
+
+  private Optional<FilterConfig> toConfig(FilterFactoryRegistry factories) {
+    var factory = factories.find(type);
+    if (factory.isEmpty()) {
+      var hint =
+          KroxyliciousKeys.describeFilter(type)
+              .map(alternative -> "; " + alternative)
+              .orElse(SpellingSuggester.hint(type, factories.typeNames(), "available"));
+      node.error("type", "filter type '" + type + "' is not on the classpath" + hint);
+      return Optional.empty();
+    }
+    return toSettings(factory.get().settings())
+        .map(settings -> new FilterConfig(name, factory.get(), settings, timeout));
+  }
+
+  private Optional<Settings> toSettings(List<Setting<?>> declared) {
+    var names = declared.stream().map(Setting::name).toList();
+    for (var key : config.keys()) {
+      if (!names.contains(key)) {
+        config.error(
+            key, "unknown key '" + key + "'" + SpellingSuggester.hint(key, names, "available"));
+      }
+    }
+    var values = new HashMap<String, Object>();
+    boolean complete = true;
+    for (var setting : declared) {
+      var key = setting.name();
+      if (config.has(key)) {
+        bindValue(config.child(key), setting).ifPresent(value -> values.put(key, value));
+      } else if (setting.isRequired() && node.has("config")) {
+        config.error("missing required key '" + key + "'");
+      } else if (setting.isRequired()) {
+        node.error("missing required key 'config." + key + "'");
+      }
+      complete &= values.containsKey(key) || !setting.isRequired();
+    }
+    return complete && values.size() == config.keys().size()
+        ? Optional.of(Settings.of(declared, values))
+        : Optional.empty();
+  }
+
+  private static Optional<?> bindValue(ConfigNode node, Setting<?> setting) {
+    var json = Optional.of(node.value());
+    Optional<?> value =
+        switch (setting.kind()) {
+          case STRING -> json.map(JsonNode::textValue);
+          case STRING_LIST ->
+              json.filter(JsonNode::isArray)
+                  .map(list -> list.valueStream().map(JsonNode::asText).toList());
+          case NUMBER ->
+              json.filter(n -> n.isIntegralNumber() && n.canConvertToLong()).map(JsonNode::asLong);
+          case SIZE -> json.map(JsonNode::asText).flatMap(ConfigValueParser::parseSize);
+          case DURATION -> json.map(JsonNode::asText).flatMap(ConfigValueParser::parseDuration);
+          case BOOLEAN -> json.filter(JsonNode::isBoolean).map(JsonNode::asBoolean);
+        };
+    var expected =
+        value.isPresent()
+            ? setting.validate(value.get())
+            : Optional.of(setting.kind().description());
+    expected.ifPresent(node::reject);
+    return value.filter(_ -> expected.isEmpty());
+  }
+}

@@ -1,0 +1,109 @@
+package dev.sluice.app.proxy.config;
+
+import dev.sluice.app.config.ConfigNode;
+import dev.sluice.proxy.config.ConfigKey;
+import dev.sluice.proxy.config.FilterConfig;
+import dev.sluice.proxy.config.LocalAddresses;
+import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.config.ProxyConfig;
+import dev.sluice.proxy.config.ShutdownConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.tls.FileReference;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+
+/** The top level of a proxy configuration file. */
+record ProxyFile(
+    ConfigNode node,
+    ManagementConfig management,
+    @ConfigKey("network.proxy") NetworkConfig network,
+    @ConfigKey("proxy.onVirtualClusterFailure") FailureSection onFailure,
+    ShutdownConfig shutdown,
+    ReloadConfig reload,
+    Optional<ProxyProtocolSection> proxyProtocol,
+    ConfigNode clusterDefinitions,
+    ConfigNode filterDefinitions,
+    ConfigNode defaultFilters,
+    List<VirtualClusterSection> virtualClusters) {
+
+  /** The parts of the file that all virtual clusters share. */
+  record Shared(
+      NetworkConfig network,
+      Optional<ProxyProtocolSection> proxyProtocol,
+      Definitions<TargetSection> targets,
+      Definitions<FilterConfig> filters,
+      ConfigNode defaultFilters,
+      PortConflictDetector ports) {}
+
+  /** Checks what the schema cannot express. The result is unusable if an error was reported. */
+  ProxyServerConfig toConfig() {
+    var ports = new PortConflictDetector();
+    checkManagement(node.child("management"), ports);
+    var factories = FilterFactoryRegistry.load();
+    var targets = new Definitions<>("cluster", clusterDefinitions, TargetSection::bind);
+    var filters =
+        new Definitions<>("filter", filterDefinitions, item -> FilterSection.bind(item, factories));
+    var _ = filters.resolveAll(defaultFilters); // Also if no virtual cluster uses them.
+    var clusters =
+        toClusters(new Shared(network, proxyProtocol, targets, filters, defaultFilters, ports));
+    targets.warnAboutUnused();
+    filters.warnAboutUnused();
+    var proxy = new ProxyConfig(network, onFailure.toPolicy(), shutdown, clusters);
+    return new ProxyServerConfig(management, proxy, onFailure.toWebhook(), reload);
+  }
+
+  private List<VirtualClusterConfig> toClusters(Shared shared) {
+    node.child("virtualClusters").rejectDuplicateNames("virtual cluster", true);
+    var clusters = new ArrayList<VirtualClusterConfig>();
+    for (var section : virtualClusters) {
+      var cluster = section.toConfig(shared);
+      clusters.stream()
+          .filter(earlier -> hasSameTarget(cluster, earlier))
+          .flatMap(earlier -> cluster.findFilterConflict(earlier, _ -> true).stream())
+          .forEach(section.node()::error);
+      clusters.add(cluster);
+    }
+    var servers = clusters.stream().flatMap(c -> c.bootstrapServers().stream()).toList();
+    clusters.replaceAll(cluster -> shared.ports().extendDefaultPorts(cluster, servers));
+    for (int i = 0; i < clusters.size(); i++) {
+      TargetLoopDetector.check(virtualClusters.get(i).node(), clusters.get(i), clusters);
+    }
+    return clusters;
+  }
+
+  /** Goes by the file. The proxy checks again with the cluster IDs that the brokers report. */
+  private static boolean hasSameTarget(VirtualClusterConfig first, VirtualClusterConfig second) {
+    return (first.clusterId().isPresent() && second.clusterId().isPresent())
+        ? first.clusterId().equals(second.clusterId())
+        : !Collections.disjoint(first.bootstrapServers(), second.bootstrapServers());
+  }
+
+  private void checkManagement(ConfigNode section, PortConflictDetector ports) {
+    management
+        .tls()
+        .ifPresent(tls -> ServerTlsChecker.check(section.child("tls"), tls, Optional.empty()));
+    if (management.port() != 0) {
+      var addresses = LocalAddresses.of(management.bindAddress(), management.port());
+      ports.claim(section.child("port"), addresses, "the management API");
+    }
+    var tokenFile = management.tokenFile();
+    if (tokenFile.isPresent() && !Files.isReadable(tokenFile.get())) {
+      section.error(
+          "tokenFile", "cannot read file " + FileReference.describeSecretFile(tokenFile.get()));
+    }
+    if (!management.isLoopback() && tokenFile.isEmpty()) {
+      section.warning(
+          "bindAddress",
+          "non-loopback address without tokenFile; other hosts can read the status, but changes are accepted only from this host");
+    }
+    if (management.isExposedWithoutTls()) {
+      section.warning(
+          "bindAddress",
+          "non-loopback address without tls; management traffic can be intercepted"
+              + (tokenFile.isPresent() ? ", including the token" : ""));
+    }
+  }
+}

@@ -1,0 +1,56 @@
+package dev.sluice.app.proxy.config;
+
+import dev.sluice.app.config.ConfigNode;
+import dev.sluice.app.proxy.config.ProxyFile.Shared;
+import dev.sluice.lifecycle.DurationFormat;
+import dev.sluice.proxy.config.ConfigKey;
+import dev.sluice.proxy.config.DrainConfig;
+import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * An element of {@code virtualClusters}.
+ *
+ * @param name empty if it is invalid, which does not prevent the other checks
+ */
+record VirtualClusterSection(
+    ConfigNode node,
+    Optional<String> name,
+    Duration drainTimeout,
+    @ConfigKey("target.cluster") ConfigNode targetName,
+    ConfigNode targetCluster,
+    List<GatewaySection> gateways,
+    Optional<ConfigNode> filters,
+    LimitsConfig limits) {
+
+  VirtualClusterConfig toConfig(Shared shared) {
+    var clusterName = name.orElse(node.path());
+    var shutdownTimeout = shared.network().shutdownTimeout();
+    if (node.has("drainTimeout") && drainTimeout.compareTo(shutdownTimeout) > 0) {
+      node.warning(
+          "drainTimeout",
+          "%s exceeds network.proxy.shutdownTimeout (%s), so a shutdown may force-close connections before the drain completes"
+              .formatted(
+                  DurationFormat.format(drainTimeout), DurationFormat.format(shutdownTimeout)));
+    }
+    node.child("gateways").rejectDuplicateNames("gateway", false);
+    var target = shared.targets().resolve(targetName).or(() -> TargetSection.bind(targetCluster));
+    var filterConfigs = shared.filters().resolveAll(filters.orElse(shared.defaultFilters()));
+    return new VirtualClusterConfig(
+        clusterName,
+        DrainConfig.ofTimeout(drainTimeout),
+        target.map(TargetSection::bootstrapServers).orElse(List.of()),
+        gateways.stream()
+            .flatMap(gateway -> gateway.toConfig(clusterName, shared).stream())
+            .toList(),
+        limits,
+        filterConfigs,
+        target.flatMap(TargetSection::tls),
+        target.flatMap(TargetSection::discoveryProperties),
+        target.flatMap(TargetSection::clusterId),
+        ConfigRedactor.redact(this, filterConfigs, shared));
+  }
+}

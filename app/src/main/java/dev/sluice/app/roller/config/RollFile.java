@@ -1,0 +1,134 @@
+package dev.sluice.app.roller.config;
+
+import dev.sluice.app.config.ConfigNode;
+import dev.sluice.app.roller.config.KafkaClientConfig.Keys;
+import dev.sluice.app.roller.config.RollConfig.AdminConfig;
+import dev.sluice.app.roller.config.RollConfig.ComparisonConfig;
+import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
+import dev.sluice.app.roller.config.RollConfig.RecoveryConfig;
+import dev.sluice.planner.policy.RollTimeouts;
+import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.config.ConfigKey;
+import dev.sluice.proxy.tls.PasswordSource;
+import dev.sluice.proxy.tls.TlsConfig;
+import dev.sluice.roller.RollNode;
+import dev.sluice.roller.platform.CommandPlatform;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/** The top level of a roll configuration file. */
+record RollFile(
+    ConfigNode node,
+    PlatformSection platform,
+    Kafka kafka,
+    List<Node> nodes,
+    Recovery recovery,
+    Comparison configuration,
+    PolicySection policy,
+    @ConfigKey("policy") RollTimeouts timeouts,
+    Optional<Path> stateDir) {
+
+  /** Checks what the schema cannot express. The result is unusable if an error was reported. */
+  RollConfig toConfig(Path defaultStateDir) {
+    var variables = new TreeMap<Integer, Map<String, String>>();
+    for (var entry : nodes) {
+      if (variables.put(entry.id, entry.variables) != null) {
+        entry.node.error("id", "duplicate node ID " + entry.id);
+      }
+    }
+    var rollNodes = nodes.stream().filter(n -> !n.roles.isEmpty()).map(Node::toConfig).toList();
+    var skipped = nodes.stream().filter(Node::skip).map(Node::id).collect(Collectors.toSet());
+    var platformConfig = platform.toConfig();
+    if (platformConfig instanceof PlatformConfig.Command(var commands)) {
+      CommandPlatform.findSharedCommand(commands, rollNodes, variables)
+          .map("commands must differ for each node, but %s; use {id} or a node variable"::formatted)
+          .ifPresent(node.child("platform")::error);
+    }
+    return new RollConfig(
+        platformConfig,
+        kafka.toConfig(),
+        rollNodes,
+        variables,
+        recovery.toConfig(),
+        configuration.toConfig(),
+        policy.toConfig(timeouts, skipped),
+        stateDir.orElse(defaultStateDir),
+        Optional.empty());
+  }
+
+  record Kafka(
+      ConfigNode node,
+      List<Endpoint> bootstrapServers,
+      Optional<List<Endpoint>> bootstrapControllers) {
+
+    AdminConfig toConfig() {
+      var brokers = KafkaClientConfig.bind(node, Keys.BROKERS);
+      var controllers =
+          Keys.CONTROLLERS.anySetIn(node)
+              ? KafkaClientConfig.bind(node, Keys.CONTROLLERS)
+              : brokers;
+      return new AdminConfig(
+          join(bootstrapServers), bootstrapControllers.map(Kafka::join), brokers, controllers);
+    }
+
+    private static String join(List<Endpoint> addresses) {
+      return addresses.stream().map(Endpoint::toString).collect(Collectors.joining(","));
+    }
+  }
+
+  record Node(
+      ConfigNode node,
+      int id,
+      Set<NodeRole> roles,
+      Optional<Endpoint> address,
+      boolean skip,
+      Map<String, String> variables) {
+
+    RollNode toConfig() {
+      return new RollNode(id, roles, address.map(value -> value.host() + ":" + value.port()));
+    }
+  }
+
+  record Recovery(
+      ConfigNode node,
+      Optional<String> agent,
+      Optional<String> jmx,
+      Optional<String> username,
+      Optional<PasswordSource> password,
+      Optional<PasswordSource> token,
+      Optional<TlsConfig> tls,
+      @ConfigKey("tls.jmxRegistry") boolean registryTls,
+      Duration timeout) {
+
+    RecoveryConfig toConfig() {
+      var security = new ProbeSecurityConfig(tls, username, token.or(() -> password));
+      if (tls.isPresent() && agent.filter(url -> !url.startsWith("https:")).isPresent()) {
+        node.error("agent", "the address must start with https:// because tls is set");
+      }
+      if ((tls.isPresent() || password.isPresent()) && !node.has("agent") && !node.has("jmx")) {
+        node.error("credentials and tls require agent or jmx");
+      }
+      if (agent.isPresent()) {
+        return new RecoveryConfig.Agent(agent.get(), timeout, security);
+      }
+      return jmx.isPresent()
+          ? new RecoveryConfig.Jmx(jmx.get(), timeout, security, registryTls)
+          : new RecoveryConfig.PlatformDefault(timeout);
+    }
+  }
+
+  record Comparison(Optional<Path> file, Set<String> ignored, boolean compare) {
+
+    ComparisonConfig toConfig() {
+      return new ComparisonConfig(file.map(Path::toString), new TreeSet<>(ignored), compare);
+    }
+  }
+}
