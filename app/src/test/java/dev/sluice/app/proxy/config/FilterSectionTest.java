@@ -14,7 +14,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Tests the parsing and validation of filter definitions. */
-class FilterConfigParserTest {
+class FilterSectionTest {
 
   private static final String TWO_CLUSTERS =
       """

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the parsing of {@code tls}, {@code sniHostIdentifiesNode} and {@code proxyProtocol}. */
-class TlsConfigParserTest {
+class TlsSectionTest {
 
   private static final String SECRET = "a-secret-of-ours";
 
