@@ -21,15 +21,11 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /** The {@code platform} section of a roll configuration. */
-record PlatformSection(
-    Optional<PlatformConfig.LocalProcess> process,
-    Optional<Command> command,
-    Optional<Kubernetes> kubernetes) {
+record PlatformSection(Optional<Command> command, Optional<Kubernetes> kubernetes) {
 
   PlatformConfig toConfig() {
     return command
         .flatMap(Command::toConfig)
-        .or(() -> process)
         .or(() -> kubernetes.flatMap(Kubernetes::toConfig))
         .orElseGet(PlatformConfig.None::new);
   }
