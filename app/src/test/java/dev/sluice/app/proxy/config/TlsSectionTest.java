@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the parsing of {@code tls}, {@code sniHostIdentifiesNode} and {@code proxyProtocol}. */
-class TlsConfigParserTest {
+class TlsSectionTest {
 
   private static final String SECRET = "a-secret-of-ours";
 
@@ -59,8 +59,8 @@ class TlsConfigParserTest {
               storeFile: ca.p12
               storePassword: { passwordFile: ca.pw }
               trustOptions: { clientAuth: REQUESTED }
-            protocols: { allow: [ TLSv1.3 ] }
-            cipherSuites: { deny: [ TLS_AES_128_GCM_SHA256 ] }
+            protocols: { allowed: [ TLSv1.3 ] }
+            cipherSuites: { denied: [ TLS_AES_128_GCM_SHA256 ] }
             """);
 
     assertThat(tls)
