@@ -34,7 +34,7 @@ public sealed interface LifecycleAction {
    * Switches generations in place or by handover. Completes with {@link LifecycleEvent.Quiesced}
    * once {@code from} has no connections, or with {@link LifecycleEvent.DeadlinePassed}.
    */
-  record TakeOver(int from, int to, SwitchMode mode, Instant deadline) implements LifecycleAction {}
+  record SwitchGeneration(int from, int to, SwitchMode mode, Instant deadline) implements LifecycleAction {}
 
   /**
    * Quiesces all connections. New connections are queued during a reload and are otherwise not

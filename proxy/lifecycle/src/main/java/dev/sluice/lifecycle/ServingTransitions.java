@@ -116,14 +116,14 @@ final class ServingTransitions {
     }
     return switch (request.mode()) {
       case IN_PLACE ->
-          takeOver(
+          switchGeneration(
               state,
               request,
               reason(
                   request.restart() ? Code.RESTARTED : Code.SWITCHED_IN_PLACE,
                   "Switching existing connections to generation " + next + "."));
       case HANDOVER ->
-          takeOver(
+          switchGeneration(
               state,
               request,
               reason(
@@ -141,14 +141,14 @@ final class ServingTransitions {
     };
   }
 
-  private static TransitionResult takeOver(
+  private static TransitionResult switchGeneration(
       Serving state, SwitchRequested request, TransitionReason reason) {
     return transitioned(
         new Serving(
             request.generation(),
             new Retiring(state.generation(), request.mode(), request.deadline())),
         reason,
-        new LifecycleAction.TakeOver(
+        new LifecycleAction.SwitchGeneration(
             state.generation(), request.generation(), request.mode(), request.deadline()));
   }
 

@@ -15,7 +15,7 @@ import dev.sluice.lifecycle.LifecycleAction.Quiesce;
 import dev.sluice.lifecycle.LifecycleAction.ReleaseAll;
 import dev.sluice.lifecycle.LifecycleAction.ReleaseGeneration;
 import dev.sluice.lifecycle.LifecycleAction.RestoreGeneration;
-import dev.sluice.lifecycle.LifecycleAction.TakeOver;
+import dev.sluice.lifecycle.LifecycleAction.SwitchGeneration;
 import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
 import dev.sluice.lifecycle.LifecycleEvent.DeadlinePassed;
 import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
@@ -47,7 +47,7 @@ class ReloadTransitionsTest {
         .when("serving (next is ready)", switchRequested(SwitchMode.IN_PLACE))
         .assertState(
             new Serving(3, new GenerationChange.Retiring(2, SwitchMode.IN_PLACE, DEADLINE)))
-        .assertActions(new TakeOver(2, 3, SwitchMode.IN_PLACE, DEADLINE));
+        .assertActions(new SwitchGeneration(2, 3, SwitchMode.IN_PLACE, DEADLINE));
   }
 
   @Test
@@ -56,7 +56,7 @@ class ReloadTransitionsTest {
         .when("serving (next is ready)", switchRequested(SwitchMode.HANDOVER))
         .assertState(
             new Serving(3, new GenerationChange.Retiring(2, SwitchMode.HANDOVER, DEADLINE)))
-        .assertActions(new TakeOver(2, 3, SwitchMode.HANDOVER, DEADLINE));
+        .assertActions(new SwitchGeneration(2, 3, SwitchMode.HANDOVER, DEADLINE));
   }
 
   @Test
@@ -67,7 +67,7 @@ class ReloadTransitionsTest {
             new SwitchRequested(3, SwitchMode.IN_PLACE, Fallback.ROLL_BACK, DEADLINE, true))
         .assertState(
             new Serving(3, new GenerationChange.Retiring(2, SwitchMode.IN_PLACE, DEADLINE)))
-        .assertActions(new TakeOver(2, 3, SwitchMode.IN_PLACE, DEADLINE));
+        .assertActions(new SwitchGeneration(2, 3, SwitchMode.IN_PLACE, DEADLINE));
   }
 
   @Test

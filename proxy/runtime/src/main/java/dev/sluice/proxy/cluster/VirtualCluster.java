@@ -380,7 +380,7 @@ public final class VirtualCluster {
       case LifecycleAction.InstallGeneration(int generation) -> reportPrepared(generation);
       case LifecycleAction.RestoreGeneration(int generation) -> reportPrepared(generation);
       case LifecycleAction.AdmitClients(int generation) -> admit(generation);
-      case LifecycleAction.TakeOver takeOver -> takeOver(takeOver);
+      case LifecycleAction.SwitchGeneration next -> switchGeneration(next);
       case LifecycleAction.Quiesce quiesce -> quiesce(quiesce);
       case LifecycleAction.ChangePurpose(DrainPurpose purpose) -> drainToStop(purpose);
       case LifecycleAction.TightenDeadline(Instant deadline) -> {
@@ -429,28 +429,28 @@ public final class VirtualCluster {
     healthMonitor.start(admitted.upstream());
   }
 
-  private void takeOver(LifecycleAction.TakeOver takeOver) {
-    var next = generations.get(takeOver.to());
-    generations.enforceTrust(takeOver.to());
+  private void switchGeneration(LifecycleAction.SwitchGeneration action) {
+    var next = generations.get(action.to());
+    generations.enforceTrust(action.to());
     generations.admit(next);
     certificateMetrics.update(next.tlsContexts().certificateExpiries());
     healthMonitor.start(next.upstream());
-    Runnable onRetired = () -> handle(new LifecycleEvent.Quiesced(takeOver.from()));
+    Runnable onRetired = () -> handle(new LifecycleEvent.Quiesced(action.from()));
     drainManager.start(
         new DrainOperation.Scope(
-            takeOver.mode(),
-            generations.connectionsUpTo(takeOver.from()),
-            takeOver.mode() == SwitchMode.IN_PLACE
+            action.mode(),
+            generations.connectionsUpTo(action.from()),
+            action.mode() == SwitchMode.IN_PLACE
                 ? new DrainOperation.SwitchTarget(next.connections(), next.reconnectPolicy())
                 : null),
-        takeOver.deadline(),
+        action.deadline(),
         onRetired);
     drainManager.trackReconnectsTo(next.connections());
     if (drainManager.outlivesDeadline()) {
       // The remaining connections switch later, so that they cannot hold up other operations.
-      timers.schedule(VirtualClusterTimers.Type.DEADLINE, takeOver.deadline(), onRetired);
+      timers.schedule(VirtualClusterTimers.Type.DEADLINE, action.deadline(), onRetired);
     } else {
-      scheduleDeadline(takeOver.deadline());
+      scheduleDeadline(action.deadline());
     }
   }
 

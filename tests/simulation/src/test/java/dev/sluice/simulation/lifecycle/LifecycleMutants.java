@@ -281,7 +281,7 @@ final class LifecycleMutants {
               new Serving(
                   next, new GenerationChange.Retiring(current, SwitchMode.HANDOVER, Instant.MAX)),
               new LifecycleAction.PrepareGeneration(next, 1),
-              new LifecycleAction.TakeOver(current, next, SwitchMode.HANDOVER, Instant.MAX))
+              new LifecycleAction.SwitchGeneration(current, next, SwitchMode.HANDOVER, Instant.MAX))
           : original;
     }
   }

@@ -107,11 +107,11 @@ final class SimVirtualCluster {
       case LifecycleAction.InstallGeneration(int generation) -> install(generation);
       case LifecycleAction.RestoreGeneration(int generation) -> install(generation);
       case LifecycleAction.AdmitClients(int generation) -> admit(generation);
-      case LifecycleAction.TakeOver takeOver -> {
-        admit(takeOver.to());
+      case LifecycleAction.SwitchGeneration next -> {
+        admit(next.to());
         connections.move(
-            takeOver.from(), takeOver.to(), () -> handle(new Quiesced(takeOver.from())));
-        startTimer(takeOver.deadline());
+            next.from(), next.to(), () -> handle(new Quiesced(next.from())));
+        startTimer(next.deadline());
       }
       case LifecycleAction.Quiesce(int generation, _, Instant deadline) -> {
         connections.quiesce(() -> handle(new Quiesced(generation)));

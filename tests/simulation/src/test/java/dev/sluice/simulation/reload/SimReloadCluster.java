@@ -117,7 +117,7 @@ final class SimReloadCluster {
           install(generation, proxy.shouldInjectFault(10));
       case LifecycleAction.RestoreGeneration(int generation) ->
           install(generation, proxy.shouldInjectFault(6));
-      case LifecycleAction.TakeOver takeOver -> takeOver(takeOver);
+      case LifecycleAction.SwitchGeneration action -> switchGeneration(action);
       case LifecycleAction.Quiesce(int generation, _, Instant deadline) -> {
         listeners.suspend();
         time.schedule(
@@ -179,23 +179,23 @@ final class SimReloadCluster {
                     : new LifecycleEvent.Prepared(generation, 1)));
   }
 
-  private void takeOver(LifecycleAction.TakeOver takeOver) {
-    var from = fingerprint(takeOver.from());
-    var to = fingerprint(takeOver.to());
+  private void switchGeneration(LifecycleAction.SwitchGeneration action) {
+    var from = fingerprint(action.from());
+    var to = fingerprint(action.to());
     ReloadInvariant.SINGLE_UPSTREAM_CLUSTER.require(
         ConfigGenerator.kafkaClusterId(from).equals(ConfigGenerator.kafkaClusterId(to)),
-        () -> snapshot.name() + " " + takeOver + " from " + from + " to " + to);
+        () -> snapshot.name() + " " + action + " from " + from + " to " + to);
     ReloadInvariant.IN_PLACE_KEEPS_ADDRESS.require(
-        takeOver.mode() == SwitchMode.HANDOVER
+        action.mode() == SwitchMode.HANDOVER
             || !from.differences(to).contains(ConfigSection.GATEWAYS),
-        () -> snapshot.name() + " " + takeOver + " from " + from + " to " + to);
+        () -> snapshot.name() + " " + action + " from " + from + " to " + to);
     listeners.activate(to);
     if (!random.oneIn(8)) {
       time.schedule(
-          random.durationMs(0, 600), () -> handle(new LifecycleEvent.Quiesced(takeOver.from())));
+          random.durationMs(0, 600), () -> handle(new LifecycleEvent.Quiesced(action.from())));
     }
     time.scheduleAt(
-        takeOver.deadline(), () -> handle(new LifecycleEvent.DeadlinePassed(takeOver.deadline())));
+        action.deadline(), () -> handle(new LifecycleEvent.DeadlinePassed(action.deadline())));
   }
 
   private LifecycleEvent prepareFailed(int generation, int attempt, String cause) {
