@@ -1,4 +1,4 @@
-/** Pure state machines for the virtual cluster lifecycle, listeners, quiescing and reloads. */
+/** Pure state machines for the virtual cluster lifecycle, listeners and quiescing. */
 module dev.sluice.lifecycle {
   requires static org.jspecify;
 

@@ -40,7 +40,6 @@ final class DemoReload {
     int closedByClient = cluster.connections().getOrDefault("client_closed", 0);
     boolean succeeded =
         result.outcome().equals("applied")
-            && "in_place".equals(cluster.mode())
             && switched > 0
             && switched + closedByClient == initialConnections;
     return new DemoStep.Result(

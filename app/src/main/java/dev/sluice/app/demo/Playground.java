@@ -102,7 +102,7 @@ public record Playground(int basePort, int managementPort) {
             true),
         new ProxyConfig(NetworkConfig.DEFAULT, policy, clusters),
         Optional.empty(),
-        new ReloadConfig(false, ReloadConfig.DEFAULT.policy()));
+        new ReloadConfig(false));
   }
 
   private VirtualClusterConfig virtualCluster(int clusterIndex, List<Endpoint> servers) {

@@ -76,7 +76,7 @@ public final class ManagementAuthorizer {
   public void authorizePostedConfig(Context ctx) {
     if (!hasValidToken(ctx)) {
       throw forbidden(
-          "Posting a configuration requires a token. Start the proxy with management.tokenFile, or edit its configuration file and run 'sluice reload' without -c, so that the proxy reads the file itself.");
+          "Posting a configuration requires a token. Start the proxy with management.tokenFile, or edit its configuration file and run 'sluice reload --dry-run' without -c, so that the proxy reads the file itself.");
     }
   }
 

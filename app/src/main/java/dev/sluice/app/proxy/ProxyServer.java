@@ -145,7 +145,7 @@ public final class ProxyServer implements AutoCloseable {
         Collections.emptySortedMap(),
         () -> {
           if (reloader.isWatchEnabled() && reloader.isOutdated()) {
-            reloader.reloadWatchedConfig("referenced file change");
+            reloader.reloadChangedFile("referenced file change");
           }
         });
   }

@@ -6,7 +6,7 @@ import { clusterLink, describeClosedConnections } from "./status.js";
 
 const MAX_ACTIVITY = 6;
 
-const RELOAD_REASONS = new Set(["switched_in_place", "handed_over", "reload_needs_drain", "configuration_changed"]);
+const RELOAD_REASONS = new Set(["reloaded", "reload_needs_drain", "configuration_changed"]);
 
 /** Returns the reloads, restarts, drains and failures of a virtual cluster, each with a time, a label and the state whose color it has. */
 export function findMarkers({ history, previous }) {

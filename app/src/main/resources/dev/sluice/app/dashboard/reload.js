@@ -10,12 +10,6 @@ const RELOADS_PATH = "api/v1/reloads/";
 const HISTORY_SIZE = 5;
 const SUCCESS_OUTCOMES = new Set(["applied", "unchanged", "planned"]);
 
-const MODE_LABELS = {
-  in_place: "Keeps connections open",
-  handover: "Closes old connections while accepting new ones",
-  drain: "Closes all connections, then serves again",
-};
-
 /** Completed reloads never change, so they are cached by number. */
 const completedReloads = new Map();
 
@@ -134,22 +128,21 @@ function renderChanges(reload) {
     changed.length > 0 &&
       table(
         "changes by virtual cluster",
-        ["virtual cluster", "change", "reason", "method", "outcome", "duration", "connections"],
+        ["virtual cluster", "change", "details", "outcome", "duration", "connections"],
         changed.map(clusterRow),
       ),
     unchangedCount > 0 && element("p", { class: "muted" }, unchangedCount === 1 ? "1 virtual cluster is unchanged." : `${unchangedCount} virtual clusters are unchanged.`),
   ].filter(Boolean);
 }
 
-function clusterRow({ name, change, changedSections = [], message, reason, mode, outcome, succeeded, durationMs, connections = {} }) {
+function clusterRow({ name, change, message, outcome, durationMs, connections = {} }) {
   const { before, not_forwarded: notForwarded, unanswered, ...outcomes } = connections;
   return [
     name,
-    [formatCode(change), changedSections.join(", ")].filter(Boolean).join(": "),
-    element("span", { class: succeeded === false ? "failure" : "" }, message ?? reason),
-    MODE_LABELS[mode],
-    outcome && formatCode(outcome),
-    durationMs === undefined ? "" : formatDuration(durationMs),
+    formatCode(change),
+    element("span", { class: SUCCESS_OUTCOMES.has(outcome) ? "" : "failure" }, message),
+    formatCode(outcome),
+    outcome === "planned" ? "" : formatDuration(durationMs),
     before > 0 ? describeClosedConnections(before, outcomes, notForwarded, unanswered) : "",
   ];
 }

@@ -312,6 +312,8 @@ class CommandLineFactoryTest {
     var file = writeConfig("");
 
     assertThat(run("reload", "-c", file)).isEqualTo(ExitStatus.FAILURE);
+    assertThat(err.toString()).contains("-c requires --dry-run");
+    assertThat(run("reload", "--dry-run", "-c", file)).isEqualTo(ExitStatus.FAILURE);
     assertThat(err.toString()).contains("Configuration file " + file + " is empty");
   }
 

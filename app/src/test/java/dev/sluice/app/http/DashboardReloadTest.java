@@ -42,14 +42,13 @@ class DashboardReloadTest {
     fixture.writeConfig("7s", fixture.basePort());
     browser.click("#prompt-confirm");
     browser.awaitText("#prompt[open]", "The configuration file has changed. Review it again.");
-    assertThat(browser.text("#prompt-body tbody"))
-        .contains("orders", "drainTimeout", "Keeps connections open");
+    assertThat(browser.text("#prompt-body tbody")).contains("orders", "Changed drainTimeout.");
     assertThat(browser.text("#prompt-body")).contains("1 virtual cluster is unchanged.");
     assertThat(generation()).as("generation after the dry run").isEqualTo("1");
     browser.screenshot(SCREENSHOT_DIR.resolve("reload-plan.png"));
     browser.click("#prompt-confirm");
     browser.awaitText("#reload-body strong", "applied");
-    browser.awaitText("#activity li", "generation 2");
+    browser.awaitText("#activity li", "Changed drainTimeout.");
 
     fixture.writeConfig("soon", fixture.basePort());
     planReload("Cannot apply this configuration");
@@ -67,7 +66,7 @@ class DashboardReloadTest {
       browser.awaitText("#reload-body strong", "failed");
     }
     assertThat(browser.text("#reload-body tbody"))
-        .contains("kept old config", "" + (fixture.basePort() + 4));
+        .contains("Kept the previous configuration", "" + (fixture.basePort() + 4));
     assertThat(generation()).as("generation after the failed reload").isEqualTo("2");
     browser.awaitText("#reload-body summary", "applied");
     browser.click("#reload-body summary");

@@ -169,12 +169,9 @@ class ManagementAuthorizerTest {
   @Test
   void shouldNotExpandEnvironmentInPostedConfig() throws Exception {
     for (var name : List.of("'${env:SECRET}'", "'a${env:SECRET:-b}'", "\"\\x24{env:SECRET}\"")) {
-      for (var path : List.of(RELOAD, RELOAD + "?dryRun=true")) {
-        var response = send("POST", path, config("name: " + name), TOKEN);
-        assertThat(response.body() + send("GET", CLUSTERS, "", TOKEN).body())
-            .doesNotContain(SECRET);
-        assertThat(response.statusCode()).isEqualTo(422);
-      }
+      var response = send("POST", RELOAD + "?dryRun=true", config("name: " + name), TOKEN);
+      assertThat(response.body() + send("GET", CLUSTERS, "", TOKEN).body()).doesNotContain(SECRET);
+      assertThat(response.statusCode()).isEqualTo(422);
     }
   }
 
@@ -188,8 +185,12 @@ class ManagementAuthorizerTest {
             "storeFile: private, storeType: JKS",
             "storeFile: private, storePassword: { passwordFile: private }")) {
       var response =
-          send("POST", RELOAD, config("name: local, tls: { key: { " + key + " } }"), TOKEN);
-      assertThat(response.statusCode()).as(response.body()).isEqualTo(409);
+          send(
+              "POST",
+              RELOAD + "?dryRun=true",
+              config("name: local, tls: { key: { " + key + " } }"),
+              TOKEN);
+      assertThat(response.body()).contains("would fail");
       assertThat(response.body() + send("GET", CLUSTERS + "/orders", "", TOKEN).body())
           .doesNotContain(SECRET)
           .doesNotContainPattern("[0-9a-f]{64}");

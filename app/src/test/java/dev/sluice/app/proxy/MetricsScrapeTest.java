@@ -74,6 +74,7 @@ class MetricsScrapeTest {
   private final HttpClient http = HttpClient.newHttpClient();
   private final HttpServer webhookServer;
   private final Path tokenFile;
+  private final Path configFile;
   private final ServerSocket broker = bindLoopback();
   private final ServerSocket conflictingSocket;
   private final int basePort = LoopbackPorts.consecutive(4);
@@ -94,8 +95,10 @@ class MetricsScrapeTest {
     conflictingSocket = LoopbackPorts.occupy(basePort + 2);
     var loader = new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.empty());
     var accepted = (Accepted) loader.load(config("1s"), Path.of("."));
+    configFile = directory.resolve("proxy.yaml");
     server =
-        ProxyServer.start(accepted.config(), new ReloadableConfigFile(loader, Optional.empty()));
+        ProxyServer.start(
+            accepted.config(), new ReloadableConfigFile(loader, Optional.of(configFile)));
   }
 
   private String config(String drainTimeout) {
@@ -144,7 +147,8 @@ class MetricsScrapeTest {
       client.getOutputStream().write(heartbeat(1));
       assertThat(new DataInputStream(client.getInputStream()).readInt()).isEqualTo(6);
       // The reload is applied only partially because the port of payments is in use.
-      post("/api/v1/reload", config("100ms"), 409);
+      Files.writeString(configFile, "reload: { watch: false }\n" + config("100ms"));
+      post("/api/v1/reload", "", 409);
       client.getOutputStream().write(heartbeat(IGNORED_CORRELATION_ID));
       await("a request in flight")
           .atMost(TIMEOUT)

@@ -137,12 +137,11 @@ class VirtualClusterReadinessTest {
             target.replace("discovery.properties", "other.properties"),
             target.replace("127.0.0.1:1", "127.0.0.1:1,127.0.0.1:2"),
             target + ", tls: { trust: { insecure: true } }")) {
-      for (var path : List.of("/api/v1/reload", "/api/v1/reload?dryRun=true")) {
-        assertThat(post(path, yaml(forbidden)).body())
-            .contains("may use discovery.propertiesFile only");
-      }
+      assertThat(post("/api/v1/reload?dryRun=true", yaml(forbidden)).body())
+          .contains("may use discovery.propertiesFile only");
     }
-    assertThat(post("/api/v1/reload", yaml(target, target)).statusCode()).isEqualTo(200);
+    assertThat(post("/api/v1/reload?dryRun=true", yaml(target, target)).statusCode())
+        .isEqualTo(200);
   }
 
   @Test
@@ -169,9 +168,9 @@ class VirtualClusterReadinessTest {
 
     var changed = yaml(UNREACHABLE + ", clusterId: pinned");
     var broken = yaml(UNREACHABLE + ", tls: { trust: { storeFile: missing.pem } }");
-    assertThat(post("/api/v1/reload", broken).statusCode()).isEqualTo(409);
+    assertThat(reloadWith(broken)).isEqualTo(409);
     assertThat(configHash()).isEqualTo(initial).isPositive();
-    assertThat(post("/api/v1/reload", changed).statusCode()).isEqualTo(200);
+    assertThat(reloadWith(changed)).isEqualTo(200);
     assertThat(configHash()).isNotEqualTo(initial).isPositive();
 
     post("/api/v1/virtual-clusters/c0/drain", "");
@@ -187,6 +186,11 @@ class VirtualClusterReadinessTest {
     long hash = status.path("configHash").asLong();
     assertThat((long) Double.parseDouble(sample.group(1))).isEqualTo(hash);
     return hash;
+  }
+
+  private int reloadWith(String yaml) throws Exception {
+    Files.writeString(configFile(), "reload: { watch: false }\n" + yaml);
+    return post("/api/v1/reload", "").statusCode();
   }
 
   private Path configFile() {

@@ -1,10 +1,13 @@
 package dev.sluice.lifecycle;
 
+import static dev.sluice.lifecycle.TransitionResults.DRAIN_REQUESTED;
+import static dev.sluice.lifecycle.TransitionResults.REMOVED;
+import static dev.sluice.lifecycle.TransitionResults.SHUTDOWN;
+import static dev.sluice.lifecycle.TransitionResults.alreadyAllowed;
+import static dev.sluice.lifecycle.TransitionResults.cannot;
 import static dev.sluice.lifecycle.TransitionResults.ignored;
-import static dev.sluice.lifecycle.TransitionResults.invalidState;
 import static dev.sluice.lifecycle.TransitionResults.reason;
-import static dev.sluice.lifecycle.TransitionResults.rejected;
-import static dev.sluice.lifecycle.TransitionResults.rejectedInState;
+import static dev.sluice.lifecycle.TransitionResults.reloadInProgress;
 import static dev.sluice.lifecycle.TransitionResults.staleEvent;
 
 import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
@@ -14,11 +17,10 @@ import dev.sluice.lifecycle.LifecycleEvent.DrainRequested;
 import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
 import dev.sluice.lifecycle.LifecycleEvent.Prepared;
 import dev.sluice.lifecycle.LifecycleEvent.Quiesced;
-import dev.sluice.lifecycle.LifecycleEvent.ReloadCancelled;
 import dev.sluice.lifecycle.LifecycleEvent.RemovalRequested;
 import dev.sluice.lifecycle.LifecycleEvent.RetryDue;
-import dev.sluice.lifecycle.LifecycleEvent.RetryRequested;
 import dev.sluice.lifecycle.LifecycleEvent.ShutdownRequested;
+import dev.sluice.lifecycle.LifecycleEvent.StartRequested;
 import dev.sluice.lifecycle.LifecycleEvent.SwitchRequested;
 import dev.sluice.lifecycle.TransitionReason.Code;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
@@ -54,24 +56,20 @@ final class DrainingTransitions {
               List.of(new LifecycleAction.ForceCloseConnections(state.generation())));
       case DrainRequested(Instant deadline) -> onDrainRequested(state, deadline);
       case RemovalRequested(Instant deadline) ->
-          tightenDrain(
-              state,
-              new Removal(),
-              deadline,
-              reason(Code.REMOVED, "Removed from the configuration."));
+          tightenDrain(state, new Removal(), deadline, REMOVED);
       case ShutdownRequested(Instant deadline) ->
-          tightenDrain(
-              state,
-              new Shutdown(),
-              deadline,
-              reason(Code.SHUTDOWN, "The proxy is shutting down."));
-      case ConfigurationAccepted _ ->
-          rejectedInState(state, "A drain is in progress. Try again when it completes.");
-      case SwitchRequested _, ReloadCancelled _ -> onReloadCommand(state);
-      case RetryRequested _ ->
-          rejectedInState(state, "Cannot retry a virtual cluster that is draining.");
-      case ConnectionsAllowed _ -> ignored(Code.NO_CHANGE, "Connections are already allowed.");
-      case Quiesced _, DeadlinePassed _, Prepared _, PrepareFailed _, RetryDue _ -> staleEvent();
+          tightenDrain(state, new Shutdown(), deadline, SHUTDOWN);
+      case ConfigurationAccepted _ -> cannot("reload", state);
+
+      case StartRequested _ -> cannot("start", state);
+      case ConnectionsAllowed _ -> alreadyAllowed();
+      case SwitchRequested _,
+          Quiesced _,
+          DeadlinePassed _,
+          Prepared _,
+          PrepareFailed _,
+          RetryDue _ ->
+          staleEvent();
     };
   }
 
@@ -79,12 +77,9 @@ final class DrainingTransitions {
       Draining state, TransitionReason reason, List<LifecycleAction> initialActions) {
     var actions = new ArrayList<>(initialActions);
     return switch (state.purpose()) {
-      case Reload(int next, var fallback) -> {
+      case Reload(int next) -> {
         actions.add(new LifecycleAction.InstallGeneration(next));
-        // New client connections are queued while the next generation initializes. Limit the wait
-        // so that a slow initialization cannot hold them indefinitely.
-        var holdUntil = state.deadline().plus(Setup.MAX_HOLD_AFTER_DRAIN);
-        var setup = new Setup.AfterDrain(state.generation(), fallback, holdUntil);
+        var setup = new Setup.AfterDrain(state.generation());
         yield new TransitionResult.Transitioned(
             new Initializing(next, 1, setup, Barrier.OPEN), actions, reason);
       }
@@ -106,12 +101,8 @@ final class DrainingTransitions {
 
   private static TransitionResult onDrainRequested(Draining state, Instant deadline) {
     return state.isReloading()
-        ? rejected(Code.RELOAD_IN_PROGRESS, "A reload is in progress. Try again when it completes.")
-        : tightenDrain(
-            state,
-            new Manual(),
-            deadline,
-            reason(Code.DRAIN_REQUESTED, "Drain requested by an operator."));
+        ? reloadInProgress()
+        : tightenDrain(state, new Manual(), deadline, DRAIN_REQUESTED);
   }
 
   /** Merges a request into the current drain: the higher priority and the earlier deadline win. */
@@ -121,7 +112,7 @@ final class DrainingTransitions {
     boolean earlierDeadline = deadline.isBefore(state.deadline());
     var effectivePurpose = higherPriority ? purpose : state.purpose();
     var actions = new ArrayList<LifecycleAction>();
-    if (higherPriority && state.purpose() instanceof Reload(int next, _)) {
+    if (higherPriority && state.purpose() instanceof Reload(int next)) {
       actions.add(new LifecycleAction.AbortSetup(next));
     }
     if (higherPriority) {
@@ -140,12 +131,5 @@ final class DrainingTransitions {
         ? new TransitionResult.Updated(
             next, actions, reason(Code.DEADLINE_TIGHTENED, "The drain timeout was shortened."))
         : ignored(Code.NO_CHANGE, "Already draining with the same or an earlier deadline.");
-  }
-
-  /** Rejects a repeated reload command, or ignores it if another drain superseded the reload. */
-  private static TransitionResult onReloadCommand(Draining state) {
-    return state.purpose() instanceof Reload
-        ? invalidState("The switch is in progress and cannot be repeated or canceled.")
-        : staleEvent();
   }
 }

@@ -1,10 +1,13 @@
 package dev.sluice.lifecycle;
 
-import static dev.sluice.lifecycle.TransitionResults.ignored;
-import static dev.sluice.lifecycle.TransitionResults.invalidState;
+import static dev.sluice.lifecycle.TransitionResults.REMOVED;
+import static dev.sluice.lifecycle.TransitionResults.SHUTDOWN;
+import static dev.sluice.lifecycle.TransitionResults.alreadyAllowed;
+import static dev.sluice.lifecycle.TransitionResults.cannot;
 import static dev.sluice.lifecycle.TransitionResults.reason;
 import static dev.sluice.lifecycle.TransitionResults.staleEvent;
 import static dev.sluice.lifecycle.TransitionResults.staleGeneration;
+import static dev.sluice.lifecycle.TransitionResults.transitioned;
 import static dev.sluice.lifecycle.TransitionResults.updated;
 
 import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
@@ -14,11 +17,10 @@ import dev.sluice.lifecycle.LifecycleEvent.DrainRequested;
 import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
 import dev.sluice.lifecycle.LifecycleEvent.Prepared;
 import dev.sluice.lifecycle.LifecycleEvent.Quiesced;
-import dev.sluice.lifecycle.LifecycleEvent.ReloadCancelled;
 import dev.sluice.lifecycle.LifecycleEvent.RemovalRequested;
 import dev.sluice.lifecycle.LifecycleEvent.RetryDue;
-import dev.sluice.lifecycle.LifecycleEvent.RetryRequested;
 import dev.sluice.lifecycle.LifecycleEvent.ShutdownRequested;
+import dev.sluice.lifecycle.LifecycleEvent.StartRequested;
 import dev.sluice.lifecycle.LifecycleEvent.SwitchRequested;
 import dev.sluice.lifecycle.TransitionReason.Code;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
@@ -40,22 +42,18 @@ final class FailedTransitions {
   static TransitionResult handle(Failed state, LifecycleEvent event) {
     return switch (event) {
       case ConfigurationAccepted(int generation) -> onConfigurationAccepted(state, generation);
-      case RetryRequested _ ->
+      case StartRequested _ ->
           initialize(
               state,
-              new Initializing(state.generation(), 1, new Setup.Fresh(), state.barrier()),
+              new Initializing(state.generation(), 1, Setup.FRESH, state.barrier()),
               reason(Code.RETRY_REQUESTED, "Retry requested."));
       case RetryDue(Instant scheduledFor) -> onRetryDue(state, scheduledFor);
-      case RemovalRequested _ ->
-          stop(state, StopReason.REMOVED, reason(Code.REMOVED, "Removed from the configuration."));
-      case ShutdownRequested _ ->
-          stop(state, StopReason.SHUT_DOWN, reason(Code.SHUTDOWN, "The proxy is shutting down."));
+      case RemovalRequested _ -> stop(state, StopReason.REMOVED, REMOVED);
+      case ShutdownRequested _ -> stop(state, StopReason.SHUT_DOWN, SHUTDOWN);
       case ConnectionsAllowed _ -> onConnectionsAllowed(state);
-      case DrainRequested _ -> invalidState("Cannot drain a virtual cluster that has failed.");
-      case SwitchRequested _, ReloadCancelled _ ->
-          invalidState(
-              "A failed virtual cluster has no pending generation to switch to or cancel.");
-      case Prepared _, PrepareFailed _, Quiesced _, DeadlinePassed _ -> staleEvent();
+      case DrainRequested _ -> cannot("drain", state);
+      case SwitchRequested _, Prepared _, PrepareFailed _, Quiesced _, DeadlinePassed _ ->
+          staleEvent();
     };
   }
 
@@ -65,7 +63,7 @@ final class FailedTransitions {
     }
     return initialize(
         state,
-        new Initializing(generation, 1, new Setup.Fresh(), state.barrier()),
+        new Initializing(generation, 1, Setup.FRESH, state.barrier()),
         reason(Code.CONFIGURATION_CHANGED, "Retrying with a new configuration."));
   }
 
@@ -75,8 +73,8 @@ final class FailedTransitions {
       return staleEvent();
     }
     int attempt = state.attempts() + 1;
-    return TransitionResults.transitioned(
-        new Initializing(state.generation(), attempt, new Setup.Fresh(), state.barrier()),
+    return transitioned(
+        new Initializing(state.generation(), attempt, Setup.FRESH, state.barrier()),
         reason(Code.RETRY_DUE, "Retrying automatically (attempt " + attempt + ")."),
         new LifecycleAction.PrepareGeneration(state.generation(), attempt));
   }
@@ -98,7 +96,7 @@ final class FailedTransitions {
 
   private static TransitionResult onConnectionsAllowed(Failed state) {
     return state.barrier() == Barrier.OPEN
-        ? ignored(Code.NO_CHANGE, "Connections are already allowed.")
+        ? alreadyAllowed()
         : updated(
             new Failed(state.failure(), state.retryDecision(), Barrier.OPEN),
             reason(

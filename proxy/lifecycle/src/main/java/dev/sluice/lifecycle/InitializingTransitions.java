@@ -1,10 +1,11 @@
 package dev.sluice.lifecycle;
 
-import static dev.sluice.lifecycle.TransitionResults.ignored;
-import static dev.sluice.lifecycle.TransitionResults.invalidState;
+import static dev.sluice.lifecycle.TransitionResults.REMOVED;
+import static dev.sluice.lifecycle.TransitionResults.SHUTDOWN;
+import static dev.sluice.lifecycle.TransitionResults.alreadyAllowed;
+import static dev.sluice.lifecycle.TransitionResults.cannot;
 import static dev.sluice.lifecycle.TransitionResults.reason;
-import static dev.sluice.lifecycle.TransitionResults.rejected;
-import static dev.sluice.lifecycle.TransitionResults.rejectedInState;
+import static dev.sluice.lifecycle.TransitionResults.reloadInProgress;
 import static dev.sluice.lifecycle.TransitionResults.staleEvent;
 import static dev.sluice.lifecycle.TransitionResults.staleGeneration;
 import static dev.sluice.lifecycle.TransitionResults.transitioned;
@@ -17,22 +18,20 @@ import dev.sluice.lifecycle.LifecycleEvent.DrainRequested;
 import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
 import dev.sluice.lifecycle.LifecycleEvent.Prepared;
 import dev.sluice.lifecycle.LifecycleEvent.Quiesced;
-import dev.sluice.lifecycle.LifecycleEvent.ReloadCancelled;
 import dev.sluice.lifecycle.LifecycleEvent.RemovalRequested;
 import dev.sluice.lifecycle.LifecycleEvent.RetryDue;
-import dev.sluice.lifecycle.LifecycleEvent.RetryRequested;
 import dev.sluice.lifecycle.LifecycleEvent.ShutdownRequested;
+import dev.sluice.lifecycle.LifecycleEvent.StartRequested;
 import dev.sluice.lifecycle.LifecycleEvent.SwitchRequested;
 import dev.sluice.lifecycle.TransitionReason.Code;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
-import dev.sluice.lifecycle.VirtualClusterState.Fallback;
 import dev.sluice.lifecycle.VirtualClusterState.GenerationChange;
 import dev.sluice.lifecycle.VirtualClusterState.Initializing;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.Setup;
 import dev.sluice.lifecycle.VirtualClusterState.Setup.AfterDrain;
 import dev.sluice.lifecycle.VirtualClusterState.Setup.Fresh;
-import dev.sluice.lifecycle.VirtualClusterState.Setup.Rollback;
 import dev.sluice.lifecycle.VirtualClusterState.StopReason;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import java.util.Optional;
@@ -48,35 +47,17 @@ final class InitializingTransitions {
       case Prepared completion -> onPrepared(state, completion);
       case PrepareFailed completion -> onPrepareFailed(state, completion);
       case ConnectionsAllowed _ -> onConnectionsAllowed(state);
-      case SwitchRequested _, ReloadCancelled _ ->
-          invalidState(
-              "An initializing virtual cluster has no pending generation to switch to or cancel.");
-      case RetryRequested _ -> rejectedInState(state, "Initialization is already in progress.");
-      case DrainRequested _ ->
-          rejectedInState(state, "Cannot drain a virtual cluster that is initializing.");
-      case RemovalRequested _ ->
-          stop(
-              state,
-              StopReason.REMOVED,
-              reason(Code.REMOVED, "Removed from the configuration during initialization."));
-      case ShutdownRequested _ ->
-          stop(
-              state,
-              StopReason.SHUT_DOWN,
-              reason(
-                  Code.SHUTDOWN,
-                  "Initialization was canceled because the proxy is shutting down."));
-      case RetryDue _, Quiesced _, DeadlinePassed _ -> staleEvent();
+      case StartRequested _ -> cannot("start", state);
+      case DrainRequested _ -> cannot("drain", state);
+      case RemovalRequested _ -> stop(state, StopReason.REMOVED, REMOVED);
+      case ShutdownRequested _ -> stop(state, StopReason.SHUT_DOWN, SHUTDOWN);
+      case SwitchRequested _, RetryDue _, Quiesced _, DeadlinePassed _ -> staleEvent();
     };
   }
 
   private static TransitionResult onConfigurationAccepted(Initializing state, int generation) {
-    if (state.setup() instanceof Rollback) {
-      return rejected(
-          Code.RELOAD_IN_PROGRESS,
-          "A rollback to generation "
-              + state.generation()
-              + " is in progress. Try again when it completes.");
+    if (state.isReloading()) {
+      return reloadInProgress();
     }
     if (generation <= state.generation()) {
       return staleGeneration(generation, state);
@@ -95,33 +76,19 @@ final class InitializingTransitions {
     if (!isCurrentAttempt(state, event.generation(), event.attempt())) {
       return staleEvent();
     }
+    if (state.barrier() == Barrier.CLOSED) {
+      return updated(
+          new Initializing(state.generation(), state.attempt(), Setup.FRESH, Barrier.REACHED),
+          reason(
+              Code.PREPARED_NOT_SERVING,
+              "Initialized. Will accept connections when all virtual clusters have started."));
+    }
     var serving = new Serving(state.generation(), GenerationChange.NONE);
+    var reason = reason(Code.PREPARED, "Initialization completed.");
     var admit = new LifecycleAction.AdmitClients(state.generation());
-    return switch (state.setup()) {
-      case Fresh _ when state.barrier() == Barrier.CLOSED ->
-          updated(
-              new Initializing(state.generation(), state.attempt(), state.setup(), Barrier.REACHED),
-              reason(
-                  Code.PREPARED_NOT_SERVING,
-                  "Initialized. Will accept connections when the startup or reload completes."));
-      case Fresh _ ->
-          transitioned(serving, reason(Code.PREPARED, "Initialization completed."), admit);
-      case AfterDrain afterDrain ->
-          transitioned(
-              serving,
-              reason(
-                  Code.PREPARED,
-                  "Switched to generation " + state.generation() + " after the drain."),
-              admit,
-              new LifecycleAction.ReleaseGeneration(afterDrain.retainedGeneration()));
-      case Rollback rollback ->
-          transitioned(
-              serving,
-              reason(
-                  Code.ROLLED_BACK,
-                  "Rolled back to the previous configuration: " + rollback.cause().cause()),
-              admit);
-    };
+    return state.setup() instanceof AfterDrain(int drained)
+        ? transitioned(serving, reason, admit, new LifecycleAction.ReleaseGeneration(drained))
+        : transitioned(serving, reason, admit);
   }
 
   private static TransitionResult onPrepareFailed(Initializing state, PrepareFailed event) {
@@ -129,29 +96,11 @@ final class InitializingTransitions {
     if (!isCurrentAttempt(state, failure.generation(), failure.attempt())) {
       return staleEvent();
     }
+    var reason = reason(Code.PREPARE_FAILED, failure.cause());
     return switch (state.setup()) {
-      case Fresh _ -> fail(state, event, reason(Code.PREPARE_FAILED, failure.cause()));
-      case AfterDrain(int retained, Fallback fallback, var holdUntil)
-          when fallback == Fallback.ROLL_BACK ->
-          transitioned(
-              new Initializing(retained, 1, new Rollback(failure, holdUntil), state.barrier()),
-              reason(
-                  Code.ROLLING_BACK,
-                  "Rolling back because generation "
-                      + state.generation()
-                      + " failed: "
-                      + failure.cause()),
-              new LifecycleAction.AbortSetup(state.generation()),
-              new LifecycleAction.RestoreGeneration(retained));
-      case AfterDrain _ -> fail(state, event, reason(Code.PREPARE_FAILED, failure.cause()));
-      case Rollback rollback ->
-          fail(
-              state,
-              event,
-              reason(
-                  Code.ROLL_BACK_FAILED,
-                  "The new configuration failed (%s) and the rollback also failed: %s"
-                      .formatted(rollback.cause().cause(), failure.cause())));
+      case Fresh _ -> fail(state, event, reason);
+      case Setup.Tentative(var stopReason) -> stop(state, stopReason, reason);
+      case AfterDrain _ -> staleEvent();
     };
   }
 
@@ -172,7 +121,7 @@ final class InitializingTransitions {
 
   private static TransitionResult onConnectionsAllowed(Initializing state) {
     return switch (state.barrier()) {
-      case OPEN -> ignored(Code.NO_CHANGE, "Connections are already allowed.");
+      case OPEN -> alreadyAllowed();
       case CLOSED ->
           updated(
               new Initializing(state.generation(), state.attempt(), state.setup(), Barrier.OPEN),

@@ -19,13 +19,10 @@ public sealed interface LifecycleAction {
   record PrepareGeneration(int generation, int attempt) implements LifecycleAction {}
 
   /**
-   * Installs a prepared generation on the sockets of the drained one, which is retained for
-   * rollback. Completes like {@link PrepareGeneration}, with attempt 1.
+   * Makes a prepared generation the successor of the drained one. Always completes with {@link
+   * LifecycleEvent.Prepared}, with attempt 1.
    */
   record InstallGeneration(int generation) implements LifecycleAction {}
-
-  /** Restores the retained generation. Completes like {@link PrepareGeneration}, with attempt 1. */
-  record RestoreGeneration(int generation) implements LifecycleAction {}
 
   /** Starts serving new and queued connections with this generation. */
   record AdmitClients(int generation) implements LifecycleAction {}
@@ -34,7 +31,8 @@ public sealed interface LifecycleAction {
    * Switches generations in place or by handover. Completes with {@link LifecycleEvent.Quiesced}
    * once {@code from} has no connections, or with {@link LifecycleEvent.DeadlinePassed}.
    */
-  record SwitchGeneration(int from, int to, SwitchMode mode, Instant deadline) implements LifecycleAction {}
+  record SwitchGeneration(int from, int to, SwitchMode mode, Instant deadline)
+      implements LifecycleAction {}
 
   /**
    * Quiesces all connections. New connections are queued during a reload and are otherwise not

@@ -1,6 +1,5 @@
 package dev.sluice.lifecycle;
 
-import dev.sluice.lifecycle.VirtualClusterState.Fallback;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import java.time.Instant;
 
@@ -15,41 +14,33 @@ public sealed interface LifecycleEvent {
    */
   record ConfigurationAccepted(int generation) implements LifecycleEvent {}
 
-  /** A generation was prepared, installed or restored. */
+  /** A generation was prepared or installed. */
   record Prepared(int generation, int attempt) implements LifecycleEvent {}
 
   /**
-   * A generation could not be prepared, installed or restored.
+   * A generation could not be prepared.
    *
    * @param retryDecision applies only if the cluster enters the failed state
    */
   record PrepareFailed(InitializationFailure failure, RetryDecision retryDecision)
       implements LifecycleEvent {}
 
-  /** The startup connections allowed because all clusters are prepared. */
+  /** The startup barrier opens because all clusters are prepared. */
   record ConnectionsAllowed() implements LifecycleEvent {}
 
   /**
-   * The reload is committed and the prepared generation should take over.
+   * Commits a reload or restart: the prepared generation replaces the serving one.
    *
    * @param deadline the time by which all connections must have left the previous generation
    * @param restart whether a restart, rather than a reload, created the generation
+   * @param description what has changed and what that means for clients, for the operator
    */
   record SwitchRequested(
-      int generation, SwitchMode mode, Fallback fallback, Instant deadline, boolean restart)
-      implements LifecycleEvent {
+      int generation, SwitchMode mode, Instant deadline, boolean restart, String description)
+      implements LifecycleEvent {}
 
-    /** Creates the event for a reload. */
-    public SwitchRequested(int generation, SwitchMode mode, Fallback fallback, Instant deadline) {
-      this(generation, mode, fallback, deadline, false);
-    }
-  }
-
-  /** An atomic reload was cancelled because another cluster could not be prepared. */
-  record ReloadCancelled(int generation) implements LifecycleEvent {}
-
-  /** The operator, or a reload with an unchanged configuration, requested a retry. */
-  record RetryRequested() implements LifecycleEvent {}
+  /** The operator, or a reload with an unchanged configuration, starts a failed cluster. */
+  record StartRequested() implements LifecycleEvent {}
 
   /** An automatic retry is due. */
   record RetryDue(Instant scheduledFor) implements LifecycleEvent {}

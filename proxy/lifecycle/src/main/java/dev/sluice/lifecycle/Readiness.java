@@ -107,7 +107,7 @@ public record Readiness(boolean ready, List<String> reasons) {
           case Draining draining ->
               draining.purpose() instanceof DrainPurpose.Reload
                   && !now.isAfter(draining.deadline());
-          case Initializing initializing -> isWithinReloadDeadline(initializing.setup(), now);
+          case Initializing initializing -> initializing.setup() instanceof Setup.AfterDrain;
           case Failed _, Stopped _ -> false;
         };
     return ready
@@ -118,13 +118,5 @@ public record Readiness(boolean ready, List<String> reasons) {
                 + snapshot.state().kind().verbPhrase()
                 + ": "
                 + snapshot.reason().message());
-  }
-
-  private static boolean isWithinReloadDeadline(Setup setup, Instant now) {
-    return switch (setup) {
-      case Setup.Fresh _ -> false;
-      case Setup.AfterDrain afterDrain -> !now.isAfter(afterDrain.holdUntil());
-      case Setup.Rollback rollback -> !now.isAfter(rollback.holdUntil());
-    };
   }
 }

@@ -1,10 +1,12 @@
 package dev.sluice.lifecycle;
 
-import static dev.sluice.lifecycle.TransitionResults.ignored;
-import static dev.sluice.lifecycle.TransitionResults.invalidState;
+import static dev.sluice.lifecycle.TransitionResults.DRAIN_REQUESTED;
+import static dev.sluice.lifecycle.TransitionResults.REMOVED;
+import static dev.sluice.lifecycle.TransitionResults.SHUTDOWN;
+import static dev.sluice.lifecycle.TransitionResults.alreadyAllowed;
+import static dev.sluice.lifecycle.TransitionResults.cannot;
 import static dev.sluice.lifecycle.TransitionResults.reason;
-import static dev.sluice.lifecycle.TransitionResults.rejected;
-import static dev.sluice.lifecycle.TransitionResults.rejectedInState;
+import static dev.sluice.lifecycle.TransitionResults.reloadInProgress;
 import static dev.sluice.lifecycle.TransitionResults.staleEvent;
 import static dev.sluice.lifecycle.TransitionResults.staleGeneration;
 import static dev.sluice.lifecycle.TransitionResults.transitioned;
@@ -17,11 +19,10 @@ import dev.sluice.lifecycle.LifecycleEvent.DrainRequested;
 import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
 import dev.sluice.lifecycle.LifecycleEvent.Prepared;
 import dev.sluice.lifecycle.LifecycleEvent.Quiesced;
-import dev.sluice.lifecycle.LifecycleEvent.ReloadCancelled;
 import dev.sluice.lifecycle.LifecycleEvent.RemovalRequested;
 import dev.sluice.lifecycle.LifecycleEvent.RetryDue;
-import dev.sluice.lifecycle.LifecycleEvent.RetryRequested;
 import dev.sluice.lifecycle.LifecycleEvent.ShutdownRequested;
+import dev.sluice.lifecycle.LifecycleEvent.StartRequested;
 import dev.sluice.lifecycle.LifecycleEvent.SwitchRequested;
 import dev.sluice.lifecycle.TransitionReason.Code;
 import dev.sluice.lifecycle.VirtualClusterState.DrainPurpose;
@@ -32,6 +33,7 @@ import dev.sluice.lifecycle.VirtualClusterState.GenerationChange.Preparing;
 import dev.sluice.lifecycle.VirtualClusterState.GenerationChange.Ready;
 import dev.sluice.lifecycle.VirtualClusterState.GenerationChange.Retiring;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import java.time.Instant;
 import java.util.List;
 
@@ -46,34 +48,23 @@ final class ServingTransitions {
       case Prepared(int generation, int attempt) -> onPrepared(state, generation, attempt);
       case PrepareFailed(InitializationFailure failure, _) -> onPrepareFailed(state, failure);
       case SwitchRequested request -> onSwitchRequested(state, request);
-      case ReloadCancelled(int generation) -> onReloadCancelled(state, generation);
+
       case Quiesced(int generation) -> onQuiesced(state, generation);
       case DeadlinePassed(Instant deadline) -> onDeadlinePassed(state, deadline);
       case DrainRequested(Instant deadline) -> onDrainRequested(state, deadline);
       case RemovalRequested(Instant deadline) ->
-          startDrain(
-              state,
-              new DrainPurpose.Removal(),
-              deadline,
-              reason(Code.REMOVED, "Removed from the configuration."));
+          startDrain(state, new DrainPurpose.Removal(), deadline, REMOVED);
       case ShutdownRequested(Instant deadline) ->
-          startDrain(
-              state,
-              new DrainPurpose.Shutdown(),
-              deadline,
-              reason(Code.SHUTDOWN, "The proxy is shutting down."));
-      case RetryRequested _ ->
-          rejectedInState(state, "Cannot retry a virtual cluster that is already serving.");
-      case ConnectionsAllowed _ -> ignored(Code.NO_CHANGE, "Connections are already allowed.");
+          startDrain(state, new DrainPurpose.Shutdown(), deadline, SHUTDOWN);
+      case StartRequested _ -> cannot("start", state);
+      case ConnectionsAllowed _ -> alreadyAllowed();
       case RetryDue _ -> staleEvent();
     };
   }
 
   private static TransitionResult onConfigurationAccepted(Serving state, int generation) {
     if (state.isReloading()) {
-      return rejected(
-          Code.RELOAD_IN_PROGRESS,
-          "A reload or restart is in progress. Try again when it completes.");
+      return reloadInProgress();
     }
     if (generation <= state.generation()) {
       return staleGeneration(generation, state);
@@ -110,65 +101,23 @@ final class ServingTransitions {
   }
 
   private static TransitionResult onSwitchRequested(Serving state, SwitchRequested request) {
+    int current = state.generation();
     int next = request.generation();
+    var deadline = request.deadline();
     if (!state.change().equals(new Ready(next))) {
-      return invalidState("Cannot switch to generation " + next + " because it is not ready.");
+      return staleEvent();
     }
-    return switch (request.mode()) {
-      case IN_PLACE ->
-          switchGeneration(
-              state,
-              request,
-              reason(
-                  request.restart() ? Code.RESTARTED : Code.SWITCHED_IN_PLACE,
-                  "Switching existing connections to generation " + next + "."));
-      case HANDOVER ->
-          switchGeneration(
-              state,
-              request,
-              reason(
-                  request.restart() ? Code.RESTARTED : Code.HANDED_OVER,
-                  "New connections use generation " + next + "; draining the old connections."));
-      case DRAIN -> {
-        var purpose = new DrainPurpose.Reload(next, request.fallback());
-        yield transitioned(
-            new Draining(state.generation(), purpose, request.deadline()),
-            reason(
-                Code.RELOAD_NEEDS_DRAIN,
-                "Closing all connections before switching to generation " + next + "."),
-            new LifecycleAction.Quiesce(state.generation(), purpose, request.deadline()));
-      }
-    };
-  }
-
-  private static TransitionResult switchGeneration(
-      Serving state, SwitchRequested request, TransitionReason reason) {
+    if (request.mode() == SwitchMode.DRAIN) {
+      var purpose = new DrainPurpose.Reload(next);
+      return transitioned(
+          new Draining(current, purpose, deadline),
+          reason(Code.RELOAD_NEEDS_DRAIN, request.description()),
+          new LifecycleAction.Quiesce(current, purpose, deadline));
+    }
     return transitioned(
-        new Serving(
-            request.generation(),
-            new Retiring(state.generation(), request.mode(), request.deadline())),
-        reason,
-        new LifecycleAction.SwitchGeneration(
-            state.generation(), request.generation(), request.mode(), request.deadline()));
-  }
-
-  private static TransitionResult onReloadCancelled(Serving state, int generation) {
-    return switch (state.change()) {
-      case Preparing(int next) when next == generation -> abortNextGeneration(state, next);
-      case Ready(int next) when next == generation -> abortNextGeneration(state, next);
-      case Retiring _ ->
-          rejected(
-              Code.RELOAD_IN_PROGRESS,
-              "Cannot cancel the reload because the new configuration is already active.");
-      case None _, Preparing _, Ready _ -> staleEvent();
-    };
-  }
-
-  private static TransitionResult abortNextGeneration(Serving state, int next) {
-    return updated(
-        new Serving(state.generation(), GenerationChange.NONE),
-        reason(Code.RELOAD_CANCELLED, "Reload canceled; kept the previous configuration."),
-        new LifecycleAction.AbortSetup(next));
+        new Serving(next, new Retiring(current, request.mode(), deadline)),
+        reason(request.restart() ? Code.RESTARTED : Code.RELOADED, request.description()),
+        new LifecycleAction.SwitchGeneration(current, next, request.mode(), deadline));
   }
 
   private static TransitionResult onQuiesced(Serving state, int generation) {
@@ -201,15 +150,9 @@ final class ServingTransitions {
 
   private static TransitionResult onDrainRequested(Serving state, Instant deadline) {
     if (state.isReloading()) {
-      return rejected(
-          Code.RELOAD_IN_PROGRESS,
-          "A reload or restart is in progress. Try again when it completes.");
+      return reloadInProgress();
     }
-    return startDrain(
-        state,
-        new DrainPurpose.Manual(),
-        deadline,
-        reason(Code.DRAIN_REQUESTED, "Drain requested by an operator."));
+    return startDrain(state, new DrainPurpose.Manual(), deadline, DRAIN_REQUESTED);
   }
 
   /** Aborts any pending generation. The drain includes connections of a retiring generation. */

@@ -11,11 +11,10 @@ import dev.sluice.lifecycle.LifecycleEvent.DrainRequested;
 import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
 import dev.sluice.lifecycle.LifecycleEvent.Prepared;
 import dev.sluice.lifecycle.LifecycleEvent.Quiesced;
-import dev.sluice.lifecycle.LifecycleEvent.ReloadCancelled;
 import dev.sluice.lifecycle.LifecycleEvent.RemovalRequested;
 import dev.sluice.lifecycle.LifecycleEvent.RetryDue;
-import dev.sluice.lifecycle.LifecycleEvent.RetryRequested;
 import dev.sluice.lifecycle.LifecycleEvent.ShutdownRequested;
+import dev.sluice.lifecycle.LifecycleEvent.StartRequested;
 import dev.sluice.lifecycle.LifecycleEvent.SwitchRequested;
 import dev.sluice.lifecycle.TransitionReason.Code;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
@@ -27,7 +26,7 @@ final class StoppedTransitions {
 
   static TransitionResult handle(Stopped state, LifecycleEvent event) {
     return switch (event) {
-      case ConfigurationAccepted _, RetryRequested _ ->
+      case ConfigurationAccepted _, StartRequested _ ->
           rejected(
               Code.STOPPED_IS_FINAL,
               "The virtual cluster is stopped ("
@@ -37,7 +36,6 @@ final class StoppedTransitions {
           ignored(Code.NO_CHANGE, "Already stopped.");
       case ConnectionsAllowed _,
           SwitchRequested _,
-          ReloadCancelled _,
           Prepared _,
           PrepareFailed _,
           RetryDue _,

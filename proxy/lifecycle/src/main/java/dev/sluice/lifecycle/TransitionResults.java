@@ -6,6 +6,11 @@ import java.util.List;
 /** Factory methods for {@link TransitionResult}. */
 final class TransitionResults {
 
+  static final TransitionReason DRAIN_REQUESTED =
+      reason(Code.DRAIN_REQUESTED, "Drain requested by an operator.");
+  static final TransitionReason REMOVED = reason(Code.REMOVED, "Removed from the configuration.");
+  static final TransitionReason SHUTDOWN = reason(Code.SHUTDOWN, "The proxy is shutting down.");
+
   private TransitionResults() {}
 
   static TransitionResult transitioned(
@@ -30,9 +35,21 @@ final class TransitionResults {
     return new TransitionResult.Rejected(new TransitionReason(code, message));
   }
 
-  /** Rejects an event with a code that reflects whether a reload is in progress. */
-  static TransitionResult rejectedInState(VirtualClusterState state, String message) {
-    return rejected(state.isReloading() ? Code.RELOAD_IN_PROGRESS : Code.INVALID_STATE, message);
+  /** Rejects a command with a code that reflects whether a reload is in progress. */
+  static TransitionResult cannot(String command, VirtualClusterState state) {
+    return rejected(
+        state.isReloading() ? Code.RELOAD_IN_PROGRESS : Code.INVALID_STATE,
+        "Cannot " + command + " a virtual cluster that " + state.kind().verbPhrase() + ".");
+  }
+
+  static TransitionResult reloadInProgress() {
+    return rejected(
+        Code.RELOAD_IN_PROGRESS,
+        "A reload or restart is in progress. Try again when it completes.");
+  }
+
+  static TransitionResult alreadyAllowed() {
+    return ignored(Code.NO_CHANGE, "Connections are already allowed.");
   }
 
   static TransitionResult invalidState(String message) {

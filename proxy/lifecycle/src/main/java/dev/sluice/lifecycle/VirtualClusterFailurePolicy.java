@@ -2,7 +2,6 @@ package dev.sluice.lifecycle;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -40,51 +39,10 @@ public record VirtualClusterFailurePolicy(Serve serve, Optional<Retry> retry) {
         .orElseGet(RetryDecision.Exhausted::new);
   }
 
-  /**
-   * Returns the proxy-wide consequences of a transition. Only entering the failed state has any.
-   */
-  public FailureOutcome evaluate(TransitionResult result) {
-    if (!(result
-        instanceof
-        TransitionResult.Transitioned(
-            VirtualClusterState.Failed failed,
-            _,
-            TransitionReason reason))) {
-      return FailureOutcome.NO_ACTION;
-    }
-    if (failed.retryDecision() instanceof RetryDecision.RetryAt) {
-      return new FailureOutcome(List.of(Escalation.FAILED), false, reason.message());
-    }
-    return new FailureOutcome(
-        List.of(Escalation.FAILED, Escalation.RETRIES_EXHAUSTED),
-        serve == Serve.NONE,
-        reason.message());
-  }
-
-  /** A failure notification. */
-  public enum Escalation {
-    /** A cluster entered the failed state. */
-    FAILED,
-    /** The cluster will not be retried automatically. */
-    RETRIES_EXHAUSTED
-  }
-
-  /**
-   * The consequences of a cluster failure.
-   *
-   * @param escalations the notifications to send, in order
-   * @param shutdownRequired whether the proxy shuts down gracefully with exit code 1
-   * @param cause the failure message, or an empty string if there was no failure
-   */
-  public record FailureOutcome(
-      List<Escalation> escalations, boolean shutdownRequired, String cause) {
-
-    /** The outcome of any transition that does not enter the failed state. */
-    public static final FailureOutcome NO_ACTION = new FailureOutcome(List.of(), false, "");
-
-    public FailureOutcome {
-      escalations = List.copyOf(escalations);
-    }
+  /** Returns whether a cluster in this state makes the proxy shut down with exit status 1. */
+  public boolean requiresShutdown(VirtualClusterState state) {
+    return serve == Serve.NONE
+        && state instanceof VirtualClusterState.Failed(_, RetryDecision.Exhausted _, _);
   }
 
   /** Selects the clusters to serve after one has exhausted its retries. */

@@ -42,8 +42,8 @@ public record VirtualClusterLifecycle(
   public record Update(VirtualClusterLifecycle snapshot, TransitionResult result) {}
 
   /** Starts a lifecycle. The result contains the action that prepares generation 1. */
-  public static Update start(String name, Barrier barrier, Instant at) {
-    return start(name, barrier, at, Optional.empty());
+  public static Update start(String name, Setup setup, Barrier barrier, Instant at) {
+    return start(name, setup, barrier, at, Optional.empty());
   }
 
   /**
@@ -51,21 +51,25 @@ public record VirtualClusterLifecycle(
    *
    * @throws IllegalStateException if the cluster is not stopped
    */
-  public Update restart(Barrier barrier, Instant at) {
+  public Update restart(Setup setup, Barrier barrier, Instant at) {
     if (!(state instanceof Stopped stopped)) {
       throw new IllegalStateException(
           "Cannot start virtual cluster " + name + " because it " + state.kind().verbPhrase());
     }
     return start(
-        name, barrier, at, Optional.of(new PreviousRun(since, stopped.stopReason(), reason)));
+        name,
+        setup,
+        barrier,
+        at,
+        Optional.of(new PreviousRun(since, stopped.stopReason(), reason)));
   }
 
   private static Update start(
-      String name, Barrier barrier, Instant at, Optional<PreviousRun> previous) {
+      String name, Setup setup, Barrier barrier, Instant at, Optional<PreviousRun> previous) {
     var reason =
         new TransitionReason(
             TransitionReason.Code.FIRST_CONFIGURATION, "Applying the initial configuration.");
-    var state = new Initializing(1, 1, new Setup.Fresh(), barrier);
+    var state = new Initializing(1, 1, setup, barrier);
     var snapshot =
         new VirtualClusterLifecycle(
             name, state, at, reason, TransitionHistory.EMPTY, 1, false, Optional.empty(), previous);

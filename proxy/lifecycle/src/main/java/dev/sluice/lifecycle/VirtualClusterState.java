@@ -1,6 +1,5 @@
 package dev.sluice.lifecycle;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Optional;
@@ -37,6 +36,15 @@ public sealed interface VirtualClusterState {
     };
   }
 
+  /** Returns whether the cluster has nothing left to do until a command, a timer or the barrier. */
+  default boolean isSettled() {
+    return switch (this) {
+      case Initializing state -> state.barrier() == Barrier.REACHED;
+      case Serving _, Failed _, Stopped _ -> !isReloading();
+      case Draining _ -> false;
+    };
+  }
+
   /** The kinds of state, without their data. */
   enum Kind {
     INITIALIZING,
@@ -60,7 +68,7 @@ public sealed interface VirtualClusterState {
    * The cluster is acquiring resources and does not serve clients.
    *
    * @param attempt starts at 1 and is reset by a manual retry or a new configuration
-   * @param setup the cause of the initialization and its rollback target, if any
+   * @param setup the cause of the initialization
    * @param barrier whether the cluster may serve as soon as it is prepared
    */
   record Initializing(int generation, int attempt, Setup setup, Barrier barrier)
@@ -113,24 +121,18 @@ public sealed interface VirtualClusterState {
     record Fresh() implements Setup {}
 
     /**
-     * A reload has finished draining.
+     * A reload starts a cluster that was not running. If that fails, the cluster returns to where
+     * it was, and the failure policy does not apply.
      *
-     * @param retainedGeneration the previous generation, kept for rollback until the new one serves
-     * @param holdUntil the time until which new connections are queued
+     * @param onFailure why the cluster was not running
      */
-    record AfterDrain(int retainedGeneration, Fallback fallback, Instant holdUntil)
-        implements Setup {}
+    record Tentative(StopReason onFailure) implements Setup {}
 
-    /**
-     * The retained generation is being restored.
-     *
-     * @param cause why the new generation could not be installed
-     * @param holdUntil the time until which new connections are queued
-     */
-    record Rollback(InitializationFailure cause, Instant holdUntil) implements Setup {}
+    /** A reload has drained the previous generation. The next one is prepared and cannot fail. */
+    record AfterDrain(int drainedGeneration) implements Setup {}
 
-    /** The maximum time past the drain deadline for which a reload queues connections. */
-    Duration MAX_HOLD_AFTER_DRAIN = Duration.ofSeconds(5);
+    /** The shared {@link Fresh} instance. */
+    Setup FRESH = new Fresh();
   }
 
   /** A cluster's position relative to the startup barrier used with {@code serve: none}. */
@@ -183,19 +185,11 @@ public sealed interface VirtualClusterState {
     }
   }
 
-  /** The behavior when a generation cannot be installed after a drain. */
-  enum Fallback {
-    /** Restores the previous generation. */
-    ROLL_BACK,
-    /** Fails the cluster and retries with the new configuration. */
-    KEEP_NEW
-  }
-
   /** The purpose of a drain. A higher-priority purpose replaces a lower-priority one. */
   sealed interface DrainPurpose {
 
     /** A prepared generation is waiting to be installed. */
-    record Reload(int nextGeneration, Fallback fallback) implements DrainPurpose {}
+    record Reload(int nextGeneration) implements DrainPurpose {}
 
     /** The operator requested the drain. */
     record Manual() implements DrainPurpose {}

@@ -18,8 +18,8 @@ import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
 import dev.sluice.lifecycle.LifecycleEvent.Prepared;
 import dev.sluice.lifecycle.LifecycleEvent.RemovalRequested;
 import dev.sluice.lifecycle.LifecycleEvent.RetryDue;
-import dev.sluice.lifecycle.LifecycleEvent.RetryRequested;
 import dev.sluice.lifecycle.LifecycleEvent.ShutdownRequested;
+import dev.sluice.lifecycle.LifecycleEvent.StartRequested;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.GenerationChange;
 import dev.sluice.lifecycle.VirtualClusterState.Initializing;
@@ -93,7 +93,7 @@ class InitializationTransitionsTest {
   @Test
   void shouldResetAttemptsOnManualRetry() {
     tester
-        .when("failed (exhausted)", new RetryRequested())
+        .when("failed (exhausted)", new StartRequested())
         .assertState(initializing(2))
         .assertActions(new PrepareGeneration(2, 1));
   }

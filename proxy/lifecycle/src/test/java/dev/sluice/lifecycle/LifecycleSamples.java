@@ -4,7 +4,6 @@ import dev.sluice.lifecycle.VirtualClusterState.Barrier;
 import dev.sluice.lifecycle.VirtualClusterState.DrainPurpose;
 import dev.sluice.lifecycle.VirtualClusterState.Draining;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
-import dev.sluice.lifecycle.VirtualClusterState.Fallback;
 import dev.sluice.lifecycle.VirtualClusterState.GenerationChange;
 import dev.sluice.lifecycle.VirtualClusterState.Initializing;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
@@ -35,7 +34,7 @@ public final class LifecycleSamples {
   public static final RetryDecision RETRY_LATER = new RetryDecision.RetryAt(RETRY_TIME);
   public static final RetryDecision EXHAUSTED = new RetryDecision.Exhausted();
 
-  private static final Setup FRESH = new Setup.Fresh();
+  private static final Setup FRESH = Setup.FRESH;
 
   private LifecycleSamples() {}
 
@@ -57,18 +56,19 @@ public final class LifecycleSamples {
     states.put("initializing", new Initializing(2, 1, FRESH, Barrier.OPEN));
     states.put("initializing (behind the barrier)", new Initializing(2, 1, FRESH, Barrier.CLOSED));
     states.put("initializing (prepared)", new Initializing(2, 1, FRESH, Barrier.REACHED));
-    states.put("initializing (after a drain)", afterDrain(Fallback.ROLL_BACK));
-    states.put("initializing (after a drain, keep new)", afterDrain(Fallback.KEEP_NEW));
     states.put(
-        "initializing (rolling back)",
-        new Initializing(2, 1, new Setup.Rollback(failure(3), LATER), Barrier.OPEN));
+        "initializing (added by a reload)",
+        new Initializing(2, 1, new Setup.Tentative(StopReason.REMOVED), Barrier.OPEN));
+    states.put(
+        "initializing (after a drain)",
+        new Initializing(3, 1, new Setup.AfterDrain(2), Barrier.OPEN));
     states.put("serving", new Serving(2, GenerationChange.NONE));
     states.put("serving (preparing the next)", new Serving(2, new GenerationChange.Preparing(3)));
     states.put("serving (next is ready)", new Serving(2, new GenerationChange.Ready(3)));
     states.put(
         "serving (draining the previous)",
         new Serving(3, new GenerationChange.Retiring(2, SwitchMode.HANDOVER, DEADLINE)));
-    states.put("draining (reload)", draining(new DrainPurpose.Reload(3, Fallback.ROLL_BACK)));
+    states.put("draining (reload)", draining(new DrainPurpose.Reload(3)));
     states.put("draining (manual)", draining(new DrainPurpose.Manual()));
     states.put("draining (removal)", draining(new DrainPurpose.Removal()));
     states.put("draining (shutdown)", draining(new DrainPurpose.Shutdown()));
@@ -94,10 +94,9 @@ public final class LifecycleSamples {
     events.put("switch requested (drain)", switchRequested(SwitchMode.DRAIN));
     events.put(
         "switch requested (restart)",
-        new LifecycleEvent.SwitchRequested(
-            3, SwitchMode.IN_PLACE, Fallback.ROLL_BACK, DEADLINE, true));
-    events.put("reload cancelled (3)", new LifecycleEvent.ReloadCancelled(3));
-    events.put("retry requested", new LifecycleEvent.RetryRequested());
+        new LifecycleEvent.SwitchRequested(3, SwitchMode.IN_PLACE, DEADLINE, true, "Restarted."));
+
+    events.put("start requested", new LifecycleEvent.StartRequested());
     events.put("retry due", new LifecycleEvent.RetryDue(RETRY_TIME));
     events.put("retry due (stale)", new LifecycleEvent.RetryDue(NOW));
     events.put("drain requested", new LifecycleEvent.DrainRequested(LATER));
@@ -111,15 +110,11 @@ public final class LifecycleSamples {
     return Collections.unmodifiableMap(events);
   }
 
-  private static VirtualClusterState afterDrain(Fallback fallback) {
-    return new Initializing(3, 1, new Setup.AfterDrain(2, fallback, LATER), Barrier.OPEN);
-  }
-
   private static VirtualClusterState draining(DrainPurpose purpose) {
     return new Draining(2, purpose, DEADLINE);
   }
 
   private static LifecycleEvent switchRequested(SwitchMode mode) {
-    return new LifecycleEvent.SwitchRequested(3, mode, Fallback.ROLL_BACK, DEADLINE);
+    return new LifecycleEvent.SwitchRequested(3, mode, DEADLINE, false, "Changed limits.");
   }
 }

@@ -80,9 +80,7 @@ class ProxyStateTest {
     assertThat(readiness(Policy.ALL, DEADLINE, "draining (reload)").ready()).isTrue();
     assertThat(readiness(Policy.ALL, LATER, "draining (reload)").ready()).isFalse();
     assertThat(readiness(Policy.ALL, LATER, "initializing (after a drain)").ready()).isTrue();
-    assertThat(readiness(Policy.ALL, LATER, "initializing (rolling back)").ready()).isTrue();
-    assertThat(readiness(Policy.ALL, LATER.plusSeconds(1), "initializing (after a drain)").ready())
-        .isFalse();
+    assertThat(readiness(Policy.ALL, NOW, "initializing (added by a reload)").ready()).isFalse();
   }
 
   @Test

@@ -1,43 +1,33 @@
 package dev.sluice.lifecycle;
 
 import static dev.sluice.lifecycle.LifecycleSamples.DEADLINE;
-import static dev.sluice.lifecycle.LifecycleSamples.EXHAUSTED;
-import static dev.sluice.lifecycle.LifecycleSamples.LATER;
 import static dev.sluice.lifecycle.LifecycleSamples.RETRY_LATER;
 import static dev.sluice.lifecycle.LifecycleSamples.failure;
 
-import dev.sluice.lifecycle.LifecycleAction.AbortSetup;
 import dev.sluice.lifecycle.LifecycleAction.AdmitClients;
 import dev.sluice.lifecycle.LifecycleAction.ForceCloseConnections;
 import dev.sluice.lifecycle.LifecycleAction.InstallGeneration;
-import dev.sluice.lifecycle.LifecycleAction.PrepareGeneration;
 import dev.sluice.lifecycle.LifecycleAction.Quiesce;
 import dev.sluice.lifecycle.LifecycleAction.ReleaseAll;
 import dev.sluice.lifecycle.LifecycleAction.ReleaseGeneration;
-import dev.sluice.lifecycle.LifecycleAction.RestoreGeneration;
 import dev.sluice.lifecycle.LifecycleAction.SwitchGeneration;
-import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
 import dev.sluice.lifecycle.LifecycleEvent.DeadlinePassed;
 import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
 import dev.sluice.lifecycle.LifecycleEvent.Prepared;
 import dev.sluice.lifecycle.LifecycleEvent.Quiesced;
 import dev.sluice.lifecycle.LifecycleEvent.SwitchRequested;
-import dev.sluice.lifecycle.VirtualClusterState.Barrier;
 import dev.sluice.lifecycle.VirtualClusterState.DrainPurpose;
 import dev.sluice.lifecycle.VirtualClusterState.Draining;
-import dev.sluice.lifecycle.VirtualClusterState.Failed;
-import dev.sluice.lifecycle.VirtualClusterState.Fallback;
 import dev.sluice.lifecycle.VirtualClusterState.GenerationChange;
-import dev.sluice.lifecycle.VirtualClusterState.Initializing;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
-import dev.sluice.lifecycle.VirtualClusterState.Setup;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Tests the transitions of a virtual cluster during a reload. */
 class ReloadTransitionsTest {
 
-  private static final DrainPurpose RELOAD = new DrainPurpose.Reload(3, Fallback.ROLL_BACK);
+  private static final DrainPurpose RELOAD = new DrainPurpose.Reload(3);
 
   final TransitionTester tester = new TransitionTester();
 
@@ -60,11 +50,11 @@ class ReloadTransitionsTest {
   }
 
   @Test
-  void shouldTakeOverInTheSameWayForRestart() {
+  void shouldSwitchInTheSameWayForRestart() {
     tester
         .when(
             "serving (next is ready)",
-            new SwitchRequested(3, SwitchMode.IN_PLACE, Fallback.ROLL_BACK, DEADLINE, true))
+            new SwitchRequested(3, SwitchMode.IN_PLACE, DEADLINE, true, "Restarted."))
         .assertState(
             new Serving(3, new GenerationChange.Retiring(2, SwitchMode.IN_PLACE, DEADLINE)))
         .assertActions(new SwitchGeneration(2, 3, SwitchMode.IN_PLACE, DEADLINE));
@@ -82,8 +72,7 @@ class ReloadTransitionsTest {
   void shouldInstallGenerationWhenQuiesced() {
     tester
         .when("draining (reload)", new Quiesced(2))
-        .assertState(
-            LifecycleSamples.state("initializing (after a drain)"), DEADLINE.plusSeconds(5))
+        .assertState(LifecycleSamples.state("initializing (after a drain)"))
         .assertActions(new InstallGeneration(3));
   }
 
@@ -91,47 +80,22 @@ class ReloadTransitionsTest {
   void shouldForceCloseAndInstallGenerationAtDeadline() {
     tester
         .when("draining (reload)", new DeadlinePassed(DEADLINE))
-        .assertState(
-            LifecycleSamples.state("initializing (after a drain)"), DEADLINE.plusSeconds(5))
+        .assertState(LifecycleSamples.state("initializing (after a drain)"))
         .assertActions(new ForceCloseConnections(2), new InstallGeneration(3));
   }
 
   @Test
-  void shouldRollBackWhenInstallFails() {
+  void shouldStopWithoutFailingWhenAddedClusterCannotStart() {
     tester
-        .when("initializing (after a drain)", new PrepareFailed(failure(3), RETRY_LATER))
-        .assertState(LifecycleSamples.state("initializing (rolling back)"))
-        .assertActions(new AbortSetup(3), new RestoreGeneration(2));
-  }
-
-  @Test
-  void shouldKeepRollbackTargetWhenNewerConfigArrives() {
-    tester
-        .when("initializing (after a drain)", new ConfigurationAccepted(4))
+        .when("initializing (added by a reload)", new PrepareFailed(failure(2), RETRY_LATER))
         .assertState(
-            new Initializing(
-                4, 1, new Setup.AfterDrain(2, Fallback.ROLL_BACK, LATER), Barrier.OPEN))
-        .assertActions(new AbortSetup(3), new PrepareGeneration(4, 1));
-  }
-
-  @Test
-  void shouldServeRetainedGenerationAfterRollback() {
-    tester
-        .when("initializing (rolling back)", new Prepared(2, 1))
-        .assertState(new Serving(2, GenerationChange.NONE))
-        .assertActions(new AdmitClients(2));
-  }
-
-  @Test
-  void shouldFailWhenRollbackFails() {
-    tester
-        .when("initializing (rolling back)", new PrepareFailed(failure(2), EXHAUSTED))
-        .assertState(new Failed(failure(2), EXHAUSTED, VirtualClusterState.Barrier.OPEN))
+            new VirtualClusterState.Stopped(
+                2, VirtualClusterState.StopReason.REMOVED, Optional.empty()))
         .assertActions(new ReleaseAll());
   }
 
   @Test
-  void shouldReleaseRetainedGenerationAfterInstall() {
+  void shouldReleaseDrainedGenerationAfterInstall() {
     tester
         .when("initializing (after a drain)", new Prepared(3, 1))
         .assertState(new Serving(3, GenerationChange.NONE))
@@ -139,6 +103,6 @@ class ReloadTransitionsTest {
   }
 
   private static LifecycleEvent switchRequested(SwitchMode mode) {
-    return new SwitchRequested(3, mode, Fallback.ROLL_BACK, DEADLINE);
+    return new SwitchRequested(3, mode, DEADLINE, false, "Changed limits.");
   }
 }

@@ -3,20 +3,25 @@ package dev.sluice.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Compares the result of every state and event combination with a golden file. */
 class TransitionMatrixTest {
 
+  private static final Path EXPECTED =
+      Path.of("src/test/resources/dev/sluice/lifecycle/expected-transitions.txt");
+
   @Test
   void shouldMatchExpectedResultForEveryStateAndEvent() throws IOException {
-    assertThat(actualResults()).containsExactlyElementsOf(expectedResults());
+    if (Boolean.getBoolean("generate")) {
+      Files.write(EXPECTED, actualResults());
+    }
+    assertThat(actualResults()).containsExactlyElementsOf(Files.readAllLines(EXPECTED));
   }
 
   @Test
@@ -106,15 +111,6 @@ class TransitionMatrixTest {
     var actions =
         result.actions().stream().map(action -> action.getClass().getSimpleName()).toList();
     return label + " " + result.reason().code().label() + (actions.isEmpty() ? "" : " " + actions);
-  }
-
-  private static List<String> expectedResults() throws IOException {
-    try (InputStream file =
-        TransitionMatrixTest.class.getResourceAsStream("expected-transitions.txt")) {
-      return new String(Objects.requireNonNull(file).readAllBytes(), StandardCharsets.UTF_8)
-          .lines()
-          .toList();
-    }
   }
 
   private static String kind(String label) {

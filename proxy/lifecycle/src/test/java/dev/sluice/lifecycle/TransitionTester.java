@@ -2,9 +2,6 @@ package dev.sluice.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lifecycle.VirtualClusterState.Initializing;
-import dev.sluice.lifecycle.VirtualClusterState.Setup.AfterDrain;
-import java.time.Instant;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
@@ -33,18 +30,6 @@ final class TransitionTester {
               TransitionResult.Transitioned.class,
               transitioned -> assertThat(transitioned.state()).isEqualTo(expected));
       return this;
-    }
-
-    /** Asserts the expected state with a different hold deadline. */
-    ResultAssert assertState(VirtualClusterState expected, Instant holdUntil) {
-      var initializing = (Initializing) expected;
-      var setup = (AfterDrain) initializing.setup();
-      return assertState(
-          new Initializing(
-              initializing.generation(),
-              initializing.attempt(),
-              new AfterDrain(setup.retainedGeneration(), setup.fallback(), holdUntil),
-              initializing.barrier()));
     }
 
     void assertActions(LifecycleAction... actions) {

@@ -3,8 +3,6 @@ package dev.sluice.lifecycle;
 import static dev.sluice.lifecycle.LifecycleSamples.NOW;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Escalation;
-import dev.sluice.lifecycle.VirtualClusterFailurePolicy.FailureOutcome;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Retry;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Serve;
 import java.time.Duration;
@@ -53,46 +51,13 @@ class VirtualClusterFailurePolicyTest {
   }
 
   @Test
-  void shouldEscalateWithoutShutdownWhenRetryIsScheduled() {
-    assertThat(SERVE_NONE.evaluate(failedTransition(LifecycleSamples.RETRY_LATER)))
-        .satisfies(outcome -> assertThat(outcome.escalations()).containsExactly(Escalation.FAILED))
-        .satisfies(outcome -> assertThat(outcome.shutdownRequired()).isFalse());
-  }
+  void shouldShutDownOnlyWhenServingNoneAndRetriesAreExhausted() {
+    var states = LifecycleSamples.states().values();
 
-  @Test
-  void shouldEscalateAndShutDownWhenRetriesAreExhausted() {
-    assertThat(SERVE_NONE.evaluate(failedTransition(LifecycleSamples.EXHAUSTED)))
-        .isEqualTo(
-            new FailureOutcome(
-                List.of(Escalation.FAILED, Escalation.RETRIES_EXHAUSTED),
-                true,
-                "Port 9192 is taken."));
-  }
-
-  @Test
-  void shouldNotShutDownWhenServingRemainingClusters() {
-    assertThat(
-            SERVE_REMAINING
-                .evaluate(failedTransition(LifecycleSamples.EXHAUSTED))
-                .shutdownRequired())
-        .isFalse();
-  }
-
-  @Test
-  void shouldIgnoreRemovalShutdownAndManualDrain() {
-    for (var state : LifecycleSamples.states().values()) {
-      for (String event :
-          new String[] {"removal requested", "shutdown requested", "drain requested"}) {
-        var result = LifecycleStateMachine.handle(state, LifecycleSamples.event(event));
-        assertThat(SERVE_NONE.evaluate(result)).isEqualTo(FailureOutcome.NO_ACTION);
-      }
-    }
-  }
-
-  private static TransitionResult failedTransition(RetryDecision retryDecision) {
-    return LifecycleStateMachine.handle(
-        LifecycleSamples.state("initializing"),
-        new LifecycleEvent.PrepareFailed(LifecycleSamples.failure(2), retryDecision));
+    assertThat(states)
+        .filteredOn(SERVE_NONE::requiresShutdown)
+        .containsExactly(LifecycleSamples.state("failed (exhausted)"));
+    assertThat(states).noneMatch(SERVE_REMAINING::requiresShutdown);
   }
 
   private static List<Long> delaysInSeconds(double jitter) {

@@ -8,9 +8,10 @@ import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
 import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
 import dev.sluice.lifecycle.LifecycleEvent.Prepared;
 import dev.sluice.lifecycle.LifecycleEvent.RemovalRequested;
-import dev.sluice.lifecycle.LifecycleEvent.RetryRequested;
+import dev.sluice.lifecycle.LifecycleEvent.StartRequested;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
 import dev.sluice.lifecycle.VirtualClusterState.Kind;
+import dev.sluice.lifecycle.VirtualClusterState.Setup;
 import dev.sluice.lifecycle.VirtualClusterState.StopReason;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
@@ -21,7 +22,7 @@ class VirtualClusterLifecycleTest {
 
   @Test
   void shouldPrepareFirstGenerationOnStart() {
-    var initial = VirtualClusterLifecycle.start("orders", Barrier.OPEN, NOW);
+    var initial = VirtualClusterLifecycle.start("orders", Setup.FRESH, Barrier.OPEN, NOW);
     assertThat(initial.result().actions())
         .containsExactly(new LifecycleAction.PrepareGeneration(1, 1));
     assertThat(initial.snapshot().state().kind()).isEqualTo(Kind.INITIALIZING);
@@ -71,7 +72,7 @@ class VirtualClusterLifecycleTest {
   @Test
   void shouldNotChangeWhenEventIsRejected() {
     var snapshot = newSnapshot();
-    assertThat(snapshot.handle(new RetryRequested(), LATER).snapshot()).isSameAs(snapshot);
+    assertThat(snapshot.handle(new StartRequested(), LATER).snapshot()).isSameAs(snapshot);
   }
 
   @Test
@@ -82,7 +83,7 @@ class VirtualClusterLifecycleTest {
           snapshot
               .handle(new PrepareFailed(failure(1), LifecycleSamples.EXHAUSTED), NOW)
               .snapshot();
-      snapshot = snapshot.handle(new RetryRequested(), LATER).snapshot();
+      snapshot = snapshot.handle(new StartRequested(), LATER).snapshot();
     }
     assertThat(snapshot.history().transitions()).hasSize(TransitionHistory.MAX_SIZE);
     assertThat(snapshot.history().total()).isEqualTo(150);
@@ -92,7 +93,7 @@ class VirtualClusterLifecycleTest {
   @Test
   void shouldRecordPreviousRunOnRestart() {
     var stopped = newSnapshot().handle(new RemovalRequested(LATER), LATER).snapshot();
-    var restarted = stopped.restart(Barrier.OPEN, LATER.plusSeconds(1)).snapshot();
+    var restarted = stopped.restart(Setup.FRESH, Barrier.OPEN, LATER.plusSeconds(1)).snapshot();
     assertThat(restarted.generation()).isEqualTo(1);
     assertThat(restarted.previous())
         .contains(
@@ -102,13 +103,13 @@ class VirtualClusterLifecycleTest {
   @Test
   void shouldRejectRestartUnlessStopped() {
     var snapshot = newSnapshot();
-    assertThatThrownBy(() -> snapshot.restart(Barrier.OPEN, LATER))
+    assertThatThrownBy(() -> snapshot.restart(Setup.FRESH, Barrier.OPEN, LATER))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("because it is initializing");
   }
 
   private static VirtualClusterLifecycle newSnapshot() {
-    return VirtualClusterLifecycle.start("orders", Barrier.OPEN, NOW).snapshot();
+    return VirtualClusterLifecycle.start("orders", Setup.FRESH, Barrier.OPEN, NOW).snapshot();
   }
 
   private static InitializationFailure failure(int generation) {

@@ -1,21 +1,23 @@
 package dev.sluice.proxy;
 
-import dev.sluice.lifecycle.LifecycleEvent;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import dev.sluice.lifecycle.ProxyState;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterLifecycle;
+import dev.sluice.lifecycle.VirtualClusterState.Setup;
 import dev.sluice.proxy.cluster.CommandOutcome;
 import dev.sluice.proxy.cluster.CommandRejections;
 import dev.sluice.proxy.cluster.DryRun;
 import dev.sluice.proxy.cluster.DryRunResult;
 import dev.sluice.proxy.cluster.LifecycleListener;
 import dev.sluice.proxy.cluster.RestartMode;
-import dev.sluice.proxy.cluster.RestartOperation;
 import dev.sluice.proxy.cluster.ShutdownResult;
 import dev.sluice.proxy.cluster.VirtualCluster;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.config.ProxyConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ConnectionInfo;
 import dev.sluice.proxy.drain.CloseOperation;
 import dev.sluice.proxy.listener.ListenerRegistries;
@@ -26,9 +28,8 @@ import dev.sluice.proxy.net.ControlExecutor;
 import dev.sluice.proxy.net.EventLoopWatchdog;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.Transport;
-import dev.sluice.proxy.reload.ReloadCoordinator;
+import dev.sluice.proxy.reload.ReloadQueue;
 import dev.sluice.proxy.reload.ReloadReport;
-import dev.sluice.proxy.reload.ReloadRequest;
 import dev.sluice.proxy.upstream.ClusterIdRegistry;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoopGroup;
@@ -67,7 +68,7 @@ public final class Proxy {
   private final ControlExecutor controlExecutor;
   private final EventLoopWatchdog watchdog;
   private final VirtualClusterManager clusterManager;
-  private final ReloadCoordinator reloadCoordinator;
+  private final ReloadQueue reloads;
   private final TakeOverControl takeOver;
   private final Duration shutdownDelay;
   private final CompletableFuture<ShutdownResult> terminationFuture = new CompletableFuture<>();
@@ -116,12 +117,11 @@ public final class Proxy {
             clusterIds,
             inherited.map(TakeOverControl.State::routing),
             this::terminate);
-    this.reloadCoordinator = new ReloadCoordinator(clusterManager, network);
+    this.reloads = new ReloadQueue(clusterManager, network);
     this.shutdownDelay = config.shutdown().delay();
     this.takeOver =
-        new TakeOverControl(
-            controlExecutor, clusterManager, reloadCoordinator, listenerContext.sockets());
-    clusterManager.registerReloadHooks(reloadCoordinator);
+        new TakeOverControl(controlExecutor, clusterManager, reloads, listenerContext.sockets());
+
     LOG.atDebug().addKeyValue("transport", transport.name()).log("Proxy created");
   }
 
@@ -246,41 +246,23 @@ public final class Proxy {
   }
 
   /**
-   * Retries a failed virtual cluster immediately.
+   * Starts a stopped virtual cluster with its last configuration, or retries a failed one now.
    *
-   * @return the result, which is a rejection if there is nothing to retry; empty if the cluster
-   *     does not exist. The stage fails if the proxy has shut down.
+   * @return the result, which is a rejection in any other state; empty if the cluster does not
+   *     exist. The stage fails if the proxy has shut down.
    */
-  public Optional<CompletionStage<TransitionResult>> retry(String name) {
+  public Optional<CompletionStage<TransitionResult>> start(String name) {
     return submitCommand(
-        name,
-        cluster ->
-            controlExecutor.supply(() -> cluster.handle(new LifecycleEvent.RetryRequested())));
+        name, cluster -> completedFuture(clusterManager.start(cluster.config(), Setup.FRESH)));
   }
 
   /**
    * Starts to drain and stop a virtual cluster. Its lifecycle shows when the drain completes.
    *
-   * @return see {@link #retry}; rejected during a reload
+   * @return see {@link #start(String)}; rejected during a reload
    */
   public Optional<CompletionStage<TransitionResult>> drain(String name) {
-    return submitCommand(
-        name,
-        cluster ->
-            controlExecutor.supply(
-                () ->
-                    cluster.handle(
-                        new LifecycleEvent.DrainRequested(clusterManager.drainDeadline(cluster)))));
-  }
-
-  /**
-   * Starts a stopped virtual cluster with its last configuration.
-   *
-   * @return see {@link #retry}; rejected unless the cluster is stopped
-   */
-  public Optional<CompletionStage<TransitionResult>> start(String name) {
-    return submitCommand(
-        name, cluster -> controlExecutor.supply(() -> clusterManager.add(cluster.config())));
+    return submitCommand(name, cluster -> completedFuture(cluster.handle(cluster.drainRequest())));
   }
 
   /**
@@ -288,21 +270,17 @@ public final class Proxy {
    * keeps serving, and counts as reloading until the previous generation has no connections.
    *
    * @param mode whether client connections are kept or closed
-   * @return the result of the switch or of the failed preparation, otherwise as for {@link #retry};
-   *     rejected if the cluster is reloading or not serving
+   * @return the result of the switch or of the failed preparation, otherwise as for {@link
+   *     #start(String)}; rejected if the cluster is reloading or not serving
    */
   public Optional<CompletionStage<TransitionResult>> restart(String name, RestartMode mode) {
-    return submitCommand(
-        name,
-        cluster ->
-            controlExecutor.compose(
-                () -> new RestartOperation(cluster, mode, network.clock()).start()));
+    return submitCommand(name, cluster -> cluster.restart(mode));
   }
 
   /**
    * Runs a command and waits for the end of the operation that it starts.
    *
-   * @param command {@link #retry}, {@link #drain}, {@link #start} or {@link #restart}
+   * @param command {@link #drain}, {@link #start} or {@link #restart}
    * @return empty if the cluster does not exist
    */
   public Optional<CompletionStage<CommandOutcome>> runToCompletion(
@@ -350,13 +328,12 @@ public final class Proxy {
             cluster ->
                 controlExecutor.compose(
                     () -> {
-                      if (reloadCoordinator.isSuspended()) {
-                        return CompletableFuture.completedFuture(
+                      if (reloads.isSuspended()) {
+                        return completedFuture(
                             onRejected.apply(CommandRejections.takeOverInProgress()));
                       }
-                      return reloadCoordinator.isReloading(name)
-                          ? CompletableFuture.completedFuture(
-                              onRejected.apply(CommandRejections.reloadInProgress()))
+                      return cluster.isReserved()
+                          ? completedFuture(onRejected.apply(CommandRejections.reloadInProgress()))
                           : command.apply(cluster);
                     }));
   }
@@ -365,15 +342,16 @@ public final class Proxy {
    * Applies a new configuration. Reloads run one at a time, and a newer request supersedes a
    * waiting one.
    *
+   * @param virtualClusters all desired virtual clusters, validated as for {@link ProxyConfig}
    * @return the report, completed on the control thread; fails if the proxy has shut down
    */
-  public CompletionStage<ReloadReport> reload(ReloadRequest request) {
-    return controlExecutor.compose(() -> reloadCoordinator.reload(request));
+  public CompletionStage<ReloadReport> reload(List<VirtualClusterConfig> virtualClusters) {
+    return controlExecutor.compose(() -> reloads.submit(virtualClusters));
   }
 
   /** Returns what {@link #reload} would do, without making changes. */
-  public CompletionStage<ReloadReport> planReload(ReloadRequest request) {
-    return controlExecutor.compose(() -> reloadCoordinator.dryRun(request));
+  public CompletionStage<ReloadReport> planReload(List<VirtualClusterConfig> virtualClusters) {
+    return controlExecutor.compose(() -> reloads.dryRun(virtualClusters));
   }
 
   /**

@@ -6,7 +6,7 @@ import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.listener.ListeningSockets;
 import dev.sluice.proxy.net.ControlExecutor;
-import dev.sluice.proxy.reload.ReloadCoordinator;
+import dev.sluice.proxy.reload.ReloadQueue;
 import io.netty.channel.unix.FileDescriptor;
 import java.util.List;
 import java.util.Map;
@@ -36,13 +36,13 @@ public final class TakeOverControl {
 
   private final ControlExecutor executor;
   private final VirtualClusterManager clusters;
-  private final ReloadCoordinator reloads;
+  private final ReloadQueue reloads;
   private final ListeningSockets sockets;
 
   TakeOverControl(
       ControlExecutor executor,
       VirtualClusterManager clusters,
-      ReloadCoordinator reloads,
+      ReloadQueue reloads,
       ListeningSockets sockets) {
     this.executor = executor;
     this.clusters = clusters;

@@ -2,7 +2,6 @@ package dev.sluice.proxy;
 
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterLifecycle;
-import dev.sluice.lifecycle.VirtualClusterState.Fallback;
 import dev.sluice.lifecycle.VirtualClusterState.GenerationChange;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
@@ -67,7 +66,6 @@ public final class ProxyOperations {
     var submission = awaitResult(ReloadSteps.of(proxy.proxy()).submit(config));
     awaitPrepared(proxy, submission.generation());
     return awaitResult(
-        ReloadSteps.of(proxy.proxy())
-            .switchTo(config.name(), submission.generation(), mode, Fallback.ROLL_BACK));
+        ReloadSteps.of(proxy.proxy()).switchTo(config.name(), submission.generation(), mode));
   }
 }

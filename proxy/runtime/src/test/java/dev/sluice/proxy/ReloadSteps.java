@@ -3,9 +3,9 @@ package dev.sluice.proxy;
 import dev.sluice.lifecycle.LifecycleEvent;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterLifecycle;
-import dev.sluice.lifecycle.VirtualClusterState.Fallback;
+import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
-import dev.sluice.proxy.cluster.ConfigSubmissionResult;
+import dev.sluice.proxy.cluster.CommandOutcome;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.config.VirtualClusterConfig;
@@ -19,9 +19,8 @@ import java.util.function.Predicate;
  * switch mode and waits for the results.
  *
  * <p>A typical caller invokes {@link #submit}, waits with {@link #awaitState} for the generation to
- * be prepared, compares the {@link #upstreamClusterId} of both generations, invokes {@link
- * #switchTo} and waits for the reload to complete. {@link VirtualClusterStatus#lastDrain} then
- * holds the result.
+ * be prepared, invokes {@link #switchTo} and waits for the reload to complete. {@link
+ * VirtualClusterStatus#lastDrain} then holds the result.
  *
  * <p>Thread-safe and non-blocking. Stages complete on the control thread, so dependent actions must
  * not block. They fail with {@link IllegalStateException} after shutdown. Results are empty for an
@@ -37,6 +36,9 @@ public final class ReloadSteps {
     this.controlExecutor = proxy.controlExecutor();
   }
 
+  /** The generation that a configuration was given. */
+  public record Submission(int generation) {}
+
   public static ReloadSteps of(Proxy proxy) {
     return new ReloadSteps(proxy);
   }
@@ -45,29 +47,21 @@ public final class ReloadSteps {
    * Submits a configuration to the virtual cluster that it names. A serving cluster prepares it in
    * the background. An initializing or failed cluster applies it directly, without a switch.
    */
-  public Optional<CompletionStage<ConfigSubmissionResult>> submit(VirtualClusterConfig config) {
+  public Optional<CompletionStage<Submission>> submit(VirtualClusterConfig config) {
     return clusterManager
         .cluster(config.name())
-        .map(cluster -> controlExecutor.supply(() -> cluster.submit(config)));
-  }
-
-  /** Discards a submitted generation that has not taken over. */
-  public Optional<CompletionStage<TransitionResult>> cancel(String name, int generation) {
-    return clusterManager
-        .cluster(name)
         .map(
             cluster ->
                 controlExecutor.supply(
-                    () -> cluster.handle(new LifecycleEvent.ReloadCancelled(generation))));
+                    () -> {
+                      cluster.submit(config);
+                      return new Submission(cluster.lifecycle().latestGeneration());
+                    }));
   }
 
-  /**
-   * Switches to a prepared generation and starts the serving generation's drain timeout.
-   *
-   * @param fallback what to do if the generation cannot be installed after a drain
-   */
+  /** Switches to a prepared generation and starts the serving generation's drain timeout. */
   public Optional<CompletionStage<TransitionResult>> switchTo(
-      String name, int generation, SwitchMode mode, Fallback fallback) {
+      String name, int generation, SwitchMode mode) {
     return clusterManager
         .cluster(name)
         .map(
@@ -78,8 +72,9 @@ public final class ReloadSteps {
                             new LifecycleEvent.SwitchRequested(
                                 generation,
                                 mode,
-                                fallback,
-                                clusterManager.drainDeadline(cluster)))));
+                                cluster.drainDeadline(),
+                                false,
+                                "Switched by the test."))));
   }
 
   /**
@@ -88,7 +83,8 @@ public final class ReloadSteps {
    * @return a rejection if the cluster exists and is not stopped
    */
   public CompletionStage<TransitionResult> add(VirtualClusterConfig config) {
-    return controlExecutor.supply(() -> clusterManager.add(config));
+    return controlExecutor.supply(
+        () -> clusterManager.start(config, VirtualClusterState.Setup.FRESH));
   }
 
   /** Drains a virtual cluster and removes it once it has stopped. */
@@ -111,13 +107,24 @@ public final class ReloadSteps {
         .map(cluster -> controlExecutor.compose(() -> cluster.awaitState(condition)));
   }
 
-  /**
-   * Returns the ID of a generation's upstream cluster. Empty if the cluster was unreachable or
-   * requires authentication, or if the generation is not active.
-   */
-  public Optional<String> upstreamClusterId(String name, int generation) {
-    return clusterManager
-        .cluster(name)
-        .flatMap(cluster -> cluster.generations().clusterId(generation));
+  /** Prepares a configuration, switches to it in the given mode, and waits for the end of that. */
+  public CompletionStage<CommandOutcome> replace(VirtualClusterConfig config, SwitchMode mode) {
+    var name = config.name();
+    var cluster = clusterManager.cluster(name).orElseThrow();
+    return submit(config)
+        .orElseThrow()
+        .thenCompose(_ -> awaitState(name, ReloadSteps::isReady).orElseThrow())
+        .thenCompose(
+            ready ->
+                controlExecutor.compose(
+                    () ->
+                        switchTo(name, ready.latestGeneration(), mode)
+                            .orElseThrow()
+                            .thenCompose(cluster::awaitOutcome)));
+  }
+
+  private static boolean isReady(VirtualClusterLifecycle lifecycle) {
+    return lifecycle.state()
+        instanceof VirtualClusterState.Serving(_, VirtualClusterState.GenerationChange.Ready _);
   }
 }

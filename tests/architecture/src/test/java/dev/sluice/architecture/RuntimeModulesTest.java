@@ -70,6 +70,9 @@ class RuntimeModulesTest {
       noClasses()
           .that()
           .resideInAPackage("dev.sluice.proxy..")
+          // Its steps run on a virtual thread of their own.
+          .and()
+          .doNotHaveFullyQualifiedName("dev.sluice.proxy.cluster.GenerationFactory")
           .should()
           .accessTargetWhere(
               describe("the target is a blocking call", RuntimeModulesTest::isBlockingCall))

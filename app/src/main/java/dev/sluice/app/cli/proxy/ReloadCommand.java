@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
     name = "reload",
     description = {
       "Reload the configuration of a running proxy and wait for the result.",
-      "With -c, the given file is sent to the proxy and stays in effect until the proxy next reloads its own file. Add --dry-run to preview a file before you install it. Relative paths are resolved against the directory of the proxy's own file. Sending a file requires --token-file, and the file cannot refer to environment variables.",
+      "To preview a file before you install it, use --dry-run with -c. Relative paths are resolved against the directory of the proxy's own file. Sending a file requires --token-file, and the file cannot refer to environment variables.",
       "The exit status is 1 if the configuration was rejected or could not be applied to every virtual cluster, if a dry run predicts that, or if a connection was force-closed."
     },
     footer = {
@@ -54,7 +54,8 @@ public final class ReloadCommand implements Callable<Integer> {
   @Option(
       names = {"-c", "--config"},
       paramLabel = "FILE",
-      description = "Send this configuration file instead of reloading the proxy's own file.")
+      description =
+          "With --dry-run, preview this configuration file instead of the proxy's own file.")
   private @Nullable Path file;
 
   public ReloadCommand(Terminal terminal) {
@@ -63,6 +64,10 @@ public final class ReloadCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
+    if (file != null && !dryRun) {
+      throw new CommandFailedException(
+          "-c requires --dry-run. To apply a configuration, change the proxy's file and run 'sluice reload'.");
+    }
     JsonNode result;
     try (var client = management.createClient(terminal)) {
       result = reload(client);
@@ -94,7 +99,7 @@ public final class ReloadCommand implements Callable<Integer> {
         .valueStream()
         .anyMatch(
             cluster ->
-                !cluster.path("succeeded").asBoolean(true)
+                cluster.path("outcome").asText().equals("failed")
                     || cluster.path("impact").has("warning"));
   }
 

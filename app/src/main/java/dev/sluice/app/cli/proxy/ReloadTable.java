@@ -7,16 +7,12 @@ import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.api.ReloadJson;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** Formats a reload result as a table. */
 public final class ReloadTable {
 
   private static final List<String> HEADERS =
-      List.of("VIRTUAL CLUSTER", "CHANGE", "OUTCOME", "MODE", "DURATION", "REASON");
-  private static final List<String> PLAN_HEADERS =
-      List.of("VIRTUAL CLUSTER", "CHANGE", "MODE", "REASON");
-  private static final String EMPTY_CELL = "-";
+      List.of("VIRTUAL CLUSTER", "CHANGE", "OUTCOME", "DETAILS");
 
   private ReloadTable() {}
 
@@ -35,9 +31,8 @@ public final class ReloadTable {
     var affected =
         clusters.stream().filter(cluster -> !cluster.change().equals("unchanged")).toList();
     if (!affected.isEmpty()) {
-      boolean dryRun = result.outcome().equals("planned");
-      var rows = new ArrayList<>(List.of(dryRun ? PLAN_HEADERS : HEADERS));
-      affected.forEach(cluster -> rows.add(dryRun ? planRow(cluster) : row(cluster)));
+      var rows = new ArrayList<>(List.of(HEADERS));
+      affected.forEach(it -> rows.add(List.of(it.name(), it.change(), it.outcome(), it.message())));
       lines.addAll(TableFormatter.format(rows));
     }
     for (var cluster : affected) {
@@ -78,32 +73,10 @@ public final class ReloadTable {
         .forEach(section -> lines.add("  Changing " + section + " requires a process restart."));
     if (result.virtualClusters() != null) {
       result.virtualClusters().stream()
-          .filter(ReloadTable::hasFailed)
+          .filter(cluster -> List.of("failed", "aborted").contains(cluster.outcome()))
           .forEach(cluster -> lines.add("  " + cluster.name() + ": " + cluster.message()));
     }
     return lines;
-  }
-
-  private static boolean hasFailed(ReloadJson.Cluster cluster) {
-    return cluster.succeeded() != null && !cluster.succeeded();
-  }
-
-  private static List<String> planRow(ReloadJson.Cluster cluster) {
-    return List.of(cluster.name(), cluster.change(), cell(cluster.mode()), cluster.reason());
-  }
-
-  private static List<String> row(ReloadJson.Cluster cluster) {
-    return List.of(
-        cluster.name(),
-        cluster.change(),
-        cell(cluster.outcome()),
-        cell(cluster.mode()),
-        cluster.durationMs() == null ? EMPTY_CELL : cluster.durationMs() + "ms",
-        hasFailed(cluster) ? cell(cluster.message()) : cluster.reason());
-  }
-
-  private static String cell(@Nullable String value) {
-    return value == null ? EMPTY_CELL : value;
   }
 
   private static String summary(ReloadJson result, int affected, int total) {

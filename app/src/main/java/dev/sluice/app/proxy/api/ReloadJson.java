@@ -9,12 +9,7 @@ import dev.sluice.app.config.ConfigIssue.Severity;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.reload.ReloadResult;
 import dev.sluice.app.proxy.reload.ReloadResult.Disposition;
-import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
-import dev.sluice.lifecycle.reload.ClusterChange.Changed;
-import dev.sluice.lifecycle.reload.ClusterOutcome;
-import dev.sluice.lifecycle.reload.ClusterOutcome.RolledBack;
-import dev.sluice.lifecycle.reload.ClusterOutcome.Switched;
-import dev.sluice.lifecycle.reload.ConfigSection;
+import dev.sluice.proxy.cluster.ConfigSection;
 import dev.sluice.proxy.cluster.DryRunResult;
 import dev.sluice.proxy.drain.DrainReport;
 import dev.sluice.proxy.reload.ReloadReport.ClusterReport;
@@ -22,7 +17,6 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,9 +56,9 @@ public record ReloadJson(
   }
 
   /**
-   * The change to one virtual cluster and, unless this is a dry run, its outcome.
+   * The change to one virtual cluster and its outcome.
    *
-   * @param succeeded in a dry run, false if the change would fail and absent otherwise
+   * @param message what changes and why clients must reconnect, or why the change fails
    * @param connections the previous generation's connections, by outcome
    * @param impact in a dry run, what would happen to the open connections
    */
@@ -72,50 +66,25 @@ public record ReloadJson(
       String name,
       String change,
       @JsonInclude(Include.NON_EMPTY) List<String> changedSections,
-      String reason,
-      @Nullable String outcome,
-      @Nullable Boolean succeeded,
-      @Nullable String mode,
-      @Nullable String message,
-      @Nullable Long durationMs,
+      String outcome,
+      String message,
+      long durationMs,
       @JsonInclude(Include.NON_EMPTY) Map<String, Integer> connections,
       @Nullable ImpactJson impact) {
 
     static Cluster of(ClusterReport cluster) {
       var change = cluster.change();
-      var outcome = cluster.outcome();
-      var dryRun = cluster.dryRun().orElse(null);
-      var planned =
-          Optional.ofNullable(dryRun instanceof DryRunResult.Planned value ? value : null);
-      var failure =
-          Optional.ofNullable(
-              dryRun instanceof DryRunResult.Rejected(var message) ? message : null);
       return new Cluster(
           change.name(),
-          change.kind(),
-          change instanceof Changed changed
-              ? changed.changedSections().stream().map(ConfigSection::label).toList()
-              : List.of(),
-          change.message(),
-          outcome.map(ClusterOutcome::label).orElse(null),
-          outcome.map(ClusterOutcome::succeeded).or(() -> failure.map(_ -> false)).orElse(null),
-          outcome
-              .flatMap(Cluster::switchMode)
-              .or(() -> planned.flatMap(DryRunResult.Planned::mode))
-              .map(SwitchMode::label)
-              .orElse(null),
-          outcome.map(ClusterOutcome::message).or(() -> failure).orElse(null),
-          outcome.isPresent() ? cluster.duration().toMillis() : null,
+          change.kind().label(),
+          change.changedSections().stream().map(ConfigSection::label).toList(),
+          cluster.outcome().label(),
+          cluster.message(),
+          cluster.duration().toMillis(),
           cluster.drain().map(Cluster::countConnections).orElse(Map.of()),
-          planned.map(DryRunResult.Planned::impact).map(ImpactJson::of).orElse(null));
-    }
-
-    private static Optional<SwitchMode> switchMode(ClusterOutcome outcome) {
-      return switch (outcome) {
-        case Switched(var decision) -> Optional.of(decision.mode());
-        case RolledBack(var decision, _) -> Optional.of(decision.mode());
-        default -> Optional.empty();
-      };
+          cluster.dryRun().orElse(null) instanceof DryRunResult.Planned(_, var impact)
+              ? ImpactJson.of(impact)
+              : null);
     }
 
     private static Map<String, Integer> countConnections(DrainReport drain) {
@@ -135,12 +104,7 @@ public record ReloadJson(
   static ReloadJson of(ReloadResult result) {
     var disposition = result.disposition();
     var report = disposition instanceof Disposition.Completed completed ? completed.report() : null;
-    var issues =
-        switch (disposition) {
-          case Disposition.Completed completed -> completed.warnings();
-          case Disposition.Invalid invalid -> invalid.issues();
-          case Disposition.RestartRequired _, Disposition.ConfirmationRequired _ -> null;
-        };
+
     return new ReloadJson(
         result.number(),
         result.outcome(),
@@ -152,7 +116,7 @@ public record ReloadJson(
         disposition instanceof Disposition.ConfirmationRequired held
             ? List.of(held.message())
             : report == null ? null : report.warnings(),
-        issues == null ? null : issues.stream().map(Issue::of).toList(),
+        result.issues().stream().map(Issue::of).toList(),
         disposition instanceof Disposition.RestartRequired(var sections) ? sections : List.of(),
         report == null ? null : report.clusters().stream().map(Cluster::of).toList());
   }

@@ -7,6 +7,7 @@ import dev.sluice.app.http.ProblemException;
 import dev.sluice.app.http.QueryFlags;
 import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.app.proxy.reload.ReloadResult;
+import dev.sluice.proxy.reload.ReloadReport;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.io.IOException;
@@ -78,8 +79,19 @@ final class ReloadRoutes {
     } else if (result.get().succeeded()) {
       respond(ctx, ReloadJson.of(result.get()));
     } else {
-      throw ReloadErrorResponses.toProblem(result.get());
+      throw toProblem(result.get());
     }
+  }
+
+  /** Converts an unsuccessful reload to an RFC 9457 problem that includes the full result. */
+  private static ProblemException toProblem(ReloadResult result) {
+    var json = ReloadJson.of(result);
+    if (!(result.disposition() instanceof ReloadResult.Disposition.Completed(var report, _))) {
+      return new ProblemException(422, "Unprocessable Content", result.problem(), json);
+    }
+    return report.outcome() == ReloadReport.Outcome.ABORTED
+        ? new ProblemException(503, "Service Unavailable", result.problem(), json)
+        : new ProblemException(409, "Conflict", result.problem(), json);
   }
 
   record RunningReload(long number, String outcome) {
@@ -95,8 +107,13 @@ final class ReloadRoutes {
     }
     authorizer.authorizePostedConfig(ctx);
     checkContentType(ctx);
-    var text = readBody(ctx);
-    return dryRun ? reloader.planText(TRIGGER, text) : reloader.reloadText(TRIGGER, text);
+    if (!dryRun) {
+      throw new ProblemException(
+          400,
+          "Bad Request",
+          "A posted configuration is only for a dry run. Add ?dryRun=true, or change the proxy's file and reload without a body.");
+    }
+    return reloader.planText(TRIGGER, readBody(ctx));
   }
 
   /**

@@ -49,7 +49,7 @@ final class VirtualClusterRoutes {
    * @param clusterPath the path template of a virtual cluster, containing {@code {name}}
    */
   void register(RoutesConfig routes, String clusterPath) {
-    routes.post(clusterPath + "/retry", ctx -> executeWithoutFlags(ctx, proxy::retry));
+    routes.post(clusterPath + "/retry", ctx -> executeWithoutFlags(ctx, proxy::start));
     routes.post(clusterPath + "/drain", this::drain);
     routes.post(clusterPath + "/start", ctx -> executeWithoutFlags(ctx, proxy::start));
     routes.post(clusterPath + "/restart", this::restart);

@@ -1,5 +1,7 @@
 package dev.sluice.app.proxy.reload;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import dev.sluice.app.config.ConfigIssue;
 import dev.sluice.app.config.ConfigIssue.Severity;
 import dev.sluice.app.proxy.config.NonReloadableSections;
@@ -9,21 +11,18 @@ import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Rejected;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.reload.ReloadResult.Disposition;
 import dev.sluice.proxy.Proxy;
-import dev.sluice.proxy.reload.ReloadReport;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
-import dev.sluice.proxy.reload.ReloadRequest;
+import dev.sluice.proxy.tls.FileReference;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Loads and validates a new configuration and submits it to the running proxy.
@@ -42,7 +41,7 @@ public final class ConfigReloader {
   private final ReloadableConfigFile configFile;
   private final Clock clock;
   private final ManagementTlsReloader tlsReloader;
-  private final AtomicLong lastNumber = new AtomicLong();
+
   private final List<ReloadListener> listeners = new CopyOnWriteArrayList<>();
   private final Object lock = new Object();
   private final ReloadHistory history = new ReloadHistory();
@@ -52,16 +51,11 @@ public final class ConfigReloader {
 
   private final ProtectionChecker protection;
 
-  /**
-   * The configuration whose referenced files are watched: the file's, or a posted one applied
-   * later.
-   */
-  private volatile WatchedConfig watchedConfig;
-
-  /** The most recently accepted configuration that was not posted. */
-  private volatile ProxyServerConfig ownConfig;
+  /** The last valid content of the file, even if it was not applied. */
+  private volatile ProxyServerConfig watchedConfig;
 
   private volatile ConfigSource activeSource;
+  private long lastNumber;
 
   /** Creates a reloader that does not reload management TLS settings. */
   public ConfigReloader(
@@ -87,8 +81,7 @@ public final class ConfigReloader {
     this.clock = clock;
     this.requestedConfig = initialConfig;
     this.protection = new ProtectionChecker(initialConfig);
-    this.ownConfig = initialConfig;
-    this.watchedConfig = new WatchedConfig(initialConfig, configFile.source(), configFile::load);
+    this.watchedConfig = initialConfig;
     this.activeSource = new ConfigSource(configFile.source(), clock.instant(), 0, true);
   }
 
@@ -127,130 +120,100 @@ public final class ConfigReloader {
 
   /** Reloads the configuration file, or the command line options if there is none. */
   public Submission reloadFile(String trigger) {
-    synchronized (lock) {
-      var pending = startReload(trigger, configFile.source());
-      return new Submission(pending.number(), reload(pending, configFile::load, true));
-    }
+    return submit(trigger, true);
   }
 
-  /** Reloads the configuration file because it has changed, unless that drops protection. */
-  public CompletionStage<ReloadResult> reloadChangedFile(String trigger) {
-    synchronized (lock) {
-      return reload(startReload(trigger, configFile.source()), configFile::load, false);
-    }
+  /**
+   * Reloads because the file or one that it refers to has changed, unless that drops protection.
+   */
+  public Submission reloadChangedFile(String trigger) {
+    return submit(trigger, false);
   }
 
-  /** Applies a posted configuration, which stays active until the next reload. */
-  public Submission reloadText(String trigger, String text) {
-    synchronized (lock) {
-      var pending = startReload(trigger, REQUEST_BODY);
-      return new Submission(pending.number(), reload(pending, () -> loadPosted(text), true));
-    }
-  }
-
-  /** Returns the files that the watched configuration refers to. */
+  /** Returns the files that the configuration file refers to. */
   public Set<Path> referencedFiles() {
-    return watchedConfig.referencedFiles();
+    return watchedConfig.referencedFiles().keySet();
   }
 
   /** Returns whether a referenced file has changed since it was loaded. Blocks on file I/O. */
   public boolean isOutdated() {
-    return watchedConfig.isOutdated();
+    return watchedConfig.referencedFiles().entrySet().stream()
+        .anyMatch(file -> !FileReference.digestOf(file.getKey()).equals(file.getValue()));
   }
 
-  /** Reloads the watched configuration from its source, either the file or the posted text. */
-  public CompletionStage<ReloadResult> reloadWatchedConfig(String trigger) {
+  private Submission submit(String trigger, boolean explicit) {
     synchronized (lock) {
-      return reload(startReload(trigger, watchedConfig.source()), watchedConfig.loader(), false);
+      var pending = newPendingReload(++lastNumber, trigger, configFile.source());
+      history.recordStart(pending.number());
+      var result = reload(pending, explicit).thenApply(pending::toResult).thenApply(this::complete);
+      return new Submission(pending.number(), result);
     }
+  }
+
+  private CompletionStage<Disposition> reload(PendingReload pending, boolean explicit) {
+    var loaded = configFile.load();
+    if (!(loaded instanceof Accepted(var next, var warnings))) {
+      return completedFuture(new Disposition.Invalid(((Rejected) loaded).issues()));
+    }
+    var rejection = validate(next);
+    if (rejection.isPresent() && rejection.get() instanceof Disposition.RestartRequired) {
+      return completedFuture(rejection.get());
+    }
+    var dropped = protection.findDropped(next);
+    if (!explicit && !dropped.isEmpty()) {
+      return completedFuture(new Disposition.ConfirmationRequired(dropped));
+    }
+    // Watch even if this reload fails, so that fixing a referenced file triggers a retry.
+    watchedConfig = next;
+    if (rejection.isPresent()) {
+      return completedFuture(rejection.get());
+    }
+    requestedConfig = next;
+    protection.onApplied(next, explicit);
+    tlsReloader.reconfigure(next.management());
+    LOG.atInfo()
+        .addKeyValue("reload", pending.number())
+        .addKeyValue("trigger", pending.trigger())
+        .addKeyValue("source", pending.source())
+        .log("Reloading");
+    return proxy
+        .reload(next.proxy().virtualClusters())
+        .thenApply(report -> new Disposition.Completed(report, warnings));
   }
 
   /** Performs a dry run of {@link #reloadFile}. */
   public Submission planFile(String trigger) {
-    return new Submission(
-        0, plan(newPendingReload(0, trigger, configFile.source()), configFile.load()));
+    var pending = newPendingReload(0, trigger, configFile.source());
+    return new Submission(0, plan(configFile.load()).thenApply(pending::toResult));
   }
 
-  /** Performs a dry run of {@link #reloadText}. */
+  /**
+   * Performs a dry run as if the file had this content. A posted configuration is never applied.
+   */
   public Submission planText(String trigger, String text) {
-    return new Submission(0, plan(newPendingReload(0, trigger, REQUEST_BODY), loadPosted(text)));
-  }
-
-  private ProxyConfigLoader.Result loadPosted(String text) {
-    var result = configFile.loadPosted(text);
-    if (result instanceof Accepted(var posted, _)) {
-      var errors = PostedDiscoveryValidator.validate(posted, ownConfig);
-      return errors.isEmpty() ? result : new Rejected(errors);
+    var pending = newPendingReload(0, trigger, REQUEST_BODY);
+    var loaded = configFile.loadPosted(text);
+    if (loaded instanceof Accepted(var posted, _)) {
+      var errors = PostedDiscoveryValidator.validate(posted, watchedConfig);
+      loaded = errors.isEmpty() ? loaded : new Rejected(errors);
     }
-    return result;
+    return new Submission(0, plan(loaded).thenApply(pending::toResult));
   }
 
-  private PendingReload startReload(String trigger, String source) {
-    var pending = newPendingReload(lastNumber.incrementAndGet(), trigger, source);
-    history.recordStart(pending.number());
-    return pending;
+  private CompletionStage<Disposition> plan(ProxyConfigLoader.Result loaded) {
+    if (!(loaded instanceof Accepted(var next, var warnings))) {
+      return completedFuture(new Disposition.Invalid(((Rejected) loaded).issues()));
+    }
+    var rejection = validate(next);
+    return rejection.isPresent()
+        ? completedFuture(rejection.get())
+        : proxy
+            .planReload(next.proxy().virtualClusters())
+            .thenApply(report -> new Disposition.Completed(report, warnings));
   }
 
   private PendingReload newPendingReload(long number, String trigger, String source) {
     return new PendingReload(number, trigger, source, clock.instant(), System.nanoTime());
-  }
-
-  private CompletionStage<ReloadResult> plan(
-      PendingReload pending, ProxyConfigLoader.Result loadResult) {
-    return switch (loadResult) {
-      case Rejected(var issues) -> reject(pending, new Disposition.Invalid(issues));
-      case Accepted(var next, var warnings) -> {
-        var rejection = validate(next);
-        yield rejection.isEmpty()
-            ? proxy
-                .planReload(toRequest(next))
-                .thenApply(report -> pending.toResult(new Disposition.Completed(report, warnings)))
-            : reject(pending, rejection.get());
-      }
-    };
-  }
-
-  private CompletionStage<ReloadResult> reload(
-      PendingReload pending, Supplier<ProxyConfigLoader.Result> loader, boolean explicit) {
-    return switch (loader.get()) {
-      case Rejected(var issues) -> reject(pending, new Disposition.Invalid(issues));
-      case Accepted(var next, var warnings) -> {
-        var rejection = validate(next);
-        if (rejection.isPresent() && rejection.get() instanceof Disposition.RestartRequired) {
-          yield reject(pending, rejection.get());
-        }
-        var dropped = protection.findDropped(next);
-        if (!explicit && !dropped.isEmpty()) {
-          yield reject(pending, new Disposition.ConfirmationRequired(dropped));
-        }
-        var candidate = new WatchedConfig(next, pending.source(), loader);
-        if (!pending.source().equals(REQUEST_BODY)) {
-          // Watch even if this reload fails, so that fixing a referenced file triggers a retry.
-          watchedConfig = candidate;
-          ownConfig = next;
-        }
-        if (rejection.isPresent()) {
-          yield reject(pending, rejection.get());
-        }
-        requestedConfig = next;
-        protection.onApplied(next, explicit);
-        tlsReloader.reconfigure(next.management());
-        LOG.atInfo()
-            .addKeyValue("reload", pending.number())
-            .addKeyValue("trigger", pending.trigger())
-            .addKeyValue("source", pending.source())
-            .log("Reloading");
-        yield proxy
-            .reload(toRequest(next))
-            .thenApply(
-                report -> {
-                  if (isAtLeastPartlyApplied(report.outcome())) {
-                    watchedConfig = candidate;
-                  }
-                  return complete(pending, new Disposition.Completed(report, warnings));
-                });
-      }
-    };
   }
 
   /** Returns the reason to reject the whole configuration, if any. */
@@ -265,22 +228,14 @@ public final class ConfigReloader {
         .map(error -> new Disposition.Invalid(List.of(error)));
   }
 
-  private static ReloadRequest toRequest(ProxyServerConfig next) {
-    return new ReloadRequest(next.proxy().virtualClusters(), next.reload().policy());
-  }
-
-  private CompletionStage<ReloadResult> reject(PendingReload pending, Disposition disposition) {
-    return CompletableFuture.completedFuture(
-        pending.isDryRun() ? pending.toResult(disposition) : complete(pending, disposition));
-  }
-
-  private ReloadResult complete(PendingReload pending, Disposition disposition) {
-    var result = pending.toResult(disposition);
+  private ReloadResult complete(ReloadResult result) {
     history.recordResult(result);
-    if (disposition instanceof Disposition.Completed(ReloadReport report, _)) {
-      maybeUpdateSource(pending, report.outcome());
+    if (result.disposition() instanceof Disposition.Completed(var report, _)
+        && (result.succeeded() || report.outcome() == Outcome.PARTIALLY_APPLIED)) {
+      activeSource =
+          new ConfigSource(result.source(), clock.instant(), result.number(), result.succeeded());
     }
-    ReloadResultLogger.log(result);
+    log(result);
     for (var listener : listeners) {
       try {
         listener.onReloadCompleted(result);
@@ -291,22 +246,19 @@ public final class ConfigReloader {
     return result;
   }
 
-  private static boolean isAtLeastPartlyApplied(Outcome verdict) {
-    return verdict == Outcome.APPLIED
-        || verdict == Outcome.UNCHANGED
-        || verdict == Outcome.PARTIALLY_APPLIED;
-  }
-
-  private void maybeUpdateSource(PendingReload pending, Outcome verdict) {
-    boolean fullyApplied = verdict == Outcome.APPLIED || verdict == Outcome.UNCHANGED;
-    if (isAtLeastPartlyApplied(verdict)) {
-      activeSource =
-          new ConfigSource(pending.source(), clock.instant(), pending.number(), fullyApplied);
+  private static void log(ReloadResult result) {
+    for (var issue : result.issues()) {
+      (issue.severity() == Severity.ERROR ? LOG.atError() : LOG.atWarn())
+          .addKeyValue("reload", result.number())
+          .log("{}", issue.format(result.source()));
     }
-  }
-
-  /** Returns the errors among the issues. */
-  public static List<ConfigIssue> errors(List<ConfigIssue> issues) {
-    return issues.stream().filter(issue -> issue.severity() == Severity.ERROR).toList();
+    var level = result.disposition() instanceof Disposition.Completed ? Level.WARN : Level.ERROR;
+    LOG.atLevel(result.succeeded() ? Level.INFO : level)
+        .addKeyValue("reload", result.number())
+        .addKeyValue("trigger", result.trigger())
+        .addKeyValue("source", result.source())
+        .addKeyValue("outcome", result.outcome())
+        .addKeyValue("durationMs", result.duration().toMillis())
+        .log("{}", result.succeeded() ? "Reload completed" : result.problem());
   }
 }

@@ -5,7 +5,7 @@ import java.time.Instant;
 /**
  * The origin of the active configuration.
  *
- * @param source a file path, {@code request body} or {@code the command line}
+ * @param source a file path or {@code the command line}
  * @param reloadNumber the reload that applied it, or 0 for the startup configuration
  * @param fullyApplied whether it was applied to every virtual cluster
  */

@@ -13,10 +13,6 @@ import java.time.Instant;
 record PendingReload(
     long number, String trigger, String source, Instant requestedAt, long startNanos) {
 
-  boolean isDryRun() {
-    return number == 0;
-  }
-
   ReloadResult toResult(Disposition disposition) {
     var duration = Duration.ofNanos(System.nanoTime() - startNanos);
     return new ReloadResult(number, trigger, source, requestedAt, duration, disposition);

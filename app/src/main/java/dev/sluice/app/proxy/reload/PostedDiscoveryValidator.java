@@ -34,7 +34,7 @@ final class PostedDiscoveryValidator {
                 "virtualClusters[" + i + "]",
                 1,
                 1,
-                "a posted configuration may use discovery.propertiesFile only with the file, bootstrap servers and tls.trust of the proxy's own configuration; edit that file and run 'sluice reload' without -c"));
+                "a posted configuration may use discovery.propertiesFile only with the file, bootstrap servers and tls.trust of the proxy's own configuration; edit that file and run 'sluice reload --dry-run' without -c"));
       }
     }
     return errors;

@@ -3,6 +3,7 @@ package dev.sluice.app.proxy.reload;
 import dev.sluice.app.proxy.reload.ReloadResult.Disposition;
 import dev.sluice.proxy.metrics.MetricDefinition;
 import dev.sluice.proxy.metrics.MetricDefinition.Label;
+import dev.sluice.proxy.reload.ClusterChange;
 import dev.sluice.proxy.reload.ReloadReport.ClusterReport;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -32,22 +33,11 @@ public final class ReloadMetrics implements ReloadListener {
           Label.of(
               "operation",
               "The change to the virtual cluster",
-              Stream.of("unchanged", "changed", "added", "removed", "retried")),
+              Stream.of(ClusterChange.Kind.values()).map(ClusterChange.Kind::label)),
           Label.of(
               "outcome",
               "The outcome for the virtual cluster",
-              Stream.of(
-                  "unchanged",
-                  "switched",
-                  "started",
-                  "removed",
-                  "kept_old_config",
-                  "rolled_back",
-                  "add_failed",
-                  "failed",
-                  "rejected",
-                  "cancelled",
-                  "aborted")));
+              Stream.of("unchanged", "applied", "failed", "aborted")));
 
   /** The metrics that this class registers. */
   public static final List<MetricDefinition> METRICS = List.of(RELOADS, DURATION, CLUSTERS);
@@ -76,9 +66,7 @@ public final class ReloadMetrics implements ReloadListener {
 
   private void recordCluster(ClusterReport cluster) {
     CLUSTERS
-        .newCounter(
-            cluster.change().kind(),
-            cluster.outcome().map(outcome -> outcome.label()).orElse("unchanged"))
+        .newCounter(cluster.change().kind().label(), cluster.outcome().label())
         .register(registry)
         .increment();
   }

@@ -1,10 +1,13 @@
 package dev.sluice.app.proxy.reload;
 
 import dev.sluice.app.config.ConfigIssue;
+import dev.sluice.app.config.ConfigIssue.Severity;
+import dev.sluice.app.console.Plurals;
 import dev.sluice.proxy.reload.ReloadReport;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /**
  * The result of a reload request.
@@ -70,16 +73,7 @@ public record ReloadResult(
   /** Returns the label used in the API and metrics, such as {@code applied}. */
   public String outcome() {
     return switch (disposition) {
-      case Disposition.Completed(var report, _) ->
-          switch (report.outcome()) {
-            case UNCHANGED -> "unchanged";
-            case APPLIED -> "applied";
-            case PARTIALLY_APPLIED -> "partially_applied";
-            case FAILED -> "failed";
-            case SUPERSEDED -> "superseded";
-            case ABORTED -> "aborted";
-            case PLANNED -> "planned";
-          };
+      case Disposition.Completed(var report, _) -> report.outcome().label();
       case Disposition.Invalid _ -> "invalid";
       case Disposition.RestartRequired _ -> "restart_required";
       case Disposition.ConfirmationRequired _ -> "confirmation_required";
@@ -89,10 +83,45 @@ public record ReloadResult(
   /** Returns whether the requested configuration is fully active or was planned successfully. */
   public boolean succeeded() {
     return disposition instanceof Disposition.Completed(var report, _)
-        && switch (report.outcome()) {
-          case UNCHANGED, APPLIED, PLANNED -> true;
-          case PARTIALLY_APPLIED, FAILED, SUPERSEDED, ABORTED -> false;
-        };
+        && report.outcome().succeeded();
+  }
+
+  /** Returns the errors and warnings from loading the configuration. */
+  public List<ConfigIssue> issues() {
+    return switch (disposition) {
+      case Disposition.Completed(_, var warnings) -> warnings;
+      case Disposition.Invalid(var issues) -> issues;
+      case Disposition.RestartRequired _, Disposition.ConfirmationRequired _ -> List.of();
+    };
+  }
+
+  /**
+   * Explains a reload that has not {@linkplain #succeeded() succeeded}, for the log and the API.
+   */
+  public String problem() {
+    return switch (disposition) {
+      case Disposition.Invalid(var issues) -> {
+        long errors = issues.stream().filter(issue -> issue.severity() == Severity.ERROR).count();
+        yield "The configuration from %s has %s. No changes were made."
+            .formatted(source, Plurals.count(errors, "error"));
+      }
+      case Disposition.ConfirmationRequired held -> "Reload not applied: " + held.message();
+      case Disposition.RestartRequired(var sections) ->
+          "Changing %s requires a process restart. No changes were made."
+              .formatted(String.join(", ", sections));
+      case Disposition.Completed(var report, _) ->
+          switch (report.outcome()) {
+            case SUPERSEDED -> "The reload was superseded by a newer one before it started.";
+            case ABORTED -> "The proxy shut down before the reload completed.";
+            default ->
+                report.clusters().stream()
+                    .filter(cluster -> !cluster.outcome().succeeded())
+                    .map(cluster -> cluster.change().name())
+                    .collect(
+                        Collectors.joining(
+                            ", ", "The reload failed for these virtual clusters: ", "."));
+          };
+    };
   }
 
   /** Returns all values of {@link #outcome} except the one for dry runs. */

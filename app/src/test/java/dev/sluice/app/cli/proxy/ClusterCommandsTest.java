@@ -212,7 +212,7 @@ class ClusterCommandsTest {
           """
           invalid | "issues":[{"severity":"error","path":"a","message":"unknown key"}] | unknown key
           restart_required | "sections":["network"] | Changing network requires a process restart.
-          failed | "virtualClusters":[{"name":"a","succeeded":false,"message":"No port."}] | a: No port.
+          failed | "virtualClusters":[{"name":"a","outcome":"failed","message":"No port."}] | a: No port.
           """)
   void shouldShowFailedReloadInStatus(String outcome, String fields, String cause) {
     assertThat(statusAfterReload(outcome, fields))

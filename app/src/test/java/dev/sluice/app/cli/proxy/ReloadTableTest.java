@@ -15,17 +15,15 @@ class ReloadTableTest {
             format(
                 """
                 {"outcome":"partially_applied","durationMs":412,"source":"proxy.yaml","virtualClusters":[
-                 {"name":"audit","change":"unchanged","reason":"Unchanged."},
-                 {"name":"orders","change":"changed","reason":"Changed limits.","outcome":"switched",
-                  "succeeded":true,"mode":"in_place","message":"-","durationMs":12},
-                 {"name":"payments","change":"changed","reason":"Changed gateways.","outcome":"kept_old_config",
-                  "succeeded":false,"message":"Port 9192 is in use.","durationMs":3}]}
+                 {"name":"audit","change":"unchanged","outcome":"unchanged"},
+                 {"name":"orders","change":"changed","outcome":"applied","message":"Changed limits."},
+                 {"name":"payments","change":"changed","outcome":"failed","message":"Port 9192 is in use."}]}
                 """))
         .isEqualTo(
             """
-            VIRTUAL CLUSTER  CHANGE   OUTCOME          MODE      DURATION  REASON
-            orders           changed  switched         in_place  12ms      Changed limits.
-            payments         changed  kept_old_config  -         3ms       Port 9192 is in use.
+            VIRTUAL CLUSTER  CHANGE   OUTCOME  DETAILS
+            orders           changed  applied  Changed limits.
+            payments         changed  failed   Port 9192 is in use.
             Reload partially applied: 2 of 3 virtual clusters affected, 412ms, from proxy.yaml.""");
   }
 
@@ -47,15 +45,14 @@ class ReloadTableTest {
             format(
                 """
                 {"outcome":"planned","durationMs":1,"source":"next.yaml","virtualClusters":[
-                 {"name":"orders","change":"changed","reason":"Changed upstream addresses.",
-                  "mode":"in_place",
+                 {"name":"orders","change":"changed","outcome":"planned","message":"Changed upstream addresses.",
                   "impact":{"connections":{"keep":4,"reconnect":2,"disconnect":0},"omittedClients":1,"clients":[
                    {"clientId":"a\\u001b[2J","principal":"alice","connections":2,"effect":"reconnect","reason":"r"}]}}]}
                 """))
         .isEqualTo(
             """
-            VIRTUAL CLUSTER  CHANGE   MODE      REASON
-            orders           changed  in_place  Changed upstream addresses.
+            VIRTUAL CLUSTER  CHANGE   OUTCOME  DETAILS
+            orders           changed  planned  Changed upstream addresses.
 
             Of 6 connections to orders, 4 would stay open, 2 would reconnect and 0 would be disconnected:
             CLIENT ID   PRINCIPAL  SOFTWARE  CONNECTIONS  EFFECT     REASON

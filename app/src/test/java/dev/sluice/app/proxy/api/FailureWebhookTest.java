@@ -12,6 +12,7 @@ import dev.sluice.lifecycle.RetryDecision;
 import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
+import dev.sluice.lifecycle.VirtualClusterState.Setup;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -103,7 +104,8 @@ class FailureWebhookTest {
         new FailureWebhook(
             new FailureWebhookConfig(url, "%s failed with %s", args), retriesEnabled, registry)) {
       webhook.start();
-      var before = VirtualClusterLifecycle.start("orders", Barrier.OPEN, NOW).snapshot();
+      var before =
+          VirtualClusterLifecycle.start("orders", Setup.FRESH, Barrier.OPEN, NOW).snapshot();
       var failure = new InitializationFailure(NOW, 1, 1, "port_busy", "the port is busy");
       var failed = before.handle(new PrepareFailed(failure, retryDecision), NOW);
       webhook.onFailed(failed.snapshot(), (Failed) failed.snapshot().state());

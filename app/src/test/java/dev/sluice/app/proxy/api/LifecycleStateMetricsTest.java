@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.app.LoopbackPorts;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
-import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.config.GatewayConfig;
@@ -15,7 +14,6 @@ import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
-import dev.sluice.proxy.reload.ReloadRequest;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Clock;
 import java.time.Duration;
@@ -41,9 +39,9 @@ class LifecycleStateMetricsTest {
     try {
       metrics.bindTo(proxy, Clock.systemUTC());
       await().atMost(TIMEOUT).until(() -> hasClusterSeries(registry));
-      var _ = proxy.reload(new ReloadRequest(List.of(), ReloadPolicy.DEFAULT));
+      var _ = proxy.reload(List.of());
       await().atMost(TIMEOUT).until(() -> !hasClusterSeries(registry));
-      var _ = proxy.reload(new ReloadRequest(List.of(orders), ReloadPolicy.DEFAULT));
+      var _ = proxy.reload(List.of(orders));
       await().atMost(TIMEOUT).until(() -> hasClusterSeries(registry));
       await()
           .atMost(TIMEOUT)

@@ -18,7 +18,6 @@ import dev.sluice.filter.Settings;
 import dev.sluice.lifecycle.Readiness;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Serve;
-import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.config.DrainConfig;
@@ -31,7 +30,6 @@ import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.config.RedactedSource;
 import dev.sluice.proxy.config.VirtualClusterConfig;
-import dev.sluice.proxy.reload.ReloadRequest;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
@@ -282,10 +280,7 @@ class ManagementServerTest {
             Optional.empty(),
             new RedactedSource(Map.of("drainTimeout", "8s")));
 
-    proxy
-        .reload(new ReloadRequest(List.of(changed), ReloadPolicy.DEFAULT))
-        .toCompletableFuture()
-        .get(60, TimeUnit.SECONDS);
+    proxy.reload(List.of(changed)).toCompletableFuture().get(60, TimeUnit.SECONDS);
 
     assertThat(states()).containsExactly("failed");
     assertThat(json(get("/api/v1/virtual-clusters/payments/config")).at("/yaml").asText())
@@ -333,10 +328,7 @@ class ManagementServerTest {
             orders.gateways(),
             orders.limits(),
             List.of(filter));
-    proxy
-        .reload(new ReloadRequest(List.of(filtered), ReloadPolicy.DEFAULT))
-        .toCompletableFuture()
-        .get(60, TimeUnit.SECONDS);
+    proxy.reload(List.of(filtered)).toCompletableFuture().get(60, TimeUnit.SECONDS);
 
     var response = post("/api/v1/virtual-clusters/orders/restart");
 
@@ -351,7 +343,7 @@ class ManagementServerTest {
 
     assertThat(response.statusCode()).isEqualTo(409);
     assertThat(json(response).at("/detail").asText())
-        .isEqualTo("orders: Cannot retry a virtual cluster that is already serving.");
+        .isEqualTo("orders: Cannot start a virtual cluster that is serving.");
   }
 
   @Test
@@ -461,7 +453,7 @@ class ManagementServerTest {
   void shouldFailProbesWhileControlThreadIsStuck() throws Exception {
     var unblock = new Semaphore(0);
     try (var _ = proxy.addListener((_, _, _) -> unblock.acquireUninterruptibly())) {
-      var _ = proxy.retry("payments");
+      var _ = proxy.start("payments");
 
       await().atMost(TIMEOUT).until(() -> get("/livez").statusCode() == 503);
 

@@ -100,7 +100,7 @@ class ReloadRoutesTest {
     assertThat(result.at("/virtualClusters/0/name").asText()).isEqualTo("orders");
     assertThat(result.at("/virtualClusters/0/changedSections/0").asText())
         .isEqualTo("drainTimeout");
-    assertThat(result.at("/virtualClusters/0/mode").asText()).isEqualTo("in_place");
+    assertThat(result.at("/virtualClusters/0/message").asText()).isEqualTo("Changed drainTimeout.");
     assertThat(result.at("/virtualClusters/1/change").asText()).isEqualTo("unchanged");
     assertThat(generation("orders")).isEqualTo(2);
     assertThat(generation("payments")).isEqualTo(1);
@@ -113,7 +113,7 @@ class ReloadRoutesTest {
     var result = json(post("?dryRun=true"));
 
     assertThat(result.at("/outcome").asText()).isEqualTo("planned");
-    assertThat(result.at("/virtualClusters/0/mode").asText()).isEqualTo("in_place");
+    assertThat(result.at("/virtualClusters/0/message").asText()).isEqualTo("Changed drainTimeout.");
     assertThat(result.findValues("impact")).hasSize(2);
     assertThat(result.findValuesAsText("change")).containsExactly("changed", "removed", "added");
     assertThat(states()).isEqualTo("serving serving");
@@ -246,14 +246,15 @@ class ReloadRoutesTest {
       assertThat(result.at("/outcome").asText()).isEqualTo("failed");
       assertThat(result.at("/detail").asText())
           .contains("failed for these virtual clusters: orders.");
-      assertThat(result.at("/virtualClusters/0/outcome").asText()).isEqualTo("kept_old_config");
+      assertThat(result.at("/virtualClusters/0/outcome").asText()).isEqualTo("failed");
       assertThat(result.at("/virtualClusters/0/message").asText()).contains("" + (basePort + 4));
       assertThat(states()).isEqualTo("serving serving");
       assertThat(generation("orders")).isEqualTo(1);
     }
     var result = json(post(""));
     assertThat(result.at("/outcome").asText()).isEqualTo("applied");
-    assertThat(result.at("/virtualClusters/0/mode").asText()).isEqualTo("handover");
+    assertThat(result.at("/virtualClusters/0/message").asText())
+        .contains("reconnect because gateways changed");
   }
 
   @Test
@@ -265,32 +266,34 @@ class ReloadRoutesTest {
               + cluster("refunds", basePort + 4, "10s"));
       var result = json(post(""));
 
-      assertThat(result.at("/virtualClusters/2/outcome").asText()).isEqualTo("add_failed");
+      assertThat(result.at("/virtualClusters/2/message").asText()).startsWith("Not added: ");
       assertThat(states()).isEqualTo("serving serving");
       assertThat(proxy.isStopping()).isFalse();
     }
   }
 
   @Test
-  void shouldUsePostedConfigUntilFileIsReloaded() throws Exception {
+  void shouldAcceptPostedConfigOnlyForDryRun() throws Exception {
     var body = yaml(cluster("orders", basePort, "7s") + cluster("payments", basePort + 2, "10s"));
-    assertThat(json(post("", body)).at("/outcome").asText()).isEqualTo("applied");
-    assertThat(configSource().at("/source").asText()).isEqualTo("request body");
 
-    assertThat(json(post("")).at("/outcome").asText()).isEqualTo("applied");
+    assertThat(post("", body).statusCode()).isEqualTo(400);
+    assertThat(json(post("?dryRun=true", body)).at("/source").asText()).isEqualTo("request body");
+
     assertThat(configSource().at("/source").asText()).isEqualTo(file.toString());
-    assertThat(generation("orders")).isEqualTo(3);
+    assertThat(generation("orders")).isEqualTo(1);
   }
 
   @Test
   void shouldChangeOnlyClustersThatUseChangedDefinition() throws Exception {
-    assertThat(json(post("", configWithDefinition("127.0.0.1:1"))).at("/outcome").asText())
-        .isEqualTo("unchanged");
+    assertThat(
+            json(post("?dryRun=true", configWithDefinition("127.0.0.1:1")))
+                .findValuesAsText("change"))
+        .containsOnly("unchanged");
     var plan = json(post("?dryRun=true", configWithDefinition("127.0.0.1:2")));
 
     assertThat(plan.findValuesAsText("change")).containsExactly("changed", "unchanged");
     assertThat(plan.at("/virtualClusters/0/changedSections/0").asText())
-        .isEqualTo("upstream_addresses");
+        .isEqualTo("upstream addresses");
   }
 
   private String configWithDefinition(String servers) {

@@ -5,10 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
-import dev.sluice.lifecycle.reload.ConfigFingerprint;
-import dev.sluice.proxy.config.ConfigFingerprinter;
 import dev.sluice.proxy.config.ConfigHash;
 import dev.sluice.proxy.config.ProxyConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -124,9 +123,9 @@ class GatewayAccessConfigTest {
             config("", gateway).replace("9092\"", "9092\", tls: { " + trust + " }"))) {
       assertChanged(text, text.replace(", crlFile: a.crl", ""));
       assertThat(((Accepted) load(text)).config().referencedFiles()).containsKey(crl);
-      var before = fingerprint(text);
+      var before = clusterOf(text);
       Files.writeString(crl, text);
-      assertThat(fingerprint(text)).isNotEqualTo(before);
+      assertThat(clusterOf(text)).isNotEqualTo(before);
     }
   }
 
@@ -141,12 +140,12 @@ class GatewayAccessConfigTest {
   }
 
   private void assertChanged(String before, String after) {
-    assertThat(fingerprint(after)).isNotEqualTo(fingerprint(before));
+    assertThat(clusterOf(after)).isNotEqualTo(clusterOf(before));
     assertThat(hash(after)).isNotEqualTo(hash(before));
   }
 
-  private ConfigFingerprint fingerprint(String text) {
-    return ConfigFingerprinter.fingerprint(proxy(text).virtualClusters().getFirst());
+  private VirtualClusterConfig clusterOf(String text) {
+    return proxy(text).virtualClusters().getFirst();
   }
 
   private long hash(String text) {

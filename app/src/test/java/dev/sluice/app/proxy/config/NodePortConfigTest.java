@@ -5,8 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.app.config.ConfigIssue;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result;
-import dev.sluice.lifecycle.reload.ConfigSection;
-import dev.sluice.proxy.config.ConfigFingerprinter;
+import dev.sluice.proxy.cluster.ConfigSection;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.VirtualClusterConfig;
@@ -72,10 +71,9 @@ class NodePortConfigTest {
 
   @Test
   void shouldTreatChangedAdvertisedPortAsGatewayChange() {
-    var before = ConfigFingerprinter.fingerprint(cluster(LOCAL + RANGES));
-    var after =
-        ConfigFingerprinter.fingerprint(cluster(LOCAL + RANGES + ", advertisedNodeStartPort: 500"));
-    assertThat(after.differences(before)).containsExactly(ConfigSection.GATEWAYS);
+    var before = cluster(LOCAL + RANGES);
+    var after = cluster(LOCAL + RANGES + ", advertisedNodeStartPort: 500");
+    assertThat(ConfigSection.differences(before, after)).containsExactly(ConfigSection.GATEWAYS);
   }
 
   @Test

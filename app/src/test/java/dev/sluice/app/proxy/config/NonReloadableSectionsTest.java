@@ -56,7 +56,7 @@ class NonReloadableSectionsTest {
 
   @Test
   void shouldAllowChangesToClustersAndReloadSettings() {
-    var other = "reload: { watch: false, mode: atomic }\n" + CLUSTERS.replace("orders", "payments");
+    var other = "reload: { watch: false }\n" + CLUSTERS.replace("orders", "payments");
 
     assertThat(NonReloadableSections.changedPaths(load(CLUSTERS), load(other))).isEmpty();
   }

@@ -5,10 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
-import dev.sluice.lifecycle.VirtualClusterState.Fallback;
-import dev.sluice.lifecycle.reload.ReloadMode;
-import dev.sluice.lifecycle.reload.ReloadPolicy;
-import dev.sluice.lifecycle.reload.ReloadStrategy;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -26,28 +22,12 @@ class ReloadConfigParserTest {
 
   @Test
   void shouldApplyDocumentedDefaults() {
-    assertThat(parse("{}"))
-        .isEqualTo(
-            new ReloadConfig(
-                true,
-                new ReloadPolicy(
-                    ReloadMode.BEST_EFFORT, ReloadStrategy.LEAST_DISRUPTIVE, Fallback.ROLL_BACK)));
+    assertThat(parse("{}")).isEqualTo(new ReloadConfig(true));
   }
 
   @Test
   void shouldParseAllKeys() {
-    assertThat(parse("{ watch: false, mode: atomic, strategy: drain, onFailure: keep-new }"))
-        .isEqualTo(
-            new ReloadConfig(
-                false,
-                new ReloadPolicy(ReloadMode.ATOMIC, ReloadStrategy.DRAIN, Fallback.KEEP_NEW)));
-  }
-
-  @Test
-  void shouldReportPositionOfUnknownMode() {
-    assertThat(load("{ mode: all }").issues())
-        .extracting(issue -> issue.format("f"))
-        .containsExactly("f:1:17: reload.mode: must be best-effort or atomic, but is 'all'");
+    assertThat(parse("{ watch: false }")).isEqualTo(new ReloadConfig(false));
   }
 
   private static ReloadConfig parse(String yaml) {

@@ -11,13 +11,13 @@ import dev.sluice.proxy.upstream.ClusterIdRegistry;
 import dev.sluice.proxy.upstream.UpstreamCluster;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.util.concurrent.Future;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 /** Asks the target of a virtual cluster for its cluster ID, without running a proxy. */
 public final class ClusterIdLookup {
@@ -49,19 +49,15 @@ public final class ClusterIdLookup {
             Clock.systemUTC(),
             () -> 0);
     var identity = new ClusterIdRegistry().open(config);
-    var result = new CompletableFuture<Optional<String>>();
-    TlsContextsFactory.create(config, Optional.empty(), eventLoops.next())
-        .addListener(
-            (Future<TlsContexts> tls) -> {
-              if (!tls.isSuccess()) {
-                result.complete(Optional.empty());
-                return;
-              }
-              new UpstreamCluster(
-                      config, identity, List.of(), tls.getNow(), Optional.empty(), network, _ -> {})
-                  .discover(TIMEOUT, Optional.empty())
-                  .addListener(_ -> result.complete(identity.clusterId()));
-            });
-    return result.whenComplete((_, _) -> eventLoops.shutdownGracefully(0, 0, TimeUnit.SECONDS));
+    Function<TlsContexts, CompletableFuture<Void>> discover =
+        tls ->
+            Stages.of(
+                new UpstreamCluster(
+                        config, identity, List.of(), tls, Optional.empty(), network, _ -> {})
+                    .discover(TIMEOUT, Optional.empty()));
+    return TlsContextsFactory.loadAsync(config)
+        .thenComposeAsync(discover, network.controlExecutor())
+        .handle((_, failure) -> failure == null ? identity.clusterId() : Optional.<String>empty())
+        .whenComplete((_, _) -> eventLoops.shutdownGracefully(0, 0, TimeUnit.SECONDS));
   }
 }

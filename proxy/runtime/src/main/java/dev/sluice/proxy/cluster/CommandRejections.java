@@ -4,16 +4,12 @@ import dev.sluice.lifecycle.TransitionReason;
 import dev.sluice.lifecycle.TransitionReason.Code;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterState;
+import java.util.Optional;
 
 /** Creates results for commands that are rejected before they reach the lifecycle state machine. */
 public final class CommandRejections {
 
   private CommandRejections() {}
-
-  static TransitionResult.Rejected invalidState(VirtualClusterState state, String message) {
-    var code = state.isReloading() ? Code.RELOAD_IN_PROGRESS : Code.INVALID_STATE;
-    return new TransitionResult.Rejected(new TransitionReason(code, message));
-  }
 
   public static TransitionResult.Rejected reloadInProgress() {
     return new TransitionResult.Rejected(
@@ -22,13 +18,25 @@ public final class CommandRejections {
   }
 
   public static TransitionResult.Rejected takeOverInProgress() {
-    return new TransitionResult.Rejected(
-        new TransitionReason(
-            Code.INVALID_STATE, "Another process is taking over. Try again when it has finished."));
+    return invalidState("Another process is taking over. Try again when it has finished.");
   }
 
   static TransitionResult.Rejected shuttingDown() {
-    return new TransitionResult.Rejected(
-        new TransitionReason(Code.INVALID_STATE, "The proxy is shutting down."));
+    return invalidState("The proxy is shutting down.");
+  }
+
+  /** Returns the rejection of a restart in the given state, if it is not possible. */
+  static Optional<TransitionResult.Rejected> checkRestart(VirtualClusterState state) {
+    if (state.isReloading()) {
+      return Optional.of(reloadInProgress());
+    }
+    var message = "Cannot restart a virtual cluster that " + state.kind().verbPhrase() + ".";
+    return state instanceof VirtualClusterState.Serving
+        ? Optional.empty()
+        : Optional.of(invalidState(message));
+  }
+
+  private static TransitionResult.Rejected invalidState(String message) {
+    return new TransitionResult.Rejected(new TransitionReason(Code.INVALID_STATE, message));
   }
 }

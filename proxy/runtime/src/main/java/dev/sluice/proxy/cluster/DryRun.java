@@ -1,20 +1,13 @@
 package dev.sluice.proxy.cluster;
 
-import dev.sluice.lifecycle.LifecycleEvent;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
-import dev.sluice.lifecycle.reload.ConfigSection;
-import dev.sluice.lifecycle.reload.ReloadStrategy;
-import dev.sluice.lifecycle.reload.SwitchDecision;
-import dev.sluice.lifecycle.reload.UpstreamClusterMatch;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ClientConnection;
 import dev.sluice.proxy.connection.ConnectionImpact;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.upstream.UpstreamCluster;
-import io.netty.util.concurrent.Future;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -26,12 +19,9 @@ import java.util.function.Function;
  * of the real operation. That generation loads the TLS files and asks the brokers for the cluster
  * ID, but it creates no filters and binds no ports.
  *
- * <p>Use only on the control thread, where the returned stages also complete.
+ * <p>Use only on the control thread.
  */
 public final class DryRun {
-
-  /** A switch mode and the reason why it closes connections, if it does. */
-  private record Switch(SwitchMode mode, String reason) {}
 
   private final VirtualCluster cluster;
   private final ProxyContext network;
@@ -43,10 +33,8 @@ public final class DryRun {
 
   /** Predicts a drain that an operator requests. */
   public CompletionStage<DryRunResult> drain() {
-    var now = network.clock().instant();
-    var request = new LifecycleEvent.DrainRequested(now.plus(cluster.config().drainTimeout()));
-    return cluster.lifecycle().handle(request, now).result()
-            instanceof TransitionResult.Rejected rejected
+    var update = cluster.lifecycle().handle(cluster.drainRequest(), network.clock().instant());
+    return update.result() instanceof TransitionResult.Rejected rejected
         ? reject(rejected.reason().message())
         : stop(ConnectionImpact.disconnect("the virtual cluster stops"));
   }
@@ -56,47 +44,35 @@ public final class DryRun {
     return predict(Optional.empty(), _ -> impact, Optional.empty());
   }
 
-  /** Predicts a {@link RestartOperation}. */
+  /** Predicts {@link VirtualCluster#restart}. */
   public CompletionStage<DryRunResult> restart(RestartMode mode) {
-    var rejection = RestartOperation.checkState(cluster.state());
-    if (rejection.isPresent()) {
-      return reject(rejection.get().reason().message());
-    }
-    return replaceGeneration(
-        cluster.config(), _ -> new Switch(mode.switchMode(), "the restart closes all connections"));
+    return CommandRejections.checkRestart(cluster.state())
+        .map(rejection -> reject(rejection.reason().message()))
+        .orElseGet(
+            () -> replaceGeneration(cluster.config(), mode == RestartMode.CLOSE_CONNECTIONS));
   }
 
-  /** Predicts a reload that changes the given sections. The virtual cluster must be serving. */
-  public CompletionStage<DryRunResult> reload(
-      VirtualClusterConfig config, Set<ConfigSection> changedSections, ReloadStrategy strategy) {
-    return replaceGeneration(
-        config,
-        upstream -> {
-          var decision = SwitchDecision.of(changedSections, upstream, strategy);
-          return new Switch(decision.mode(), decision.message());
-        });
+  /** Predicts {@link VirtualCluster#reconfigure}. The virtual cluster must be serving. */
+  public CompletionStage<DryRunResult> reconfigure(VirtualClusterConfig config) {
+    return replaceGeneration(config, false);
   }
 
   private CompletionStage<DryRunResult> replaceGeneration(
-      VirtualClusterConfig config, Function<UpstreamClusterMatch, Switch> chooseSwitch) {
-    var current = cluster.generations().get(cluster.lifecycle().generation());
-    return toStage(
-            cluster
-                .generations()
-                .prepareDryRun(cluster.lifecycle().nextGeneration(), config, current))
+      VirtualClusterConfig config, boolean closeConnections) {
+    var generations = cluster.generations();
+    var current = generations.get(cluster.lifecycle().generation());
+    return Stages.of(
+            generations.prepareDryRun(cluster.lifecycle().nextGeneration(), config, current))
         .handle(
             (next, failure) ->
                 failure != null
                     ? reject(String.valueOf(failure.getMessage()))
-                    : predictSwitch(current, next, chooseSwitch)
+                    : predictSwitch(next, SwitchDecision.choose(current, next, closeConnections))
                         .whenComplete((_, _) -> next.release()))
         .thenCompose(Function.identity());
   }
 
-  private CompletionStage<DryRunResult> predictSwitch(
-      Generation current, Generation next, Function<UpstreamClusterMatch, Switch> chooseSwitch) {
-    var planned =
-        chooseSwitch.apply(UpstreamClusterMatch.of(current.clusterId(), next.clusterId()));
+  private CompletionStage<DryRunResult> predictSwitch(Generation next, SwitchDecision planned) {
     var policy = next.trustPolicy();
     Function<ClientConnection, ConnectionImpact> impact =
         connection ->
@@ -113,7 +89,7 @@ public final class DryRun {
         .thenCompose(
             errors ->
                 predict(
-                    Optional.of(planned.mode()),
+                    Optional.of(planned),
                     impact,
                     errors.map(text -> "No bootstrap server responds: " + text + ".")));
   }
@@ -124,11 +100,8 @@ public final class DryRun {
    */
   public static CompletionStage<Optional<DryRunResult>> start(
       VirtualClusterConfig config, ProxyContext network) {
-    return toStage(UpstreamCluster.resolveBootstrapServers(config, network))
-        .thenCompose(
-            _ ->
-                toStage(
-                    TlsContextsFactory.create(config, Optional.empty(), network.controlExecutor())))
+    return Stages.of(UpstreamCluster.resolveBootstrapServers(config, network))
+        .thenCompose(_ -> TlsContextsFactory.loadAsync(config))
         .handle(
             (_, failure) ->
                 Optional.ofNullable(failure)
@@ -136,22 +109,9 @@ public final class DryRun {
                     .map(cause -> new DryRunResult.Rejected(String.valueOf(cause.getMessage()))));
   }
 
-  private static <T> CompletionStage<T> toStage(Future<T> future) {
-    var stage = new CompletableFuture<T>();
-    future.addListener(
-        _ -> {
-          if (future.isSuccess()) {
-            stage.complete(future.getNow());
-          } else {
-            stage.completeExceptionally(future.cause());
-          }
-        });
-    return stage;
-  }
-
   /** Evaluates the function for each connection that is not closing yet, on its event loop. */
   private CompletionStage<DryRunResult> predict(
-      Optional<SwitchMode> mode,
+      Optional<SwitchDecision> decision,
       Function<ClientConnection, ConnectionImpact> impact,
       Optional<String> warning) {
     var clients =
@@ -172,7 +132,7 @@ public final class DryRun {
                 throw new IllegalStateException("Cannot inspect the connections", failure);
               }
               var impacts = clients.stream().map(CompletableFuture::resultNow);
-              return new DryRunResult.Planned(mode, ImpactPreview.of(impacts, warning));
+              return new DryRunResult.Planned(decision, ImpactPreview.of(impacts, warning));
             },
             network.controlExecutor());
   }

@@ -8,78 +8,43 @@ import dev.sluice.proxy.filter.DefaultFilterKafkaClient;
 import dev.sluice.proxy.filter.FilterChain;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.upstream.UpstreamCluster;
-import io.netty.util.concurrent.Future;
-import io.netty.util.concurrent.Promise;
 import java.util.ArrayList;
-import java.util.List;
 
-/**
- * Creates either all of a generation's filters or none. Runs on a separate thread, because filter
- * initialization may block.
- */
-public final class FilterChainFactory {
+/** Creates either all of a generation's filters or none. */
+final class FilterChainFactory {
 
-  private final int generation;
-  private final VirtualClusterConfig clusterConfig;
-  private final UpstreamCluster upstream;
-  private final ProxyContext network;
-  private final Promise<FilterChain> promise;
-
-  private FilterChainFactory(
-      int generation,
-      VirtualClusterConfig clusterConfig,
-      UpstreamCluster upstream,
-      ProxyContext network,
-      Promise<FilterChain> promise) {
-    this.generation = generation;
-    this.clusterConfig = clusterConfig;
-    this.upstream = upstream;
-    this.network = network;
-    this.promise = promise;
-  }
+  private FilterChainFactory() {}
 
   /**
-   * Starts creating the chain.
+   * Creates the chain. Blocks, because a filter's initialization may.
    *
-   * @return a future that fails with {@link InitializationException}, in which case the filters
-   *     already created are closed
+   * @throws InitializationException after closing the filters already created
    */
-  static Future<FilterChain> create(
-      int generation,
-      VirtualClusterConfig clusterConfig,
-      UpstreamCluster upstream,
-      ProxyContext network) {
-    var controlExecutor = network.controlExecutor();
-    var filters = clusterConfig.filters();
-    if (filters.isEmpty()) {
-      return controlExecutor.newSucceededFuture(FilterChain.empty());
+  static FilterChain create(
+      int generation, VirtualClusterConfig cluster, UpstreamCluster upstream, ProxyContext network)
+      throws InitializationException {
+    if (cluster.filters().isEmpty()) {
+      return FilterChain.empty();
     }
-    Promise<FilterChain> promise = controlExecutor.newPromise();
-    var factory = new FilterChainFactory(generation, clusterConfig, upstream, network, promise);
-    Thread.ofVirtual().name("filter-init").start(() -> factory.createChain(filters));
-    return promise;
-  }
-
-  private void createChain(List<FilterConfig> configs) {
     var entries = new ArrayList<FilterChain.Entry>();
-    for (var config : configs) {
+    for (var config : cluster.filters()) {
       try {
-        entries.add(createEntry(config));
+        var kafkaClient =
+            new DefaultFilterKafkaClient(config, upstream, network.workerGroup().next());
+        var context =
+            new FilterFactoryContext(config.name(), cluster.name(), generation, kafkaClient);
+        entries.add(createEntry(config, context, kafkaClient));
       } catch (Exception | Error e) {
         new FilterChain(entries).close();
-        promise.tryFailure(initializationFailure(config, e));
-        return;
+        throw initializationFailure(config, e);
       }
     }
-    promise.setSuccess(
-        new FilterChain(entries, clusterConfig.name(), network.config().workerThreads()));
+    return new FilterChain(entries, cluster.name(), network.config().workerThreads());
   }
 
-  private FilterChain.Entry createEntry(FilterConfig config) throws Exception {
-    var eventLoop = network.workerGroup().next();
-    var kafkaClient = new DefaultFilterKafkaClient(config, upstream, eventLoop);
-    var context =
-        new FilterFactoryContext(config.name(), clusterConfig.name(), generation, kafkaClient);
+  private static FilterChain.Entry createEntry(
+      FilterConfig config, FilterFactoryContext context, DefaultFilterKafkaClient kafkaClient)
+      throws Exception {
     var filter = config.factory().create(config.settings(), context);
     boolean ready = false;
     try {

@@ -1,20 +1,18 @@
 package dev.sluice.proxy.cluster;
 
 import dev.sluice.lifecycle.listener.ListenerKey;
-import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.connection.SharedConnectionContext;
 import dev.sluice.proxy.connection.TrustPolicy;
-import dev.sluice.proxy.connection.UpstreamReconnectPolicy;
 import dev.sluice.proxy.listener.GatewayEndpoints;
 import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.upstream.UpstreamCluster;
-import java.util.List;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
  * The resources of one configuration of a virtual cluster: endpoints, TLS contexts, filters,
@@ -27,9 +25,6 @@ public final class Generation {
   private final ConnectionRegistry connections;
   private final GatewayEndpoints endpoints;
   private final Set<ListenerKey> listenerKeys;
-
-  /** Set on the control thread before any connection is switched to this generation. */
-  private volatile UpstreamReconnectPolicy reconnectPolicy = UpstreamReconnectPolicy.AS_NEEDED;
 
   Generation(
       ConnectionRegistry connections, GatewayEndpoints endpoints, Set<ListenerKey> listenerKeys) {
@@ -59,42 +54,27 @@ public final class Generation {
     return endpoints;
   }
 
-  Set<ListenerKey> listenerKeys() {
-    return listenerKeys;
-  }
-
-  /** See {@link NodeAddressMapping#findReassignedPort}. */
-  Optional<String> findReassignedPort(List<NodeAddressMapping> nextGateways) {
-    var brokers = upstream().brokers().addresses().keySet();
-    return endpoints.gateways().stream()
-        .flatMap(
-            current ->
-                nextGateways.stream()
-                    .flatMap(next -> next.findReassignedPort(current, brokers).stream()))
-        .findFirst();
-  }
-
   TrustPolicy trustPolicy() {
     return new TrustPolicy(context, endpoints);
   }
 
-  void setReconnectPolicy(UpstreamReconnectPolicy policy) {
-    reconnectPolicy = policy;
-  }
-
-  UpstreamReconnectPolicy reconnectPolicy() {
-    return reconnectPolicy;
-  }
-
   RoutingSnapshot routing() {
+    return routing(context);
+  }
+
+  static RoutingSnapshot routing(SharedConnectionContext context) {
+    var ports = new HashMap<String, Map<Integer, Integer>>();
+    for (var gateway : context.gateways()) {
+      var nodeIds = new HashMap<>(gateway.nodeIdsByPort());
+      nodeIds.put(gateway.config().bootstrapAddress().port(), RoutingSnapshot.BOOTSTRAP);
+      ports.put(gateway.name(), nodeIds);
+    }
     return new RoutingSnapshot(
         context.config().name(),
-        clusterId().orElse(null),
+        context.upstream().clusterId().orElse(null),
         context.config().bootstrapServers(),
-        upstream().brokers().addresses(),
-        endpoints.gateways().stream()
-            .collect(
-                Collectors.toMap(NodeAddressMapping::name, NodeAddressMapping::nodeIdsByPort)));
+        context.upstream().brokers().addresses(),
+        ports);
   }
 
   Optional<String> clusterId() {

@@ -14,6 +14,7 @@ import dev.sluice.proxy.connection.ReconnectBarrier;
 import dev.sluice.proxy.connection.SharedConnectionContext;
 import dev.sluice.proxy.connection.TrustPolicy;
 import dev.sluice.proxy.filter.FilterChain;
+import dev.sluice.proxy.listener.GatewayEndpoint;
 import dev.sluice.proxy.listener.GatewayEndpoints;
 import dev.sluice.proxy.listener.ListenerManager;
 import dev.sluice.proxy.listener.PortBindException;
@@ -22,6 +23,7 @@ import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.metrics.LogRateLimiter;
 import dev.sluice.proxy.metrics.RemovedApiVersionLogger;
 import dev.sluice.proxy.metrics.VirtualClusterMetrics;
+import dev.sluice.proxy.net.ControlExecutor;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.tls.PeerVerifier;
@@ -32,21 +34,27 @@ import dev.sluice.proxy.upstream.UpstreamCluster;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Initializes a generation: resolves host names, loads TLS material, creates filters, binds ports
- * and discovers the brokers. Runs on the control thread.
+ * Prepares one generation. {@link #prepare} lists the steps, which run in sequence on a virtual
+ * thread and share one deadline.
  *
- * <p>All steps share one deadline. Whatever a step acquires is released if the initialization
- * fails, even if the step completes after that.
+ * <p>The deadline and {@link #cancel} do not wait for that thread, which may hang in a filter or in
+ * the file system. They complete {@code failure}, which releases everything acquired so far, and at
+ * once whatever the current step still acquires.
+ *
+ * <p>Call the methods on the control thread.
  */
 final class GenerationFactory {
 
@@ -58,15 +66,10 @@ final class GenerationFactory {
   /** The same for a new target, or a login while another generation or process serves. */
   private static final Duration LONG_DISCOVERY_TIMEOUT = Duration.ofSeconds(10);
 
-  private enum Stage {
-    /** No ports are held yet, so cancellation needs no cleanup by the caller. */
-    PREPARING,
-    BINDING,
-    DISCOVERING
-  }
-
   /** The resources that all generations of a virtual cluster share. */
   record ClusterResources(
+      ProxyContext network,
+      ListenerManager listeners,
       VirtualClusterMetrics metrics,
       MemoryBudget memory,
       LogRateLimiter<DisconnectCause> logLimiter,
@@ -81,50 +84,111 @@ final class GenerationFactory {
   private final ClusterResources cluster;
   private final Optional<Generation> serving;
   private final Optional<RoutingSnapshot> previous;
-  private final ClusterIdentity identity;
-  private final ListenerManager listenerManager;
-  private final ProxyContext network;
   private final boolean dryRun;
-  private final Promise<Generation> promise;
-  private Stage stage = Stage.PREPARING;
-  private String step = "resolving the bootstrap servers";
-  private boolean cancelled;
-  private @Nullable Generation created;
+  private final ProxyContext network;
+  private final ClusterIdentity identity;
+  private final Promise<Generation> result;
 
-  private GenerationFactory(
+  /** Completes, on the control thread, with the reason why the preparation has ended early. */
+  private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
+
+  /** The ports that are held or being bound. Used only on the control thread. */
+  private CompletableFuture<Set<ListenerKey>> ports = CompletableFuture.completedFuture(Set.of());
+
+  private volatile String step = "resolving the bootstrap servers";
+
+  /**
+   * Creates the factory of one generation.
+   *
+   * @param serving the generation that is serving meanwhile, if any
+   * @param previous the routing of that generation, or of a process that is serving meanwhile
+   * @param dryRun whether to omit the filters and ports; the generation must then never serve
+   */
+  GenerationFactory(
       int number,
       VirtualClusterConfig config,
       List<NodeAddressMapping> gateways,
       ClusterResources cluster,
       Optional<Generation> serving,
       Optional<RoutingSnapshot> previous,
-      ListenerManager listenerManager,
-      ProxyContext network,
       boolean dryRun) {
     this.number = number;
     this.config = config;
     this.gateways = gateways;
     this.cluster = cluster;
     this.serving = serving;
-    this.listenerManager = listenerManager;
-    this.network = network;
-    this.dryRun = dryRun;
     this.previous = previous;
+    this.dryRun = dryRun;
+    this.network = cluster.network();
     this.identity = cluster.clusterIds().open(config);
-    this.promise = network.controlExecutor().newPromise();
-    promise.addListener(
-        result -> {
-          if (result.isSuccess()) {
-            identity.onInitialized();
-          } else {
-            identity.close();
-          }
-        });
-    var timer =
-        network
-            .controlExecutor()
-            .schedule(this::onTimeout, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-    promise.addListener(_ -> timer.cancel(false));
+    this.result = network.controlExecutor().newPromise();
+    onFailure(identity::close);
+  }
+
+  /** Starts the preparation. If it fails, it does so after its ports have closed. */
+  Future<Generation> start() {
+    var control = network.controlExecutor();
+    var timer = control.schedule(this::onTimeout, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    var _ =
+        Stages.onVirtualThread("prepare-" + config.name(), this::prepare)
+            .whenCompleteAsync(this::finish, control);
+    return result.addListener(_ -> timer.cancel(false));
+  }
+
+  /** Fails the preparation, unless it has ended, and returns its result. */
+  Future<Generation> cancel() {
+    fail(new CancellationException("Initialization was canceled"));
+    return result;
+  }
+
+  private Generation prepare() throws Exception {
+    await(() -> Stages.of(UpstreamCluster.resolveBootstrapServers(config, network)));
+
+    begin("loading the TLS files");
+    var tls = TlsContextsFactory.load(config, serving);
+
+    begin("loading the discovery credentials");
+    var credentials = loadCredentials(tls);
+    var upstream = onControlThread(() -> createUpstream(tls, credentials));
+
+    var filterNames = config.filters().stream().map(FilterConfig::name).toList();
+    begin("initializing the filters " + TruncatedListFormat.format(filterNames));
+    // Creating a filter may have side effects, such as opening a file.
+    var filters =
+        dryRun ? FilterChain.empty() : FilterChainFactory.create(number, config, upstream, network);
+    onFailure(filters::close);
+    var context = createContext(tls, filters, upstream);
+
+    begin("resolving the bind addresses");
+    var endpoints =
+        await(() -> Stages.of(GatewayEndpoints.resolve(gateways, network.controlExecutor())));
+    failIfPresent(findReassignedPort(context));
+
+    begin("checking the certificates of open connections");
+    if (serving.isPresent() && !tls.equals(TlsContexts.PLAINTEXT)) {
+      // Validating thousands of certificate chains would otherwise stall the event loops.
+      serving.get().connections().prevalidate(new TrustPolicy(context, endpoints));
+    }
+
+    begin("binding the ports");
+    var listenerKeys = bind(dryRun ? List.of() : endpoints.all());
+
+    begin("discovering the brokers");
+    await(() -> Stages.of(upstream.discover(discoveryTimeout(), previous)));
+    await(this::afterEarlierTenants);
+    failIfPresent(onControlThread(() -> findUpstreamError(context).or(this::claimTenant)));
+
+    var connections = new ConnectionRegistry(context, cluster.connectionLimiter());
+    return new Generation(connections, endpoints, listenerKeys);
+  }
+
+  private void finish(Generation generation, @Nullable Throwable cause) {
+    if (cause != null) {
+      fail(cause);
+    } else if (!failure.isDone()) {
+      identity.onInitialized();
+      result.setSuccess(generation);
+    }
   }
 
   private void onTimeout() {
@@ -136,289 +200,145 @@ final class GenerationFactory {
   }
 
   private void fail(Throwable cause) {
-    if (!promise.isDone() && stage == Stage.DISCOVERING) {
-      var _ = listenerManager.release(Objects.requireNonNull(created).listenerKeys());
+    if (!result.isDone() && failure.complete(cause)) {
+      // Binding is quick, so this can wait for it to know which ports are held.
+      var _ =
+          ports
+              .thenCompose(keys -> Stages.of(cluster.listeners().release(keys)))
+              .whenComplete((_, _) -> result.setFailure(cause));
     }
-    promise.tryFailure(cause);
   }
 
-  /** Continues with the result of a step, unless the initialization has ended meanwhile. */
-  private <T> void after(Future<T> pending, Consumer<T> next) {
-    pending.addListener(
-        _ -> {
-          try {
-            if (!pending.isSuccess()) {
-              fail(pending.cause());
-            } else if (!promise.isDone()) {
-              next.accept(pending.getNow());
-            }
-          } catch (RuntimeException | Error e) {
-            fail(e);
-          }
-        });
-  }
-
-  /** Releases a resource when the initialization fails, or now if it has failed already. */
+  /** Releases a resource when the preparation fails, or now if it has failed already. */
   private void onFailure(Runnable release) {
-    promise.addListener(
-        result -> {
-          if (!result.isSuccess()) {
-            release.run();
-          }
-        });
+    var _ = failure.thenRun(() -> ControlExecutor.runGuarded(release));
   }
 
-  /**
-   * Starts the initialization.
-   *
-   * @param serving the generation that is serving meanwhile, if any
-   * @param previous the routing of that generation, or of a process that is serving meanwhile
-   */
-  static GenerationFactory start(
-      int number,
-      VirtualClusterConfig config,
-      List<NodeAddressMapping> gateways,
-      ClusterResources cluster,
-      Optional<Generation> serving,
-      Optional<RoutingSnapshot> previous,
-      ListenerManager listenerManager,
-      ProxyContext network) {
-    var factory =
-        new GenerationFactory(
-            number, config, gateways, cluster, serving, previous, listenerManager, network, false);
-    factory.resolveBootstrapServers();
-    return factory;
+  private void begin(String nextStep) {
+    checkNotFailed();
+    step = nextStep;
   }
 
-  /**
-   * Initializes a generation that has no filters and holds no ports. It must never accept clients,
-   * and the caller must release it.
-   */
-  static Future<Generation> dryRun(
-      int number,
-      VirtualClusterConfig config,
-      ClusterResources cluster,
-      Generation serving,
-      ListenerManager listenerManager,
-      ProxyContext network) {
-    var gateways = config.gateways().stream().map(NodeAddressMapping::new).toList();
-    var factory =
-        new GenerationFactory(
-            number,
-            config,
-            gateways,
-            cluster,
-            Optional.of(serving),
-            Optional.of(serving.routing()),
-            listenerManager,
-            network,
-            true);
-    factory.resolveBootstrapServers();
-    return factory.future();
-  }
-
-  /** Returns the result. A failed initialization releases what it had acquired. */
-  Future<Generation> future() {
-    return promise;
-  }
-
-  /**
-   * Completes the initialization as soon as possible. It may still succeed, in which case the
-   * caller must release the generation.
-   */
-  void cancel() {
-    cancelled = true;
-    switch (stage) {
-      // Each pending step releases its own result.
-      case PREPARING ->
-          promise.tryFailure(new CancellationException("Initialization was canceled"));
-      // Binding is quick; wait for it to know which ports are held.
-      case BINDING -> {}
-      case DISCOVERING -> promise.trySuccess(Objects.requireNonNull(created));
+  private void checkNotFailed() {
+    if (failure.isDone()) {
+      throw new CancellationException();
     }
   }
 
-  private void resolveBootstrapServers() {
-    after(UpstreamCluster.resolveBootstrapServers(config, network), _ -> loadTlsContexts());
-  }
-
-  private void loadTlsContexts() {
-    step = "loading the TLS files";
-    after(
-        TlsContextsFactory.create(config, serving, network.controlExecutor()),
-        tlsContexts -> loadCredentials(tlsContexts));
-  }
-
-  private void loadCredentials(TlsContexts tlsContexts) {
-    if (config.discoveryProperties().isEmpty()) {
-      createFilters(tlsContexts, Optional.empty());
-      return;
+  /**
+   * Starts an action on the control thread and waits for its result, unless a failure comes first.
+   */
+  private <T> T await(Supplier<CompletionStage<T>> action) throws Exception {
+    var stage =
+        CompletableFuture.completedFuture(action)
+            .thenComposeAsync(
+                start -> {
+                  checkNotFailed();
+                  return start.get();
+                },
+                network.controlExecutor());
+    onFailure(() -> stage.cancel(false));
+    try {
+      return stage.get();
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof Exception cause ? cause : e;
     }
-    var file = config.discoveryProperties().get().path();
-    Promise<DiscoveryCredentials> loaded = network.controlExecutor().newPromise();
-    step = "loading the discovery credentials";
-    after(loaded, credentials -> createFilters(tlsContexts, Optional.of(credentials)));
-    Thread.ofVirtual()
-        .name("credentials-loader")
-        .start(
-            () -> {
-              try {
-                loaded.setSuccess(DiscoveryCredentials.load(file, tlsContexts.upstreamContext()));
-              } catch (InitializationException | RuntimeException | Error e) {
-                loaded.setFailure(e);
-              }
-            });
   }
 
-  private void createFilters(TlsContexts tlsContexts, Optional<DiscoveryCredentials> credentials) {
+  private <T> T onControlThread(Supplier<T> action) throws Exception {
+    return await(() -> CompletableFuture.completedFuture(action.get()));
+  }
+
+  private static void failIfPresent(Optional<InitializationException> problem)
+      throws InitializationException {
+    if (problem.isPresent()) {
+      throw problem.get();
+    }
+  }
+
+  private Optional<DiscoveryCredentials> loadCredentials(TlsContexts tls)
+      throws InitializationException {
+    var file = config.discoveryProperties();
+    return file.isEmpty()
+        ? Optional.empty()
+        : Optional.of(DiscoveryCredentials.load(file.get().path(), tls.upstreamContext()));
+  }
+
+  private UpstreamCluster createUpstream(
+      TlsContexts tls, Optional<DiscoveryCredentials> credentials) {
     var upstream =
         new UpstreamCluster(
             config,
             identity,
             dryRun ? List.of() : gateways, // Discovery would assign and log their ports.
-            tlsContexts,
+            tls,
             credentials,
             network,
             cluster.metrics()::recordLimitReached);
     onFailure(upstream::close);
-    step =
-        "initializing the filters "
-            + TruncatedListFormat.format(
-                config.filters().stream().map(FilterConfig::name).toList());
-    // Creating a filter may have side effects, such as opening a file.
-    var filters =
-        dryRun
-            ? network.controlExecutor().newSucceededFuture(FilterChain.empty())
-            : FilterChainFactory.create(number, config, upstream, network);
-    filters.addListener(
-        _ -> {
-          if (filters.isSuccess()) {
-            onFailure(filters.getNow()::close);
-          }
-        });
-    after(
+    return upstream;
+  }
+
+  private SharedConnectionContext createContext(
+      TlsContexts tls, FilterChain filters, UpstreamCluster upstream) {
+    return new SharedConnectionContext(
+        number,
+        config,
+        gateways,
+        tls,
         filters,
-        chain -> {
-          var context =
-              new SharedConnectionContext(
-                  number,
-                  config,
-                  gateways,
-                  tlsContexts,
-                  chain,
-                  upstream,
-                  network,
-                  cluster.metrics(),
-                  cluster.memory(),
-                  cluster.logLimiter(),
-                  cluster.removedApiLogger(),
-                  cluster.reconnectBarrier());
-          resolveEndpoints(context);
-        });
+        upstream,
+        network,
+        cluster.metrics(),
+        cluster.memory(),
+        cluster.logLimiter(),
+        cluster.removedApiLogger(),
+        cluster.reconnectBarrier());
   }
 
-  private void resolveEndpoints(SharedConnectionContext context) {
-    step = "resolving the bind addresses";
-    after(
-        GatewayEndpoints.resolve(gateways, network.controlExecutor()),
-        endpoints ->
-            serving
-                .flatMap(current -> current.findReassignedPort(gateways))
-                .ifPresentOrElse(
-                    problem -> fail(new InitializationException("port_reassigned", problem)),
-                    () -> prevalidateConnections(context, endpoints)));
+  /** A generation that knows no brokers has not given clients any broker's port. */
+  private Optional<InitializationException> findReassignedPort(SharedConnectionContext context) {
+    var remedy = ". Add IDs at the end of nodeIdRanges, or move to unused ports.";
+    return serving
+        .map(Generation::routing)
+        .filter(routing -> !routing.brokers().isEmpty())
+        .flatMap(routing -> routing.findReassignedPort(List.of(Generation.routing(context))))
+        .map(problem -> new InitializationException("port_reassigned", problem + remedy));
   }
 
-  /** Validating thousands of certificate chains would otherwise stall the event loops. */
-  private void prevalidateConnections(SharedConnectionContext context, GatewayEndpoints endpoints) {
-    if (serving.isEmpty() || context.tlsContexts().equals(TlsContexts.PLAINTEXT)) {
-      bindListeners(context, endpoints);
-      return;
+  private Set<ListenerKey> bind(Collection<GatewayEndpoint> endpoints) throws Exception {
+    try {
+      return await(() -> ports = Stages.of(cluster.listeners().acquire(endpoints)));
+    } catch (PortBindException e) {
+      throw e.toInitializationException(
+          await(() -> cluster.listeners().findPortOwners(e.portsInUse())));
     }
-    Promise<Void> validated = network.controlExecutor().newPromise();
-    step = "checking the certificates of open connections";
-    after(validated, _ -> bindListeners(context, endpoints));
-    Thread.ofVirtual()
-        .name("tls-validator")
-        .start(
-            () -> {
-              try {
-                serving.get().connections().prevalidate(new TrustPolicy(context, endpoints));
-              } finally {
-                validated.setSuccess(null);
-              }
-            });
   }
 
-  private void bindListeners(SharedConnectionContext context, GatewayEndpoints endpoints) {
-    stage = Stage.BINDING;
-    step = "binding the ports";
-    listenerManager
-        .acquire(dryRun ? List.of() : endpoints.all())
-        .addListener(
-            (Future<Set<ListenerKey>> future) -> {
-              if (future.isSuccess() && promise.isDone()) {
-                var _ = listenerManager.release(future.getNow());
-              } else if (future.isSuccess()) {
-                var connections = new ConnectionRegistry(context, cluster.connectionLimiter());
-                created = new Generation(connections, endpoints, future.getNow());
-                var generation = created;
-                after(future, keys -> discoverBrokers(generation, keys));
-              } else if (future.cause() instanceof PortBindException bindFailure) {
-                failWithPortOwners(bindFailure);
-              } else {
-                fail(future.cause());
-              }
-            });
-  }
-
-  private void discoverBrokers(Generation generation, Set<ListenerKey> listenerKeys) {
-    stage = Stage.DISCOVERING;
-    step = "discovering the brokers";
-    if (cancelled) {
-      promise.setSuccess(generation);
-      return;
-    }
+  private Duration discoveryTimeout() {
     boolean newTarget = previous.filter(routing -> routing.isTargetChanged(config)).isPresent();
     boolean login = previous.isPresent() && config.discoveryProperties().isPresent();
-    after(
-        generation
-            .upstream()
-            .discover(newTarget || login ? LONG_DISCOVERY_TIMEOUT : DISCOVERY_TIMEOUT, previous),
-        _ -> after(afterEarlierTenants(), _ -> onDiscoveryComplete(generation, listenerKeys)));
+    return newTarget || login ? LONG_DISCOVERY_TIMEOUT : DISCOVERY_TIMEOUT;
   }
 
   /** The wait is limited, so that a virtual cluster that hangs does not fail this one. */
-  private Future<Void> afterEarlierTenants() {
-    Promise<Void> done = network.controlExecutor().newPromise();
-    var _ =
-        cluster
-            .clusterIds()
-            .afterEarlierTenants(identity)
-            .toCompletableFuture()
-            .orTimeout(LONG_DISCOVERY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-            .whenComplete((_, _) -> done.setSuccess(null));
-    return done;
-  }
-
-  private void onDiscoveryComplete(Generation generation, Set<ListenerKey> listenerKeys) {
-    var failure = findUpstreamError(generation).or(this::claimTenant);
-    if (failure.isEmpty()) {
-      promise.trySuccess(generation);
-      return;
-    }
-    stage = Stage.BINDING; // Cancellation must wait until the ports are released.
-    listenerManager.release(listenerKeys).addListener(_ -> fail(failure.get()));
+  private CompletionStage<Boolean> afterEarlierTenants() {
+    return cluster
+        .clusterIds()
+        .afterEarlierTenants(identity)
+        .toCompletableFuture()
+        .thenApply(_ -> true)
+        .completeOnTimeout(false, LONG_DISCOVERY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   /**
    * A TLS error or rejected credentials count only if another generation or process is serving, so
    * that a bad configuration does not replace a working one. Otherwise they are only logged.
    */
-  private Optional<InitializationException> findUpstreamError(Generation generation) {
-    var upstream = generation.upstream();
+  private Optional<InitializationException> findUpstreamError(SharedConnectionContext context) {
+    var upstream = context.upstream();
     // Keeping the serving generation would keep trusting a broker that the new CRLs revoke.
-    var tls = generation.tlsContexts().upstreamContext();
+    var tls = context.tlsContexts().upstreamContext();
     if (tls != null && PeerVerifier.of(tls).hasRejectedRevokedCertificate()) {
       return Optional.empty();
     }
@@ -462,11 +382,5 @@ final class GenerationFactory {
             cause ->
                 new InitializationException(
                     "discovery_rejected", "Cannot discover the brokers: " + cause + "."));
-  }
-
-  private void failWithPortOwners(PortBindException bindFailure) {
-    listenerManager
-        .findPortOwners(bindFailure.portsInUse())
-        .thenAccept(owners -> fail(bindFailure.toInitializationException(owners)));
   }
 }

@@ -1,78 +1,52 @@
 package dev.sluice.proxy.cluster;
 
 import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.cluster.GenerationFactory.ClusterResources;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ClientConnection;
-import dev.sluice.proxy.connection.ConnectionLimiter;
 import dev.sluice.proxy.connection.ConnectionRegistry;
-import dev.sluice.proxy.connection.ReconnectBarrier;
 import dev.sluice.proxy.listener.ListenerManager;
-import dev.sluice.proxy.memory.MemoryBudget;
-import dev.sluice.proxy.metrics.DisconnectCause;
-import dev.sluice.proxy.metrics.LogRateLimiter;
-import dev.sluice.proxy.metrics.RemovedApiVersionLogger;
-import dev.sluice.proxy.metrics.VirtualClusterMetrics;
-import dev.sluice.proxy.net.ProxyContext;
-import dev.sluice.proxy.tls.ServerTlsContext;
-import dev.sluice.proxy.upstream.ClusterIdRegistry;
 import dev.sluice.proxy.upstream.DiscoveryStatus;
+import dev.sluice.proxy.upstream.UpstreamCluster;
 import io.netty.util.concurrent.Future;
-import io.netty.util.concurrent.Promise;
-import io.netty.util.concurrent.PromiseCombiner;
+import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the active and initializing generations of one virtual cluster and their configurations. A
- * configuration is kept for as long as the lifecycle can refer to its generation.
+ * Holds the generations of one virtual cluster, from the start of their preparation until they are
+ * released.
  *
  * <p>Use only on the control thread unless noted otherwise.
  */
 public final class GenerationManager {
 
-  /** Receives the results of initializations that were not cancelled, on the control thread. */
-  interface Callbacks {
-    void onPrepared(int generation, int attempt);
-
-    void onFailed(int generation, int attempt, Throwable cause);
-  }
-
-  private final ProxyContext network;
-  private final VirtualClusterMetrics metrics;
-  private final MemoryBudget memory;
-  private final LogRateLimiter<DisconnectCause> logLimiter;
+  private final ClusterResources resources;
   private final ListenerManager listenerManager;
-  private final Callbacks callbacks;
-  private final ClusterIdRegistry clusterIds;
-  private final ConnectionLimiter connectionLimiter = new ConnectionLimiter();
-  private final ReconnectBarrier reconnectBarrier = new ReconnectBarrier();
-  private final RemovedApiVersionLogger removedApiLogger =
-      new RemovedApiVersionLogger(System::nanoTime);
-  private final Map<Integer, VirtualClusterConfig> configs = new HashMap<>();
-  private final Map<Integer, GenerationFactory> initializing = new HashMap<>();
-
-  /** Cancelled initializations that have not completed yet. */
-  private final Set<GenerationFactory> cancelled = new HashSet<>();
-
   private final NavigableMap<Integer, Generation> active = new ConcurrentSkipListMap<>();
 
   /** The active generations that remain only for connections that wait for their switch. */
   private final Set<Integer> retired = new TreeSet<>();
+
+  /** The factory of the generation that is being prepared, if any. */
+  private @Nullable GenerationFactory preparing;
+
+  /** Completes when the cancelled preparations have closed their ports. */
+  private CompletableFuture<?> cancelled = CompletableFuture.completedFuture(true);
 
   /** The gateways whose addresses clients last learned. Kept while the cluster is stopped. */
   private List<NodeAddressMapping> admittedGateways = List.of();
@@ -83,30 +57,9 @@ public final class GenerationManager {
   /** What the previous process knew. Set from a take-over until a generation is admitted. */
   private @Nullable InheritedRouting inherited;
 
-  GenerationManager(
-      ProxyContext network,
-      VirtualClusterMetrics metrics,
-      MemoryBudget memory,
-      LogRateLimiter<DisconnectCause> logLimiter,
-      ListenerManager listenerManager,
-      ClusterIdRegistry clusterIds,
-      Callbacks callbacks) {
-    this.clusterIds = clusterIds;
-    this.network = network;
-    this.metrics = metrics;
-    this.memory = memory;
-    this.logLimiter = logLimiter;
-    this.listenerManager = listenerManager;
-    this.callbacks = callbacks;
-  }
-
-  /** Stores a generation's configuration. Must be called before {@link #prepare}. */
-  void configure(int generation, VirtualClusterConfig config) {
-    configs.put(generation, config);
-    config.gateways().stream()
-        .map(NodeAddressMapping::new)
-        .flatMap(gateway -> gateway.sniHosts().stream())
-        .forEach(listenerManager::addKnownHosts);
+  GenerationManager(ClusterResources resources) {
+    this.resources = resources;
+    this.listenerManager = resources.listeners();
   }
 
   /** Makes the first generation route clients as the previous process did. */
@@ -119,100 +72,71 @@ public final class GenerationManager {
     return Optional.ofNullable(active.lastEntry()).map(entry -> entry.getValue().routing());
   }
 
-  /** Discards a rejected configuration. */
-  void removeConfig(int generation) {
-    configs.remove(generation);
-  }
-
-  VirtualClusterConfig config(int generation) {
-    var config = configs.get(generation);
-    if (config == null) {
-      throw new IllegalStateException(
-          "Unknown generation " + generation + ". Configured generations: " + configs.keySet());
-    }
-    return config;
-  }
-
   /**
-   * Starts initializing a generation.
+   * Starts preparing a generation. Only one is prepared at a time.
    *
    * @param serving the generation that is serving meanwhile, if any
+   * @param onResult receives the result, unless the preparation is cancelled
    */
-  void prepare(int generation, int attempt, Optional<Generation> serving) {
-    var config = config(generation);
-    var previous = Optional.ofNullable(inherited);
-    var gateways =
-        config.gateways().stream()
-            .map(
-                gateway ->
-                    new NodeAddressMapping(
-                        gateway,
-                        admittedGateways,
-                        previous.map(routing -> routing.nodeIdsByPort(gateway)).orElse(Map.of())))
-            .toList();
-    var factory =
-        GenerationFactory.start(
-            generation,
-            config,
-            gateways,
-            clusterResources(),
-            serving,
-            serving.map(Generation::routing).or(() -> previous.flatMap(InheritedRouting::namesake)),
-            listenerManager,
-            network);
-    initializing.put(generation, factory);
-    factory
-        .future()
-        .addListener(
-            (Future<Generation> future) -> {
-              if (initializing.remove(generation, factory)) {
-                onInitializationComplete(future, generation, attempt);
-              } else if (future.isSuccess()) {
-                var _ = listenerManager.release(future.getNow().release());
-              }
-              cancelled.remove(factory);
-            });
-  }
-
-  /** See {@link GenerationFactory#dryRun}. */
-  Future<Generation> prepareDryRun(
-      int generation, VirtualClusterConfig config, Generation serving) {
-    return GenerationFactory.dryRun(
-        generation, config, clusterResources(), serving, listenerManager, network);
-  }
-
-  private GenerationFactory.ClusterResources clusterResources() {
-    return new GenerationFactory.ClusterResources(
-        metrics,
-        memory,
-        logLimiter,
-        removedApiLogger,
-        reconnectBarrier,
-        connectionLimiter,
-        clusterIds);
-  }
-
-  private void onInitializationComplete(Future<Generation> future, int generation, int attempt) {
-    if (future.isSuccess()) {
-      for (var previous : active.descendingMap().values()) {
-        var routing = previous.routing();
-        if (routing.hasSameTarget(future.getNow().config())) {
-          future.getNow().upstream().brokers().updateIfEmpty(routing.brokers());
-        }
-      }
-      if (inherited != null) {
-        future.getNow().upstream().brokers().updateIfEmpty(inherited.brokers());
-      }
-      active.put(generation, future.getNow());
-      callbacks.onPrepared(generation, attempt);
-    } else {
-      callbacks.onFailed(generation, attempt, future.cause());
+  void prepare(
+      int number,
+      VirtualClusterConfig config,
+      Optional<Generation> serving,
+      Consumer<Future<Generation>> onResult) {
+    var process = Optional.ofNullable(inherited);
+    var gateways = new ArrayList<NodeAddressMapping>();
+    for (var gateway : config.gateways()) {
+      var nodeIds = process.map(routing -> routing.nodeIdsByPort(gateway)).orElse(Map.of());
+      var mapping = new NodeAddressMapping(gateway, admittedGateways, nodeIds);
+      mapping.sniHosts().ifPresent(listenerManager::addKnownHosts);
+      gateways.add(mapping);
     }
+    var previous =
+        serving.map(Generation::routing).or(() -> process.flatMap(InheritedRouting::namesake));
+    var factory =
+        new GenerationFactory(number, config, gateways, resources, serving, previous, false);
+    preparing = factory;
+    var result = factory.start();
+
+    result.addListener(
+        _ -> {
+          if (factory.equals(preparing)) {
+            preparing = null;
+            if (result.isSuccess()) {
+              activate(number, result.getNow());
+            }
+            onResult.accept(result);
+          }
+        });
+  }
+
+  /** Adds a prepared generation, which starts with the brokers that its predecessors know. */
+  private void activate(int number, Generation generation) {
+    var brokers = generation.upstream().brokers();
+    for (var previous : active.descendingMap().values()) {
+      var routing = previous.routing();
+      if (routing.hasSameTarget(generation.config())) {
+        brokers.updateIfEmpty(routing.brokers());
+      }
+    }
+    if (inherited != null) {
+      brokers.updateIfEmpty(inherited.brokers());
+    }
+    active.put(number, generation);
+  }
+
+  /** Prepares a generation without filters or ports, which the caller must release. */
+  Future<Generation> prepareDryRun(int number, VirtualClusterConfig config, Generation serving) {
+    var gateways = config.gateways().stream().map(NodeAddressMapping::new).toList();
+    var previous = Optional.of(serving.routing());
+    return new GenerationFactory(
+            number, config, gateways, resources, Optional.of(serving), previous, true)
+        .start();
   }
 
   /** Applies a generation's trust settings to the connections of all generations. */
-  void enforceTrust(int generation) {
-    var policy = get(generation).trustPolicy();
+  void enforceTrust(Generation generation) {
+    var policy = generation.trustPolicy();
     active.values().forEach(instance -> instance.connections().enforce(policy));
   }
 
@@ -236,39 +160,24 @@ public final class GenerationManager {
         generation.connections().context().config().limits().maxConnectionsPerAddress());
   }
 
-  /** Cancels an initialization and releases its resources, including any it acquires later. */
+  /** Releases a generation that has not served, including what its preparation acquires later. */
   void cancel(int generation) {
-    cancelInitialization(generation);
-    configs.remove(generation);
+    cancelPreparation();
     releaseResources(generation);
   }
 
-  private void cancelInitialization(int generation) {
-    var factory = initializing.remove(generation);
+  private void cancelPreparation() {
+    var factory = preparing;
+    preparing = null;
     if (factory != null) {
-      cancelled.add(factory);
-      factory.cancel();
+      cancelled =
+          CompletableFuture.allOf(cancelled, Stages.of(factory.cancel()).handle((_, _) -> true));
     }
   }
 
-  /**
-   * Returns a future that completes once released and cancelled generations have closed their
-   * ports.
-   */
-  Future<?> whenReleased() {
-    var combiner = new PromiseCombiner(network.controlExecutor());
-    for (var factory : cancelled) {
-      // A failed initialization has also released its resources.
-      Promise<Void> completed = network.controlExecutor().newPromise();
-      combiner.add((Future<?>) completed);
-      factory.future().addListener(_ -> completed.setSuccess(null));
-    }
-    Promise<Void> allCompleted = network.controlExecutor().newPromise();
-    combiner.finish(allCompleted);
-    Promise<Void> released = network.controlExecutor().newPromise();
-    allCompleted.addListener(
-        _ -> listenerManager.closeFuture().addListener(_ -> released.setSuccess(null)));
-    return released;
+  /** Returns a stage that completes once the cancelled preparations have closed their ports. */
+  CompletionStage<?> whenCancelled() {
+    return cancelled;
   }
 
   /**
@@ -277,7 +186,6 @@ public final class GenerationManager {
    * @param awaitSwitches whether to keep each until its connections have left
    */
   void retire(int generation, boolean awaitSwitches) {
-    configs.remove(generation);
     retired.add(generation);
     if (awaitSwitches) {
       releaseSwitched();
@@ -302,31 +210,26 @@ public final class GenerationManager {
     }
   }
 
-  /** Releases all generations, keeping only the configuration of the given one. */
-  void releaseAllKeepingConfig(int retainedGeneration) {
-    List.copyOf(initializing.keySet()).forEach(this::cancelInitialization);
+  void releaseAll() {
+    cancelPreparation();
     List.copyOf(active.keySet()).forEach(this::releaseResources);
     discoveryComplete = false;
-    configs.keySet().removeIf(generation -> generation != retainedGeneration);
+  }
+
+  /** Returns a generation that is prepared and not released. Thread-safe. */
+  Optional<Generation> find(int generation) {
+    return Optional.ofNullable(active.get(generation));
   }
 
   Generation get(int generation) {
-    var instance = active.get(generation);
-    if (instance == null) {
-      throw new IllegalStateException(
-          "Generation " + generation + " is not active. Active generations: " + active.keySet());
-    }
-    return instance;
+    return find(generation)
+        .orElseThrow(
+            () -> new IllegalStateException("Generation " + generation + " is not active"));
   }
 
   /** Returns the initialized, unreleased generations, oldest first. Thread-safe. */
   public Collection<Generation> active() {
     return active.values();
-  }
-
-  /** Returns whether a generation is initialized and not released. Thread-safe. */
-  boolean isActive(int generation) {
-    return active.containsKey(generation);
   }
 
   /** Returns the number of connections of all active generations. Thread-safe. */
@@ -345,26 +248,13 @@ public final class GenerationManager {
     return generations.size() > 1 ? connections.distinct() : connections;
   }
 
-  /** Returns the ID of a generation's upstream cluster, if known. Thread-safe. */
-  public Optional<String> clusterId(int generation) {
-    return Optional.ofNullable(active.get(generation)).flatMap(Generation::clusterId);
-  }
-
   /** Returns the status of discovery, with the error of the given generation. Thread-safe. */
   DiscoveryStatus discoveryStatus(int generation) {
+    var upstream = find(generation).map(Generation::upstream);
     return new DiscoveryStatus(
         discoveryComplete,
-        Optional.ofNullable(active.get(generation))
-            .flatMap(instance -> instance.upstream().discoveryError()),
-        clusterId(generation));
-  }
-
-  /** Returns the brokers that at least one gateway does not expose. Thread-safe. */
-  SortedSet<Integer> unmappedNodeIds(int generation) {
-    var instance = active.get(generation);
-    return instance == null
-        ? new TreeSet<>()
-        : new TreeSet<>(instance.upstream().unmappedNodeIds());
+        upstream.flatMap(UpstreamCluster::discoveryError),
+        upstream.flatMap(UpstreamCluster::clusterId));
   }
 
   /** Returns the advertised addresses of known brokers by gateway name and ID. Thread-safe. */
@@ -373,19 +263,11 @@ public final class GenerationManager {
     return instance == null ? Map.of() : instance.upstream().brokers().advertisedAddresses();
   }
 
-  /** Returns a generation's TLS contexts by gateway name. Thread-safe. */
-  SortedMap<String, ServerTlsContext> gatewayTls(int generation) {
-    var instance = active.get(generation);
-    return instance == null
-        ? new TreeMap<>()
-        : new TreeMap<>(instance.tlsContexts().gatewayContexts());
-  }
-
   void checkTimeouts() {
     long nowNanos = System.nanoTime();
     for (var generation : active.values()) {
       generation.connections().stream()
-          .forEach(connection -> connection.checkTimeouts(nowNanos, network.config()));
+          .forEach(connection -> connection.checkTimeouts(nowNanos, resources.network().config()));
     }
   }
 

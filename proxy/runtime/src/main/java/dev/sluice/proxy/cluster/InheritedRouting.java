@@ -47,6 +47,7 @@ final class InheritedRouting {
       source.nodeIdsByPort().values().forEach(nodeIds::putAll);
       nodeIds.putAll(source.nodeIdsByPort().getOrDefault(gateway.name(), Map.of()));
     }
+    nodeIds.values().removeIf(nodeId -> nodeId == RoutingSnapshot.BOOTSTRAP);
     return nodeIds;
   }
 

@@ -15,10 +15,7 @@ public interface LifecycleListener {
   void onTransition(
       VirtualClusterLifecycle before, VirtualClusterLifecycle after, TransitionResult result);
 
-  /**
-   * Called when a virtual cluster fails and the failure policy applies. Not called for a cluster
-   * that a reload added and is rolling back.
-   */
+  /** Called when a virtual cluster fails and the failure policy applies. */
   default void onFailed(VirtualClusterLifecycle lifecycle, Failed state) {}
 
   /** Called when a virtual cluster has been added. */

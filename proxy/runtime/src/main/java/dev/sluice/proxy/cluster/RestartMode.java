@@ -1,15 +1,10 @@
 package dev.sluice.proxy.cluster;
 
-import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 
 /** The handling of client connections when a virtual cluster restarts. */
 public enum RestartMode {
   /** Connections stay open and are switched to the new generation. */
   KEEP_CONNECTIONS,
   /** Connections are drained node by node, and clients reconnect. */
-  CLOSE_CONNECTIONS;
-
-  SwitchMode switchMode() {
-    return this == KEEP_CONNECTIONS ? SwitchMode.IN_PLACE : SwitchMode.HANDOVER;
-  }
+  CLOSE_CONNECTIONS
 }

@@ -11,18 +11,16 @@ import dev.sluice.proxy.tls.ServerTlsContext;
 import dev.sluice.proxy.tls.SslContextLoader;
 import dev.sluice.proxy.tls.TlsMaterialException;
 import io.netty.handler.ssl.SslContext;
-import io.netty.util.concurrent.EventExecutor;
-import io.netty.util.concurrent.Future;
-import io.netty.util.concurrent.Promise;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Loads a generation's keys and certificates on a separate thread, because file access blocks. */
+/** Loads a generation's keys and certificates. */
 final class TlsContextsFactory {
 
   private static final Logger LOG = LoggerFactory.getLogger(TlsContextsFactory.class);
@@ -32,27 +30,18 @@ final class TlsContextsFactory {
 
   private TlsContextsFactory() {}
 
-  /**
-   * Starts loading.
-   *
-   * @param serving the generation that is serving, if any
-   * @return a future on the control thread that may fail with {@link InitializationException}
-   */
-  static Future<TlsContexts> create(
-      VirtualClusterConfig config, Optional<Generation> serving, EventExecutor controlExecutor) {
-    boolean plaintext =
-        config.upstreamTls().isEmpty()
-            && config.gateways().stream().allMatch(gateway -> gateway.tls().isEmpty());
-    if (plaintext) {
-      return controlExecutor.newSucceededFuture(TlsContexts.PLAINTEXT);
-    }
-    Promise<TlsContexts> promise = controlExecutor.newPromise();
-    Thread.ofVirtual().name("tls-loader").start(() -> load(config, serving, promise));
-    return promise;
+  /** Loads the files on a virtual thread, to check a virtual cluster that is not running. */
+  static CompletableFuture<TlsContexts> loadAsync(VirtualClusterConfig config) {
+    return Stages.onVirtualThread("tls-loader", () -> load(config, Optional.empty()));
   }
 
-  private static void load(
-      VirtualClusterConfig config, Optional<Generation> serving, Promise<TlsContexts> promise) {
+  /**
+   * Loads the files. Blocking.
+   *
+   * @param serving the generation that is serving, if any
+   */
+  static TlsContexts load(VirtualClusterConfig config, Optional<Generation> serving)
+      throws InitializationException {
     var location = "targetCluster";
     try {
       @Nullable SslContext upstreamContext = null;
@@ -77,9 +66,7 @@ final class TlsContextsFactory {
           var rejection =
               serving.flatMap(current -> checkReplacement(gateway, context, current.tlsContexts()));
           if (rejection.isPresent()) {
-            promise.setFailure(
-                new InitializationException(ERROR_CODE, location + ": " + rejection.get()));
-            return;
+            throw new InitializationException(ERROR_CODE, location + ": " + rejection.get());
           }
           if (serving.isPresent()) {
             checkCrls(gateway, context.context(), serving.get());
@@ -87,11 +74,9 @@ final class TlsContextsFactory {
           gatewayContexts.put(gateway.name(), context);
         }
       }
-      promise.setSuccess(new TlsContexts(gatewayContexts, upstreamContext));
+      return new TlsContexts(gatewayContexts, upstreamContext);
     } catch (TlsMaterialException e) {
-      promise.setFailure(new InitializationException(ERROR_CODE, location + ": " + e.message()));
-    } catch (RuntimeException | Error e) {
-      promise.setFailure(e);
+      throw new InitializationException(ERROR_CODE, location + ": " + e.message());
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.sluice.proxy.cluster;
 
+import dev.sluice.lifecycle.InitializationFailure;
 import dev.sluice.lifecycle.LifecycleAction;
 import dev.sluice.lifecycle.LifecycleEvent;
 import dev.sluice.lifecycle.TransitionResult;
@@ -7,16 +8,21 @@ import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
 import dev.sluice.lifecycle.VirtualClusterState.DrainPurpose;
-import dev.sluice.lifecycle.VirtualClusterState.Initializing;
+import dev.sluice.lifecycle.VirtualClusterState.GenerationChange;
+import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Setup;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.proxy.config.ConfigHash;
+import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ClientConnection;
 import dev.sluice.proxy.connection.ConnectionInfo;
+import dev.sluice.proxy.connection.ConnectionLimiter;
+import dev.sluice.proxy.connection.ReconnectBarrier;
+import dev.sluice.proxy.connection.UpstreamReconnectPolicy;
 import dev.sluice.proxy.drain.CloseOperation;
 import dev.sluice.proxy.drain.DrainManager;
 import dev.sluice.proxy.drain.DrainOperation;
@@ -28,43 +34,38 @@ import dev.sluice.proxy.metrics.BrokerPortMetrics;
 import dev.sluice.proxy.metrics.CertificateMetrics;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.metrics.LogRateLimiter;
+import dev.sluice.proxy.metrics.RemovedApiVersionLogger;
 import dev.sluice.proxy.metrics.TrafficTotals;
 import dev.sluice.proxy.metrics.VirtualClusterMetrics;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.VirtualClusterTimers;
 import dev.sluice.proxy.upstream.ClusterIdRegistry;
 import dev.sluice.proxy.upstream.UpstreamHealthMonitor;
-import io.netty.util.concurrent.Future;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Runs the lifecycle state machine of one virtual cluster: passes it events and executes its
- * actions.
+ * actions. {@link #reconfigure} is its part of a reload.
  *
  * <p>The accessors for state, configuration and status are thread-safe. All other methods must be
  * called on the control thread.
  */
 public final class VirtualCluster {
-
-  /** Receives each transition on the control thread, before its actions are executed. */
-  interface Listener {
-    void onTransition(
-        VirtualClusterLifecycle before, VirtualClusterLifecycle after, TransitionResult result);
-
-    /** Called when an automatic retry is due. The listener decides when to trigger it. */
-    void onRetryDue(VirtualCluster cluster, Instant dueAt);
-  }
 
   private static final Logger LOG = LoggerFactory.getLogger(VirtualCluster.class);
 
@@ -74,9 +75,13 @@ public final class VirtualCluster {
   private record Snapshot(
       VirtualClusterLifecycle lifecycle, VirtualClusterConfig config, long configHash) {}
 
+  private record Waiter(
+      Predicate<VirtualClusterLifecycle> condition,
+      CompletableFuture<VirtualClusterLifecycle> future) {}
+
   private final ProxyConfig proxyConfig;
   private final ProxyContext network;
-  private final Listener listener;
+  private final LifecycleListener listener;
   private final VirtualClusterMetrics metrics;
   private final MemoryBudget memory;
   private final CertificateMetrics certificateMetrics;
@@ -87,29 +92,33 @@ public final class VirtualCluster {
   private final GenerationManager generations;
   private final DrainManager drainManager;
   private final VirtualClusterTimers timers;
-  private final StateWaiters stateWaiters;
-  private final TransitionResult initialTransition;
+  private final List<Waiter> waiters = new ArrayList<>();
 
   private volatile Snapshot snapshot;
   private volatile boolean startedLater;
 
+  /** The configuration of the newest accepted generation. */
+  private VirtualClusterConfig latestConfig;
+
+  private UpstreamReconnectPolicy reconnectPolicy = UpstreamReconnectPolicy.AS_NEEDED;
+  private boolean reserved;
   private long loggedMemoryWaits;
   private Instant nextMemoryWarning = Instant.MIN;
 
   /**
    * Creates a virtual cluster.
    *
-   * @param initial the initial transition, whose actions {@link #start} executes
+   * @param initial the first state, whose generation {@link #initialize} prepares
+   * @param listener receives each transition before its actions are executed
    */
   VirtualCluster(
       VirtualClusterConfig config,
-      VirtualClusterLifecycle.Update initial,
+      VirtualClusterLifecycle initial,
       ProxyConfig proxyConfig,
       ProxyContext network,
       ListenerRegistries listenerContext,
       ClusterIdRegistry clusterIds,
-      InitializationEventAdapter.RetryDecider retryDecider,
-      Listener listener) {
+      LifecycleListener listener) {
     this.proxyConfig = proxyConfig;
     this.network = network;
     this.listener = listener;
@@ -127,19 +136,20 @@ public final class VirtualCluster {
     this.listenerManager = new ListenerManager(config.name(), network, listenerContext);
     this.generations =
         new GenerationManager(
-            network,
-            metrics,
-            memory,
-            logLimiter,
-            listenerManager,
-            clusterIds,
-            new InitializationEventAdapter(config.name(), network, retryDecider, this::handle));
+            new GenerationFactory.ClusterResources(
+                network,
+                listenerManager,
+                metrics,
+                memory,
+                logLimiter,
+                new RemovedApiVersionLogger(System::nanoTime),
+                new ReconnectBarrier(),
+                new ConnectionLimiter(),
+                clusterIds));
     this.drainManager = new DrainManager(config.name(), network, metrics);
     this.timers = new VirtualClusterTimers(network);
-    this.stateWaiters = new StateWaiters(network.controlExecutor());
-    this.initialTransition = initial.result();
-    this.snapshot = new Snapshot(initial.snapshot(), config, ConfigHash.of(config, proxyConfig));
-    generations.configure(initial.snapshot().generation(), config);
+    this.latestConfig = config;
+    this.snapshot = new Snapshot(initial, config, ConfigHash.of(config, proxyConfig));
   }
 
   public VirtualClusterLifecycle lifecycle() {
@@ -196,6 +206,8 @@ public final class VirtualCluster {
 
   public VirtualClusterStatus status() {
     var current = snapshot;
+    int number = current.lifecycle.generation();
+    var generation = generations.find(number);
     return new VirtualClusterStatus(
         current.lifecycle,
         current.config,
@@ -204,16 +216,15 @@ public final class VirtualCluster {
         metrics.removedApiRequestCount(),
         drainManager.progress(),
         drainManager.lastReport(),
-        generations.advertisedBrokers(current.lifecycle.generation()),
-        generations.unmappedNodeIds(current.lifecycle.generation()),
-        generations.gatewayTls(current.lifecycle.generation()),
+        generations.advertisedBrokers(number),
+        new TreeSet<>(
+            generation.map(it -> it.upstream().unmappedNodeIds()).orElseGet(TreeSet::new)),
+        new TreeMap<>(generation.map(it -> it.tlsContexts().gatewayContexts()).orElse(Map.of())),
         listenerManager.retiredPorts(),
         healthMonitor.health(),
-        generations.discoveryStatus(current.lifecycle.generation()),
+        generations.discoveryStatus(number),
         startedLater,
-        generations.isActive(current.lifecycle.generation())
-            ? OptionalLong.of(current.configHash)
-            : OptionalLong.empty());
+        generation.isPresent() ? OptionalLong.of(current.configHash) : OptionalLong.empty());
   }
 
   /**
@@ -262,67 +273,155 @@ public final class VirtualCluster {
     portMetrics.update(advertised);
   }
 
-  /** Executes the actions of the initial transition. */
-  void start() {
-    initialTransition.actions().forEach(this::execute);
+  /**
+   * Prepares the first generation of a new virtual cluster.
+   *
+   * @param later see {@link VirtualClusterStatus#startedLater}
+   */
+  void initialize(boolean later) {
+    startedLater = later;
+    prepare(lifecycle().generation(), 1);
   }
 
-  /** See {@link VirtualClusterStatus#startedLater}. */
-  void markStartedLater() {
-    startedLater = true;
-  }
-
-  TransitionResult initialTransition() {
-    return initialTransition;
-  }
-
-  /** Starts a stopped virtual cluster with the given configuration. */
-  TransitionResult startAgain(VirtualClusterConfig config, Barrier barrier) {
-    var before = lifecycle();
-    if (!(before.state() instanceof VirtualClusterState.Stopped)) {
-      return CommandRejections.invalidState(
-          before.state(),
-          "Cannot start a virtual cluster that " + before.state().kind().verbPhrase() + ".");
+  /** Starts a stopped virtual cluster with the given configuration, or retries a failed one. */
+  TransitionResult start(VirtualClusterConfig config, Setup setup, Barrier barrier) {
+    if (!(state() instanceof VirtualClusterState.Stopped)) {
+      return handle(new LifecycleEvent.StartRequested());
     }
-    markStartedLater();
-    var update = before.restart(barrier, network.clock().instant());
-    generations.releaseAllKeepingConfig(0);
-    generations.configure(update.snapshot().generation(), config);
-    return apply(before, update);
+    startedLater = true;
+    latestConfig = config;
+    return apply(lifecycle().restart(setup, barrier, network.clock().instant()), config);
+  }
+
+  /**
+   * Gives a stopped virtual cluster its configuration back, after it could not start with another.
+   */
+  public void restoreConfig(VirtualClusterConfig config) {
+    snapshot = new Snapshot(lifecycle(), config, ConfigHash.of(config, proxyConfig));
+  }
+
+  /** Returns the event that starts an operator's drain now. */
+  public LifecycleEvent drainRequest() {
+    return new LifecycleEvent.DrainRequested(drainDeadline());
+  }
+
+  /** Returns the deadline of a drain that starts now. */
+  public Instant drainDeadline() {
+    return network.clock().instant().plus(config().drainTimeout());
+  }
+
+  /**
+   * Applies a new configuration. A serving virtual cluster keeps serving while the next generation
+   * is prepared. One that is initializing or has failed starts over.
+   *
+   * @return the result of the commit, of the failed preparation or of the new start, or a rejection
+   */
+  public CompletionStage<TransitionResult> reconfigure(VirtualClusterConfig config) {
+    return state() instanceof Serving
+        ? replaceGeneration(config, Optional.empty())
+        : CompletableFuture.completedFuture(submit(config));
+  }
+
+  /** Replaces the serving generation with one of the same configuration, as a reload would. */
+  public CompletionStage<TransitionResult> restart(RestartMode mode) {
+    var rejection = CommandRejections.checkRestart(state());
+    return rejection.isPresent()
+        ? CompletableFuture.completedFuture(rejection.get())
+        : replaceGeneration(config(), Optional.of(mode));
+  }
+
+  /** Prepares a generation and then commits it. A failure before the commit changes nothing. */
+  private CompletionStage<TransitionResult> replaceGeneration(
+      VirtualClusterConfig config, Optional<RestartMode> restart) {
+    var submitted = submit(config);
+    if (submitted instanceof TransitionResult.Rejected) {
+      return CompletableFuture.completedFuture(submitted);
+    }
+    return awaitState(it -> !(it.state() instanceof Serving(_, GenerationChange.Preparing _)))
+        .thenApply(_ -> commit(restart));
+  }
+
+  /** Starts to prepare a validated configuration as the next generation. */
+  public TransitionResult submit(VirtualClusterConfig config) {
+    var accepted = new LifecycleEvent.ConfigurationAccepted(lifecycle().nextGeneration());
+    var update = lifecycle().handle(accepted, network.clock().instant());
+    if (!(update.result() instanceof TransitionResult.Rejected)) {
+      latestConfig = config;
+    }
+    return apply(update);
+  }
+
+  private TransitionResult commit(Optional<RestartMode> restart) {
+    if (!(state() instanceof Serving(int current, GenerationChange.Ready(int next)))) {
+      // The preparation has failed, or a shutdown has cancelled it.
+      return new TransitionResult.Updated(state(), List.of(), lifecycle().reason());
+    }
+    boolean close = restart.equals(Optional.of(RestartMode.CLOSE_CONNECTIONS));
+    var decision = SwitchDecision.choose(generations.get(current), generations.get(next), close);
+    reconnectPolicy =
+        restart.isPresent()
+            ? UpstreamReconnectPolicy.WHEN_POSSIBLE
+            : UpstreamReconnectPolicy.AS_NEEDED;
+    return handle(
+        new LifecycleEvent.SwitchRequested(
+            next, decision.mode(), drainDeadline(), restart.isPresent(), decision.message()));
+  }
+
+  /**
+   * Reserves the virtual cluster for a reload, which may first have to wait for ports. Operators'
+   * commands are rejected meanwhile, and an automatic retry waits.
+   */
+  public void setReserved(boolean reserved) {
+    this.reserved = reserved;
+    if (!reserved && state() instanceof VirtualClusterState.Failed failed) {
+      failed.retryDecision().nextRetry().ifPresent(this::scheduleRetry);
+    }
+  }
+
+  public boolean isReserved() {
+    return reserved;
   }
 
   /** Applies an event to the state machine and executes the resulting actions. */
   public TransitionResult handle(LifecycleEvent event) {
-    var before = lifecycle();
-    return apply(before, before.handle(event, network.clock().instant()));
+    return apply(lifecycle().handle(event, network.clock().instant()));
+  }
+
+  private TransitionResult apply(VirtualClusterLifecycle.Update update) {
+    boolean sameGeneration = update.snapshot().generation() == lifecycle().generation();
+    return apply(update, sameGeneration ? config() : latestConfig);
   }
 
   private TransitionResult apply(
-      VirtualClusterLifecycle before, VirtualClusterLifecycle.Update update) {
-    var config = generations.config(update.snapshot().generation());
+      VirtualClusterLifecycle.Update update, VirtualClusterConfig config) {
+    var before = lifecycle();
     snapshot = new Snapshot(update.snapshot(), config, ConfigHash.of(config, proxyConfig));
     network.memoryManager().reconfigure(memory, config.limits().maxMemory());
     listener.onTransition(before, update.snapshot(), update.result());
+    if (!waiters.isEmpty()) {
+      // Deferred so that a waiter sees the effects of the actions.
+      network.controlExecutor().execute(this::completeWaiters);
+    }
     update.result().actions().forEach(this::execute);
-    stateWaiters.onStateChanged(this::lifecycle);
     return update.result();
   }
 
-  /** Submits a validated configuration as the next generation. */
-  public ConfigSubmissionResult submit(VirtualClusterConfig config) {
-    int generation = lifecycle().nextGeneration();
-    generations.configure(generation, config);
-    var result = handle(new LifecycleEvent.ConfigurationAccepted(generation));
-    if (result instanceof TransitionResult.Rejected) {
-      generations.removeConfig(generation);
-    }
-    return new ConfigSubmissionResult(generation, result);
-  }
-
-  /** Returns a stage that completes once the lifecycle satisfies the condition. */
+  /** Returns a stage for the first lifecycle that matches, which may be the current one. */
   public CompletionStage<VirtualClusterLifecycle> awaitState(
       Predicate<VirtualClusterLifecycle> condition) {
-    return stateWaiters.await(condition, lifecycle());
+    if (condition.test(lifecycle())) {
+      return CompletableFuture.completedFuture(lifecycle());
+    }
+    var future = new CompletableFuture<VirtualClusterLifecycle>();
+    waiters.add(new Waiter(condition, future));
+    return future;
+  }
+
+  private void completeWaiters() {
+    var lifecycle = lifecycle();
+    var satisfied = waiters.stream().filter(waiter -> waiter.condition.test(lifecycle)).toList();
+    waiters.removeAll(satisfied);
+    satisfied.forEach(waiter -> waiter.future.complete(lifecycle));
   }
 
   /** Returns the future report of the active drain or switch, or an empty one if there is none. */
@@ -337,26 +436,20 @@ public final class VirtualCluster {
           new CommandOutcome(result, status(), Optional.empty()));
     }
     var report = activeDrainReport();
-    return awaitState(
-            lifecycle ->
-                !(lifecycle.state() instanceof Initializing
-                    || lifecycle.state() instanceof VirtualClusterState.Draining
-                    || lifecycle.state().isReloading()))
+    return awaitState(lifecycle -> lifecycle.state().isSettled())
         .thenApply(_ -> status())
         .thenCombine(report, (status, drain) -> new CommandOutcome(result, status, drain))
-        .thenCompose(
-            outcome -> {
-              var released = new CompletableFuture<CommandOutcome>();
-              whenReleased().addListener(_ -> released.complete(outcome));
-              return released;
-            });
+        .thenCompose(outcome -> whenReleased().thenApply(_ -> outcome));
   }
 
   /**
-   * Returns a future that completes once released ports are closed and drain reports are published.
+   * Returns a stage that completes once released ports are closed and drain reports are published.
    */
-  public Future<?> whenReleased() {
-    return drainManager.combineWithPendingReports(generations.whenReleased());
+  CompletionStage<?> whenReleased() {
+    return generations
+        .whenCancelled()
+        .thenCompose(
+            _ -> Stages.of(drainManager.combineWithPendingReports(listenerManager.closeFuture())));
   }
 
   void removeMetrics() {
@@ -370,16 +463,16 @@ public final class VirtualCluster {
   private void execute(LifecycleAction action) {
     switch (action) {
       case LifecycleAction.PrepareGeneration(int generation, int attempt) ->
-          generations.prepare(
-              generation,
-              attempt,
-              state() instanceof VirtualClusterState.Serving serving
-                  ? Optional.of(generations.get(serving.generation()))
-                  : Optional.empty());
-      // In both cases, the generation already holds all its resources.
-      case LifecycleAction.InstallGeneration(int generation) -> reportPrepared(generation);
-      case LifecycleAction.RestoreGeneration(int generation) -> reportPrepared(generation);
-      case LifecycleAction.AdmitClients(int generation) -> admit(generation);
+          prepare(generation, attempt);
+      // Deferred so that the remaining actions of this transition run first.
+      case LifecycleAction.InstallGeneration(int generation) ->
+          network
+              .controlExecutor()
+              .execute(() -> handle(new LifecycleEvent.Prepared(generation, 1)));
+      case LifecycleAction.AdmitClients(int generation) -> {
+        drainManager.complete();
+        admit(generations.get(generation));
+      }
       case LifecycleAction.SwitchGeneration next -> switchGeneration(next);
       case LifecycleAction.Quiesce quiesce -> quiesce(quiesce);
       case LifecycleAction.ChangePurpose(DrainPurpose purpose) -> drainToStop(purpose);
@@ -396,52 +489,74 @@ public final class VirtualCluster {
         generations.retire(generation, awaitSwitches);
       }
       case LifecycleAction.ReleaseAll _ -> releaseAll();
-      case LifecycleAction.ScheduleRetry(Instant retryAt) ->
-          timers.schedule(
-              VirtualClusterTimers.Type.RETRY, retryAt, () -> listener.onRetryDue(this, retryAt));
+      case LifecycleAction.ScheduleRetry(Instant retryAt) -> scheduleRetry(retryAt);
       case LifecycleAction.CancelRetry _ -> timers.cancel(VirtualClusterTimers.Type.RETRY);
     }
   }
 
-  private void reportPrepared(int generation) {
-    if (state() instanceof Initializing(_, _, Setup.AfterDrain(_, _, Instant holdDeadline), _)) {
-      timers.schedule(VirtualClusterTimers.Type.HOLD, holdDeadline, this::onHoldTimeout);
+  private void prepare(int generation, int attempt) {
+    var serving =
+        state() instanceof Serving
+            ? generations.find(lifecycle().generation())
+            : Optional.<Generation>empty();
+    generations.prepare(
+        generation,
+        latestConfig,
+        serving,
+        result ->
+            handle(
+                result.isSuccess()
+                    ? new LifecycleEvent.Prepared(generation, attempt)
+                    : prepareFailed(generation, attempt, result.cause())));
+  }
+
+  private LifecycleEvent prepareFailed(int generation, int attempt, Throwable cause) {
+    var problem = new InitializationException("unexpected", cause.toString());
+    if (cause instanceof InitializationException expected) {
+      problem = expected;
+    } else {
+      LOG.atError()
+          .addKeyValue("virtualCluster", lifecycle().name())
+          .setCause(cause)
+          .log("Unexpected error while initializing the virtual cluster");
     }
-    // Deferred so that the remaining actions of this transition run first.
-    network.controlExecutor().execute(() -> handle(new LifecycleEvent.Prepared(generation, 1)));
+    var now = network.clock().instant();
+    return new LifecycleEvent.PrepareFailed(
+        new InitializationFailure(now, generation, attempt, problem.code(), problem.message()),
+        proxyConfig
+            .onFailure()
+            .decideRetry(attempt, now, ThreadLocalRandom.current().nextDouble()));
   }
 
-  /** Rejects queued connections periodically, so that clients do not wait indefinitely. */
-  private void onHoldTimeout() {
-    listenerManager.rejectPending();
-    var nextDeadline = network.clock().instant().plus(Setup.MAX_HOLD_AFTER_DRAIN);
-    timers.schedule(VirtualClusterTimers.Type.HOLD, nextDeadline, this::onHoldTimeout);
+  private void scheduleRetry(Instant retryAt) {
+    timers.schedule(
+        VirtualClusterTimers.Type.RETRY,
+        retryAt,
+        () -> {
+          if (!reserved) {
+            handle(new LifecycleEvent.RetryDue(retryAt));
+          }
+        });
   }
 
-  private void admit(int generation) {
-    timers.cancel(VirtualClusterTimers.Type.HOLD);
-    drainManager.complete();
-    var admitted = generations.get(generation);
-    admitted.connections().setDrainListener(null);
+  /** Sends new connections to a generation, and closes the open ones that it does not trust. */
+  private void admit(Generation generation) {
     generations.enforceTrust(generation);
-    generations.admit(admitted);
-    certificateMetrics.update(admitted.tlsContexts().certificateExpiries());
-    healthMonitor.start(admitted.upstream());
+    generations.admit(generation);
+    certificateMetrics.update(generation.tlsContexts().certificateExpiries());
+    healthMonitor.start(generation.upstream());
   }
 
   private void switchGeneration(LifecycleAction.SwitchGeneration action) {
     var next = generations.get(action.to());
-    generations.enforceTrust(action.to());
-    generations.admit(next);
-    certificateMetrics.update(next.tlsContexts().certificateExpiries());
-    healthMonitor.start(next.upstream());
+    admit(next);
     Runnable onRetired = () -> handle(new LifecycleEvent.Quiesced(action.from()));
     drainManager.start(
         new DrainOperation.Scope(
             action.mode(),
             generations.connectionsUpTo(action.from()),
             action.mode() == SwitchMode.IN_PLACE
-                ? new DrainOperation.SwitchTarget(next.connections(), next.reconnectPolicy())
+                ? new DrainOperation.SwitchTarget(next.connections(), reconnectPolicy)
                 : null),
         action.deadline(),
         onRetired);
@@ -456,9 +571,8 @@ public final class VirtualCluster {
 
   private void quiesce(LifecycleAction.Quiesce quiesce) {
     listenerManager.pauseAccepting();
-    if (quiesce.purpose() instanceof DrainPurpose.Reload(int next, _)
-        && generations.isActive(next)) {
-      generations.enforceTrust(next);
+    if (quiesce.purpose() instanceof DrainPurpose.Reload(int next)) {
+      generations.enforceTrust(generations.get(next));
     }
     drainManager.start(
         new DrainOperation.Scope(
@@ -496,6 +610,6 @@ public final class VirtualCluster {
     healthMonitor.stop();
     drainManager.complete();
     certificateMetrics.update(Map.of());
-    generations.releaseAllKeepingConfig(lifecycle().generation());
+    generations.releaseAll();
   }
 }

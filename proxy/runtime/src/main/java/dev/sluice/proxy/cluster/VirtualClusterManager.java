@@ -2,10 +2,8 @@ package dev.sluice.proxy.cluster;
 
 import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.lifecycle.LifecycleEvent;
-import dev.sluice.lifecycle.RetryDecision;
 import dev.sluice.lifecycle.StartupBarrier;
 import dev.sluice.lifecycle.TransitionResult;
-import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
@@ -24,22 +22,16 @@ import dev.sluice.proxy.listener.ListenerRegistries;
 import dev.sluice.proxy.net.ControlExecutor;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.upstream.ClusterIdRegistry;
-import io.netty.util.concurrent.Future;
-import io.netty.util.concurrent.Promise;
-import io.netty.util.concurrent.PromiseCombiner;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -70,10 +62,6 @@ public final class VirtualClusterManager {
   /** Copy-on-write. */
   private volatile SequencedMap<String, VirtualCluster> clusters = new LinkedHashMap<>();
 
-  /** Succeeds once all removed virtual clusters have released their resources. */
-  private Future<?> removalFuture;
-
-  private @Nullable ReloadHooks reloadHooks;
   private boolean barrierOpened;
 
   /**
@@ -82,11 +70,10 @@ public final class VirtualClusterManager {
   private final boolean takingOver;
 
   private final CompletableFuture<Boolean> prepared = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> shutdownStarted = new CompletableFuture<>();
 
   /** Set when a shutdown is requested, which precedes its start by the shutdown delay. */
   private volatile @Nullable ShutdownResult shutdownResult;
-
-  private boolean shuttingDown;
 
   /**
    * Creates the virtual clusters without starting them.
@@ -109,14 +96,15 @@ public final class VirtualClusterManager {
     this.listenerContext = listenerContext;
     this.takingOver = inherited.isPresent();
     this.onShutdownComplete = onShutdownComplete;
-    this.removalFuture = network.controlExecutor().newSucceededFuture(null);
+
     listeners.add(new TransitionLogger(name -> cluster(name).orElseThrow().config()));
     listeners.add(listener);
 
     var initialClusters = new LinkedHashMap<String, VirtualCluster>();
     for (var clusterConfig : config.virtualClusters()) {
       clusterIds.changeWarning(clusterConfig).ifPresent(warning -> LOG.atWarn().log("{}", warning));
-      var cluster = createCluster(clusterConfig, currentBarrier());
+      var cluster =
+          createCluster(clusterConfig, newLifecycle(clusterConfig.name(), Setup.FRESH).snapshot());
       inherited.ifPresent(
           routing -> cluster.generations().inherit(new InheritedRouting(clusterConfig, routing)));
       initialClusters.put(clusterConfig.name(), cluster);
@@ -141,14 +129,9 @@ public final class VirtualClusterManager {
     return listeners;
   }
 
-  /** Registers the reload hooks. Call once, from the constructing thread, before {@link #start}. */
-  public void registerReloadHooks(ReloadHooks hooks) {
-    reloadHooks = hooks;
-    listeners.add(hooks);
-  }
-
-  private ReloadHooks reloadHooks() {
-    return Objects.requireNonNull(reloadHooks, "reloadHooks");
+  /** Returns a stage that completes when a shutdown starts, before the virtual clusters drain. */
+  public CompletionStage<?> whenShuttingDown() {
+    return shutdownStarted;
   }
 
   /** Returns the cause of the shutdown, if one has been requested. */
@@ -158,11 +141,11 @@ public final class VirtualClusterManager {
 
   /** Returns whether the shutdown delay has passed. Use only on the control thread. */
   public boolean isShuttingDown() {
-    return shuttingDown;
+    return shutdownStarted.isDone();
   }
 
   public void start() {
-    clusters.values().forEach(VirtualCluster::start);
+    clusters.values().forEach(cluster -> cluster.initialize(false));
     if (takingOver) {
       maybeCompleteStartupOrShutdown(); // There may be no virtual clusters.
     }
@@ -182,29 +165,18 @@ public final class VirtualClusterManager {
     clusters.values().forEach(cluster -> cluster.handle(new LifecycleEvent.ConnectionsAllowed()));
   }
 
-  /** Opens a virtual cluster's barrier, unless the startup barrier is still closed. */
-  public TransitionResult admit(VirtualCluster cluster) {
-    return barrierOpened
-        ? cluster.handle(new LifecycleEvent.ConnectionsAllowed())
-        : new TransitionResult.Ignored(cluster.lifecycle().reason());
+  private VirtualClusterLifecycle.Update newLifecycle(String name, Setup setup) {
+    var now = network.clock().instant();
+    var previous = removedLifecycles.remove(name);
+    return previous == null
+        ? VirtualClusterLifecycle.start(name, setup, currentBarrier(), now)
+        : previous.restart(setup, currentBarrier(), now);
   }
 
-  private VirtualCluster createCluster(VirtualClusterConfig clusterConfig, Barrier barrier) {
-    var now = network.clock().instant();
-    var previous = removedLifecycles.remove(clusterConfig.name());
-    var initial =
-        previous == null
-            ? VirtualClusterLifecycle.start(clusterConfig.name(), barrier, now)
-            : previous.restart(barrier, now);
+  private VirtualCluster createCluster(
+      VirtualClusterConfig cluster, VirtualClusterLifecycle initial) {
     return new VirtualCluster(
-        clusterConfig,
-        initial,
-        config,
-        network,
-        listenerContext,
-        clusterIds,
-        this::decideRetry,
-        new ClusterListener());
+        cluster, initial, config, network, listenerContext, clusterIds, this::onTransition);
   }
 
   private Barrier currentBarrier() {
@@ -214,43 +186,37 @@ public final class VirtualClusterManager {
     return takingOver ? Barrier.CLOSED : StartupBarrier.initialState(config.onFailure().serve());
   }
 
-  /** Adds a virtual cluster, or starts a stopped one of the same name. */
-  public TransitionResult add(VirtualClusterConfig clusterConfig) {
-    return add(clusterConfig, currentBarrier());
-  }
-
-  /** Adds or starts a virtual cluster with the given barrier, which {@link #admit} opens. */
-  public TransitionResult add(VirtualClusterConfig clusterConfig, Barrier barrier) {
-    if (shuttingDown) {
+  /**
+   * Adds a virtual cluster, starts a stopped one with this configuration, or retries a failed one.
+   *
+   * @param setup what happens if an added or stopped virtual cluster cannot start
+   */
+  public TransitionResult start(VirtualClusterConfig clusterConfig, Setup setup) {
+    if (isShuttingDown()) {
       return CommandRejections.shuttingDown();
     }
-    var existing = clusters.get(clusterConfig.name());
+    var name = clusterConfig.name();
+    var existing = clusters.get(name);
     if (existing != null) {
-      return existing.startAgain(clusterConfig, barrier);
+      return existing.start(clusterConfig, setup, currentBarrier());
     }
-    var added = createCluster(clusterConfig, barrier);
-    added.markStartedLater();
+    var initial = newLifecycle(name, setup);
+    var added = createCluster(clusterConfig, initial.snapshot());
+    added.initialize(true);
     var updated = new LinkedHashMap<>(clusters);
-    updated.put(clusterConfig.name(), added);
+    updated.put(name, added);
     clusters = updated;
-    notifyListeners(clusterConfig.name(), listener -> listener.onAdded(clusterConfig.name()));
-    // A removed cluster may still hold one of the ports.
-    removalFuture.addListener(_ -> added.start());
-    return added.initialTransition();
+    notifyListeners(name, listener -> listener.onAdded(name));
+    return initial.result();
   }
 
   /** Drains a virtual cluster and removes it once it has stopped. */
   public TransitionResult remove(VirtualCluster cluster) {
-    var result = cluster.handle(new LifecycleEvent.RemovalRequested(drainDeadline(cluster)));
+    var result = cluster.handle(new LifecycleEvent.RemovalRequested(cluster.drainDeadline()));
     if (cluster.state() instanceof Stopped) {
       deregister(cluster);
     }
     return result;
-  }
-
-  /** Returns the deadline of a drain that starts now. */
-  public Instant drainDeadline(VirtualCluster cluster) {
-    return network.clock().instant().plus(cluster.config().drainTimeout());
   }
 
   /** Moves the named virtual clusters to the front, in the given order. */
@@ -275,39 +241,17 @@ public final class VirtualClusterManager {
     if (removedLifecycles.size() > MAX_REMOVED_LIFECYCLES) {
       removedLifecycles.remove(removedLifecycles.keySet().iterator().next());
     }
-    var combiner = new PromiseCombiner(network.controlExecutor());
-    combiner.add(removalFuture);
-    combiner.add(cluster.whenReleased());
-    Promise<Void> allReleased = network.controlExecutor().newPromise();
-    combiner.finish(allReleased);
-    removalFuture = allReleased;
+
     cluster.removeMetrics();
     notifyListeners(name, listener -> listener.onRemoved(name));
   }
 
-  private RetryDecision decideRetry(int attempt, Instant failedAt) {
-    return config
-        .onFailure()
-        .decideRetry(attempt, failedAt, ThreadLocalRandom.current().nextDouble());
-  }
-
-  private final class ClusterListener implements VirtualCluster.Listener {
-
-    @Override
-    public void onTransition(
-        VirtualClusterLifecycle before, VirtualClusterLifecycle after, TransitionResult result) {
-      notifyListeners(after.name(), listener -> listener.onTransition(before, after, result));
-      if (!(result instanceof TransitionResult.Ignored
-          || result instanceof TransitionResult.Rejected)) {
-        var decision = config.onFailure().evaluate(result);
-        // Deferred so that the actions of this transition run first.
-        network.controlExecutor().execute(() -> afterTransition(after, decision));
-      }
-    }
-
-    @Override
-    public void onRetryDue(VirtualCluster cluster, Instant dueAt) {
-      reloadHooks().onRetryDue(cluster, dueAt);
+  private void onTransition(
+      VirtualClusterLifecycle before, VirtualClusterLifecycle after, TransitionResult result) {
+    notifyListeners(after.name(), listener -> listener.onTransition(before, after, result));
+    if (!after.equals(before)) {
+      // Deferred so that the actions of this transition run first.
+      network.controlExecutor().execute(() -> afterTransition(before, after));
     }
   }
 
@@ -324,42 +268,39 @@ public final class VirtualClusterManager {
     }
   }
 
-  private void afterTransition(
-      VirtualClusterLifecycle after, VirtualClusterFailurePolicy.FailureOutcome decision) {
+  private void afterTransition(VirtualClusterLifecycle before, VirtualClusterLifecycle after) {
     if (after.state() instanceof Stopped(_, var stopReason, _)
         && stopReason == StopReason.REMOVED) {
       cluster(after.name())
           .filter(cluster -> cluster.lifecycle().equals(after))
           .ifPresent(this::deregister);
     }
-    if (takingOver && !barrierOpened && after.state() instanceof Failed) {
-      // The previous process keeps serving, so the failure policy does not apply.
-      prepared.completeExceptionally(
-          new IllegalStateException(
-              "Virtual cluster " + after.name() + " has failed: " + after.reason().message()));
-      return;
-    }
-    if (reloadHooks().isRollingBack(after.name())) {
-      maybeCompleteStartupOrShutdown();
-      return;
-    }
-    if (after.state() instanceof Failed failed && !decision.escalations().isEmpty()) {
-      notifyListeners(after.name(), listener -> listener.onFailed(after, failed));
-    }
-    if (decision.shutdownRequired()) {
-      var reason =
-          "Virtual cluster "
-              + after.name()
-              + " has failed, which stops the proxy because proxy.onVirtualClusterFailure.serve is 'none' (use 'remaining' to keep it running): ";
-      requestShutdown(
-          new ShutdownResult(true, reason + decision.cause(), 0), config.shutdown().delay());
+    if (after.state() instanceof Failed failed && !(before.state() instanceof Failed)) {
+      onFailed(after, failed);
     }
     maybeCompleteStartupOrShutdown();
   }
 
+  private void onFailed(VirtualClusterLifecycle lifecycle, Failed state) {
+    var subject = "Virtual cluster " + lifecycle.name() + " has failed";
+    var cause = state.failure().cause();
+    if (takingOver && !barrierOpened) {
+      // The previous process keeps serving, so the failure policy does not apply.
+      prepared.completeExceptionally(new IllegalStateException(subject + ": " + cause));
+      return;
+    }
+    notifyListeners(lifecycle.name(), listener -> listener.onFailed(lifecycle, state));
+    if (config.onFailure().requiresShutdown(state)) {
+      var reason =
+          subject
+              + ", which stops the proxy because proxy.onVirtualClusterFailure.serve is 'none' (use 'remaining' to keep it running): ";
+      requestShutdown(new ShutdownResult(true, reason + cause, 0), config.shutdown().delay());
+    }
+  }
+
   private void maybeCompleteStartupOrShutdown() {
     var states = clusters.values().stream().map(VirtualCluster::state).toList();
-    if (shuttingDown) {
+    if (isShuttingDown()) {
       if (states.stream().allMatch(VirtualClusterState.Stopped.class::isInstance)) {
         completeShutdownWhenReleased();
       }
@@ -405,27 +346,27 @@ public final class VirtualClusterManager {
             cluster ->
                 switch (cluster.state()) {
                   case Serving _, Draining _ -> true;
-                  case Initializing initializing -> !(initializing.setup() instanceof Setup.Fresh);
+                  case Initializing initializing ->
+                      initializing.setup() instanceof Setup.AfterDrain;
                   case Failed _, Stopped _ -> false;
                 });
   }
 
   private void shutdown() {
-    if (shuttingDown) {
+    if (!shutdownStarted.complete(true)) {
       return;
     }
-    shuttingDown = true;
     prepared.completeExceptionally(new IllegalStateException("This process was asked to stop."));
     listenerContext.sockets().closeUnusedInherited();
     LOG.atInfo()
         .addKeyValue("reason", shutdownResult().orElseThrow().reason())
         .addKeyValue("shutdownTimeout", DurationFormat.format(config.network().shutdownTimeout()))
         .log("Shutting down");
-    reloadHooks().onShutdown();
-    var now = network.clock().instant();
+
+    var hardLimit = network.clock().instant().plus(config.network().shutdownTimeout());
     for (var cluster : clusters.values()) {
-      var timeout = min(cluster.config().drainTimeout(), config.network().shutdownTimeout());
-      cluster.handle(new LifecycleEvent.ShutdownRequested(now.plus(timeout)));
+      var deadline = Collections.min(List.of(cluster.drainDeadline(), hardLimit));
+      cluster.handle(new LifecycleEvent.ShutdownRequested(deadline));
       var _ = cluster.activeDrainReport().thenAccept(report -> report.ifPresent(this::onDrained));
     }
     maybeCompleteStartupOrShutdown();
@@ -435,16 +376,11 @@ public final class VirtualClusterManager {
     shutdownResult = shutdownResult().orElseThrow().plusForced(report.forcedConnections());
   }
 
-  private static Duration min(Duration first, Duration second) {
-    return first.compareTo(second) < 0 ? first : second;
-  }
-
   private void completeShutdownWhenReleased() {
-    var combiner = new PromiseCombiner(network.controlExecutor());
-    combiner.add(removalFuture);
-    clusters.values().forEach(cluster -> combiner.add((Future<?>) cluster.whenReleased()));
-    Promise<Void> allReleased = network.controlExecutor().newPromise();
-    combiner.finish(allReleased);
-    allReleased.addListener(_ -> onShutdownComplete.run());
+    var released =
+        clusters.values().stream()
+            .map(cluster -> cluster.whenReleased().toCompletableFuture())
+            .toArray(CompletableFuture<?>[]::new);
+    var _ = CompletableFuture.allOf(released).whenComplete((_, _) -> onShutdownComplete.run());
   }
 }

@@ -36,7 +36,7 @@ public final class ConfigHash {
             cluster.drain(),
             cluster.limits(),
             cluster.bootstrapServers().stream().map(Object::toString).sorted().toList(),
-            ConfigFingerprinter.upstreamTlsSettings(cluster)
+            cluster.upstreamTlsSettings()
                 + cluster.upstreamTls().map(ConfigHash::crlSetting).orElse(""),
             cluster.discoveryProperties().isPresent(),
             cluster.clusterId(),

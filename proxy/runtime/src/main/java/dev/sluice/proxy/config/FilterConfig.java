@@ -20,11 +20,6 @@ public record FilterConfig(
 
   public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(5);
 
-  /** Returns a string that identifies this configuration. Settings may be secret and are hashed. */
-  String fingerprint() {
-    return "%s %s %s %s".formatted(name, factory.getClass().getName(), timeout, settings.digest());
-  }
-
   /** Returns whether the other filter has the same type and settings, whatever its name. */
   public boolean isEquivalent(FilterConfig other) {
     return factory.getClass() == other.factory.getClass() && settings.equals(other.settings);

@@ -10,8 +10,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SequencedMap;
-import java.util.Set;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,36 +81,6 @@ public final class NodeAddressMapping {
       }
     }
     return new NodePortAllocator(firstPort, portCount, nodeIdsByPort);
-  }
-
-  /**
-   * Describes a port that running clients use for a broker, and that this gateway would lead to
-   * another one, if there is such a port.
-   *
-   * @param brokers the IDs of the brokers that exist
-   */
-  public Optional<String> findReassignedPort(NodeAddressMapping previous, Set<Integer> brokers) {
-    var ports = ports();
-    for (var entry : new TreeMap<>(previous.nodeIdsByPort()).entrySet()) {
-      int port = entry.getKey();
-      var node = ports.get(port);
-      // An automatic port inherits its broker.
-      if (node != null
-          && !node.equals(OptionalInt.of(entry.getValue()))
-          && !node.equals(OptionalInt.of(UNASSIGNED))
-          && brokers.contains(entry.getValue())
-          && LocalAddresses.conflict(
-              config.bindAddresses(port), previous.config.bindAddresses(port))) {
-        return Optional.of(
-            "Port %d of %s would lead to %s, but running clients use it for broker %d. Add IDs at the end of nodeIdRanges, or move to unused ports."
-                .formatted(
-                    port,
-                    this,
-                    node.isPresent() ? "broker " + node.getAsInt() : "a bootstrap server",
-                    entry.getValue()));
-      }
-    }
-    return Optional.empty();
   }
 
   /** Returns a snapshot of the local ports that belong to a node. */

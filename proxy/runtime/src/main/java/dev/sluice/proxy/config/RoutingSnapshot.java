@@ -1,9 +1,9 @@
 package dev.sluice.proxy.config;
 
 import dev.sluice.protocol.Endpoint;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param clusterId the ID of the target cluster, or null if it is not known
  * @param bootstrapServers the configured addresses of the target cluster
  * @param brokers the known broker addresses by node ID
- * @param nodeIdsByPort the node of each local broker port, by gateway name
+ * @param nodeIdsByPort the node of each local port, or {@link #BOOTSTRAP}, by gateway name
  */
 public record RoutingSnapshot(
     String virtualCluster,
@@ -24,6 +24,9 @@ public record RoutingSnapshot(
     List<Endpoint> bootstrapServers,
     Map<Integer, Endpoint> brokers,
     Map<String, Map<Integer, Integer>> nodeIdsByPort) {
+
+  /** The node ID of a gateway's bootstrap port, which leads to any broker. */
+  public static final int BOOTSTRAP = -1;
 
   public RoutingSnapshot {
 
@@ -53,31 +56,51 @@ public record RoutingSnapshot(
   }
 
   /**
-   * Describes a port of a known broker that another process would route to a different broker of
-   * the same cluster, if there is one. Clients would keep sending it the first broker's requests.
+   * Describes a port of a known broker that the next generation or process would route to a
+   * different broker of the same cluster, if there is one. Clients would keep sending it the first
+   * broker's requests.
    */
   public Optional<String> findReassignedPort(List<RoutingSnapshot> next) {
-    var nextGateways =
-        next.stream()
-            .filter(other -> isAddressOfTarget(other.bootstrapServers.getFirst()))
-            .flatMap(other -> other.nodeIdsByPort.values().stream())
-            .toList();
-    for (var gateway : nodeIdsByPort.values()) {
-      for (var entry : new TreeMap<>(gateway).entrySet()) {
-        // Gateways on different addresses can use the same port number.
-        var nextIds =
-            nextGateways.stream()
-                .map(ids -> ids.get(entry.getKey()))
-                .filter(Objects::nonNull)
-                .toList();
-        boolean mayBeInUse = brokers.isEmpty() || brokers.containsKey(entry.getValue());
-        if (mayBeInUse && !nextIds.isEmpty() && !nextIds.contains(entry.getValue())) {
+    var successors = next.stream().filter(this::mayHaveSameBrokers).toList();
+    for (var gateway : nodeIdsByPort.entrySet()) {
+      for (var entry : new TreeMap<>(gateway.getValue()).entrySet()) {
+        int nodeId = entry.getValue();
+        var nextIds = nodeIdsAt(entry.getKey(), gateway.getKey(), successors);
+        boolean mayBeInUse = brokers.isEmpty() ? nodeId != BOOTSTRAP : brokers.containsKey(nodeId);
+        if (mayBeInUse && !nextIds.isEmpty() && !nextIds.contains(nodeId)) {
+          int nextId = nextIds.getFirst();
+          var target = nextId == BOOTSTRAP ? "a bootstrap server" : "broker " + nextId;
           return Optional.of(
-              "Port %d of virtual cluster %s would lead to broker %d instead of broker %d"
-                  .formatted(entry.getKey(), virtualCluster, nextIds.getFirst(), entry.getValue()));
+              "Port %d of virtual cluster %s would lead to %s instead of broker %d"
+                  .formatted(entry.getKey(), virtualCluster, target, nodeId));
         }
       }
     }
     return Optional.empty();
+  }
+
+  private boolean mayHaveSameBrokers(RoutingSnapshot other) {
+    boolean otherCluster =
+        clusterId != null && other.clusterId != null && !clusterId.equals(other.clusterId);
+    return isAddressOfTarget(other.bootstrapServers.getFirst())
+        || (virtualCluster.equals(other.virtualCluster) && !otherCluster);
+  }
+
+  /** Gateways on different addresses can use the same port number, so a namesake decides alone. */
+  private List<Integer> nodeIdsAt(int port, String gateway, List<RoutingSnapshot> successors) {
+    var nodeIds = new ArrayList<Integer>();
+    for (var successor : successors) {
+      for (var candidate : successor.nodeIdsByPort.entrySet()) {
+        var nodeId = candidate.getValue().get(port);
+        if (nodeId == null) {
+          continue;
+        }
+        if (successor.virtualCluster.equals(virtualCluster) && candidate.getKey().equals(gateway)) {
+          return List.of(nodeId);
+        }
+        nodeIds.add(nodeId);
+      }
+    }
+    return nodeIds;
   }
 }

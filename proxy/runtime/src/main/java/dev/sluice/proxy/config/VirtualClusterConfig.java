@@ -131,6 +131,18 @@ public record VirtualClusterConfig(
     return Optional.empty();
   }
 
+  /**
+   * Describes the upstream TLS settings without file contents, so that rotating a certificate keeps
+   * existing broker connections.
+   */
+  public String upstreamTlsSettings() {
+    return upstreamTls
+        .map(
+            tls ->
+                tls.protocolFingerprint() + " " + tls.verifiesPeer() + " " + tls.key().isPresent())
+        .orElse("plain");
+  }
+
   /** Returns the maximum duration of a drain. */
   public Duration drainTimeout() {
     return drain.timeout();

@@ -5,7 +5,6 @@ import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.protocol.rewrite.ApiVersionsRewriter;
 import dev.sluice.protocol.rewrite.BrokerAddressRewriter;
 import dev.sluice.protocol.rewrite.NodeEndpointsRewriter;
-import dev.sluice.proxy.config.ConfigFingerprinter;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.VirtualClusterConfig;
@@ -72,8 +71,7 @@ public record SharedConnectionContext(
 
   boolean hasSameUpstreamSettings(SharedConnectionContext other) {
     return config.bootstrapServers().equals(other.config.bootstrapServers())
-        && ConfigFingerprinter.upstreamTlsSettings(config)
-            .equals(ConfigFingerprinter.upstreamTlsSettings(other.config))
+        && config.upstreamTlsSettings().equals(other.config.upstreamTlsSettings())
         && tlsContexts.upstreamPrincipal().equals(other.tlsContexts.upstreamPrincipal());
   }
 

@@ -346,11 +346,6 @@ public final class ListenerManager {
     listeners.values().forEach(PortListener::pauseAccepting);
   }
 
-  /** Closes the queued connections. */
-  public void rejectPending() {
-    listeners.values().forEach(PortListener::rejectPending);
-  }
-
   /**
    * Closes all listeners, even those still referenced, so that clients connect elsewhere.
    *

@@ -68,8 +68,6 @@ final class PortListener {
   /** The number of binds in progress that need SO_REUSEPORT on this socket. */
   private int overlappingBinds;
 
-  private boolean rejectingPending;
-
   PortListener(GatewayEndpoint endpoint, EventExecutor controlExecutor) {
     this.endpoint = endpoint;
     this.controlExecutor = controlExecutor;
@@ -223,7 +221,6 @@ final class PortListener {
   void startAccepting(GatewayEndpoint newEndpoint, Acceptor newAcceptor) {
     endpoint = newEndpoint;
     tuneSocket();
-    rejectingPending = false;
     setAcceptor(newAcceptor);
   }
 
@@ -246,23 +243,8 @@ final class PortListener {
 
   /** Removes the acceptor, so that new connections are queued. */
   void pauseAccepting() {
-    rejectingPending = false;
     acceptor = null;
     setAccepting(false);
-  }
-
-  /** Closes the currently queued connections. Later connections are queued again. */
-  void rejectPending() {
-    if (acceptor == null) {
-      rejectingPending = true;
-      setAcceptor(DiscardAndCloseHandler::reject);
-      whenBacklogIsEmpty(
-          () -> {
-            if (rejectingPending) {
-              pauseAccepting();
-            }
-          });
-    }
   }
 
   private void setAccepting(boolean accept) {

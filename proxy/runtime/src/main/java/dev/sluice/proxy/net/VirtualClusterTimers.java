@@ -13,8 +13,7 @@ public final class VirtualClusterTimers {
   public enum Type {
     /** The deadline of a drain or generation switch. */
     DEADLINE,
-    /** The limit on how long new connections are queued. */
-    HOLD,
+
     /** The time to close the next retired listener. */
     RETIRED_LISTENER,
     /** The next automatic retry. */

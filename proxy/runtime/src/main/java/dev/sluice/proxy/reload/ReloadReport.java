@@ -1,26 +1,21 @@
 package dev.sluice.proxy.reload;
 
-import dev.sluice.lifecycle.reload.ClusterChange;
-import dev.sluice.lifecycle.reload.ClusterOutcome;
-import dev.sluice.lifecycle.reload.ReloadPlan;
 import dev.sluice.proxy.cluster.DryRunResult;
 import dev.sluice.proxy.drain.DrainReport;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 
 /**
  * The result of a reload.
  *
- * @param duration the duration, excluding time spent in the queue
  * @param clusters all virtual clusters, including unchanged ones, sorted by name
  * @param warnings messages for the operator
- * @param configHash in a dry run, a value that is equal for equal requests to the same process
+ * @param configHash in a dry run, a value that stays the same while the request does
  */
 public record ReloadReport(
     Outcome outcome,
-    Duration duration,
     List<ClusterReport> clusters,
     List<String> warnings,
     Optional<String> configHash) {
@@ -30,7 +25,7 @@ public record ReloadReport(
     warnings = List.copyOf(warnings);
   }
 
-  /** The overall outcome of a reload. */
+  /** The outcome of a reload, or of its part for one virtual cluster. */
   public enum Outcome {
     /** No changes were needed. */
     UNCHANGED,
@@ -38,52 +33,43 @@ public record ReloadReport(
     APPLIED,
     /** Only some virtual clusters were changed as requested. */
     PARTIALLY_APPLIED,
-    /** No virtual cluster was changed as requested. */
+    /** Nothing was changed as requested or, for a virtual cluster in a dry run, would be. */
     FAILED,
     /** A newer reload replaced this one while it was queued. */
     SUPERSEDED,
     /** The proxy shut down before the reload completed. */
     ABORTED,
     /** The reload was a dry run. */
-    PLANNED
+    PLANNED;
+
+    /** Returns the name used in the API and metrics. */
+    public String label() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+
+    /** Returns whether the requested configuration is fully active, or was planned. */
+    public boolean succeeded() {
+      return this == UNCHANGED || this == APPLIED || this == PLANNED;
+    }
   }
 
   /**
    * The result for one virtual cluster.
    *
-   * @param change the planned change
-   * @param outcome the outcome, or empty if nothing was done
-   * @param duration the time from the first action to the outcome
+   * @param message what has changed and why clients must reconnect, or why the change failed
+   * @param duration the time from the start of the reload to the outcome
    * @param drain the result for the previous generation's connections
-   * @param dryRun in a dry run, the impact on a removed or serving cluster, or why a cluster could
-   *     not be started
+   * @param dryRun in a dry run, the impact on a removed or serving cluster, or why it would fail
    */
   public record ClusterReport(
       ClusterChange change,
-      Optional<ClusterOutcome> outcome,
+      Outcome outcome,
+      String message,
       Duration duration,
       Optional<DrainReport> drain,
-      Optional<DryRunResult> dryRun) {
-
-    static ClusterReport planned(ClusterChange change, Optional<DryRunResult> dryRun) {
-      return new ClusterReport(change, Optional.empty(), Duration.ZERO, Optional.empty(), dryRun);
-    }
-  }
-
-  /** Creates the report of a dry run. */
-  static ReloadReport planned(ReloadPlan plan, List<ClusterReport> clusters, String configHash) {
-    var warnings = new ArrayList<>(plan.warnings());
-    for (var cluster : clusters) {
-      if (cluster.dryRun().orElse(null) instanceof DryRunResult.Rejected(var message)) {
-        warnings.add(
-            "The reload of virtual cluster " + cluster.change().name() + " would fail: " + message);
-      }
-    }
-    return new ReloadReport(
-        Outcome.PLANNED, Duration.ZERO, clusters, warnings, Optional.of(configHash));
-  }
+      Optional<DryRunResult> dryRun) {}
 
   static ReloadReport notRun(Outcome outcome) {
-    return new ReloadReport(outcome, Duration.ZERO, List.of(), List.of(), Optional.empty());
+    return new ReloadReport(outcome, List.of(), List.of(), Optional.empty());
   }
 }

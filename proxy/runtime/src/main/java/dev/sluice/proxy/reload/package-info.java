@@ -1,7 +1,4 @@
-/**
- * Applies a new configuration to a running proxy by executing the actions of the reload state
- * machine. Reloads run one at a time on the control thread.
- */
+/** Applies a new configuration to a running proxy. {@code Reload} is the place to start reading. */
 @NullMarked
 package dev.sluice.proxy.reload;
 

@@ -14,10 +14,10 @@ public sealed interface PasswordSource {
   /** A password given in the configuration, directly or through an environment variable. */
   record Inline(String value) implements PasswordSource {
 
-    /** Returns a digest of the password, so that configuration fingerprints detect a change. */
+    /** Hides the password. */
     @Override
     public String toString() {
-      return "Inline[" + FileReference.digestOf(value.getBytes(StandardCharsets.UTF_8)) + "]";
+      return "Inline[hidden]";
     }
   }
 

@@ -59,18 +59,6 @@ public record TlsConfig(
     return digests;
   }
 
-  /**
-   * Returns a string that changes when the key or trust material does. Passwords appear only as
-   * digests.
-   */
-  public String materialFingerprint() {
-    return key
-        + " "
-        + (trust instanceof TrustConfig.Store(var store, _, var crlFile)
-            ? store + " " + crlFile
-            : trust);
-  }
-
   /** Returns a string that changes when the protocols or cipher suites do. */
   public String protocolFingerprint() {
     return protocols + " " + cipherSuites;

@@ -1,6 +1,5 @@
 package dev.sluice.proxy.upstream;
 
-import dev.sluice.lifecycle.reload.UpstreamClusterMatch;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.metrics.BrokerHealthMetrics;
 import dev.sluice.proxy.net.ProxyContext;
@@ -64,11 +63,9 @@ public final class UpstreamHealthMonitor {
   /** Without cluster IDs, a known preferred bootstrap server means the same cluster. */
   private boolean isSameCluster(UpstreamCluster next) {
     var previousId = Optional.ofNullable(upstream).flatMap(UpstreamCluster::clusterId);
-    return switch (UpstreamClusterMatch.of(previousId, next.clusterId())) {
-      case SAME -> true;
-      case OTHER -> false;
-      case UNKNOWN -> tracker.addresses().contains(next.brokers().bootstrapServers().getFirst());
-    };
+    return (previousId.isPresent() && next.clusterId().isPresent())
+        ? previousId.equals(next.clusterId())
+        : tracker.addresses().contains(next.brokers().bootstrapServers().getFirst());
   }
 
   /** Stops probing and removes the results and their metrics. */

@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
-import dev.sluice.lifecycle.reload.ClusterOutcome;
-import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.ConfigOverrides;
@@ -20,7 +18,7 @@ import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ConnectionImpact;
 import dev.sluice.proxy.connection.ConnectionImpact.Effect;
-import dev.sluice.proxy.reload.ReloadRequest;
+import dev.sluice.proxy.reload.ReloadReport;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -62,13 +60,13 @@ class DryRunTest {
     try (var other = StubBroker.echo(change.startsWith("same") ? "cluster-a" : "cluster-b");
         var anonymous = connect(false);
         var sasl = connect(true)) {
-      var request = new ReloadRequest(List.of(changed(change, other)), ReloadPolicy.DEFAULT);
+      var request = List.of(changed(change, other));
       var before = proxy.status().lifecycle();
 
       var plan = planReload(request);
 
       assertThat(plan.impact().warning()).isEmpty();
-      assertThat(plan.mode()).isEqualTo(Optional.ofNullable(mode));
+      assertThat(plan.decision().map(SwitchDecision::mode)).isEqualTo(Optional.ofNullable(mode));
       for (var effect : Effect.values()) {
         assertThat(plan.impact().count(effect))
             .as("%s", effect)
@@ -81,9 +79,10 @@ class DryRunTest {
       var reload = proxy.proxy().reload(request);
       awaitCloseUnlessKept(anonymous, anonymousEffect);
       awaitCloseUnlessKept(sasl, saslEffect);
-      var outcome = awaitResult(reload).clusters().getFirst().outcome().orElseThrow();
-      assertThat(outcome instanceof ClusterOutcome.Switched(var decision) ? decision.mode() : null)
-          .isEqualTo(mode);
+      var result = awaitResult(reload).clusters().getFirst();
+      assertThat(result.outcome()).isEqualTo(ReloadReport.Outcome.APPLIED);
+      plan.decision()
+          .ifPresent(decision -> assertThat(result.message()).isEqualTo(decision.message()));
       assertServedIfKept(anonymous, anonymousEffect);
       assertServedIfKept(sasl, saslEffect);
     }
@@ -117,7 +116,7 @@ class DryRunTest {
   void shouldNotBindPortsOfNewConfiguration() throws Exception {
     var next = changed("ports", broker);
 
-    planReload(new ReloadRequest(List.of(next), ReloadPolicy.DEFAULT));
+    planReload(List.of(next));
 
     ProxyFixture.assertRefusedAt(next.gateways().getFirst().bootstrapAddress());
   }
@@ -127,9 +126,7 @@ class DryRunTest {
     var server = new Endpoint("127.0.0.1", FreePorts.allocate());
     var next = ConfigOverrides.withUpstream(config, List.of(server), Optional.empty());
 
-    var report =
-        awaitResult(
-            proxy.proxy().planReload(new ReloadRequest(List.of(next), ReloadPolicy.DEFAULT)));
+    var report = awaitResult(proxy.proxy().planReload(List.of(next)));
 
     assertThat(report.warnings())
         .singleElement()
@@ -156,7 +153,7 @@ class DryRunTest {
   }
 
   private String hashOf(VirtualClusterConfig next) {
-    var request = new ReloadRequest(List.of(next), ReloadPolicy.DEFAULT);
+    var request = List.of(next);
     return awaitResult(proxy.proxy().planReload(request)).configHash().orElseThrow();
   }
 
@@ -167,9 +164,7 @@ class DryRunTest {
     var next =
         ConfigOverrides.withUpstream(copy(name, config.gateways()), servers, Optional.empty());
 
-    var report =
-        awaitResult(
-            proxy.proxy().planReload(new ReloadRequest(List.of(next), ReloadPolicy.DEFAULT)));
+    var report = awaitResult(proxy.proxy().planReload(List.of(next)));
 
     assertThat(report.clusters().getFirst().dryRun())
         .containsInstanceOf(DryRunResult.Rejected.class);
@@ -216,7 +211,7 @@ class DryRunTest {
         .isEqualTo(new DryRunResult.Rejected("Cannot restart a virtual cluster that is stopped."));
   }
 
-  private DryRunResult.Planned planReload(ReloadRequest request) {
+  private DryRunResult.Planned planReload(List<VirtualClusterConfig> request) {
     var report = awaitResult(proxy.proxy().planReload(request));
     return (DryRunResult.Planned) report.clusters().getFirst().dryRun().orElseThrow();
   }

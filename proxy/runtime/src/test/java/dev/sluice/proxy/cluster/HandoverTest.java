@@ -169,23 +169,15 @@ class HandoverTest {
   }
 
   @Test
-  void shouldReleaseOnlyNewPortsWhenReloadIsCancelled() throws Exception {
+  void shouldReleasePortsOfPreparedGenerationWhenClusterIsRemoved() throws Exception {
     int newPort = FreePorts.allocateRange(ProxyFixture.NODES + 1);
     try (var broker = StubBroker.echo();
         var proxy = ProxyFixture.serving(broker)) {
       var next = ProxyFixture.clusterConfig(ProxyFixture.NAME, broker.endpoint(), newPort);
       var submission = ProxyOperations.awaitResult(ReloadSteps.of(proxy.proxy()).submit(next));
       ProxyOperations.awaitPrepared(proxy, submission.generation());
-      var result =
-          ProxyOperations.awaitResult(
-              ReloadSteps.of(proxy.proxy()).cancel(ProxyFixture.NAME, submission.generation()));
-      assertThat(result.reason().code()).isEqualTo(TransitionReason.Code.RELOAD_CANCELLED);
+      ProxyOperations.awaitResult(ReloadSteps.of(proxy.proxy()).remove(ProxyFixture.NAME));
       ProxyFixture.awaitPortFree(newPort);
-      try (var client = proxy.connect()) {
-        client.write(KafkaFrames.heartbeat(1));
-        assertThat(client.readFrame())
-            .isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)));
-      }
     }
   }
 

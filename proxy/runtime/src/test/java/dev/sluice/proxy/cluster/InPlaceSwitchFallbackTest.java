@@ -3,7 +3,6 @@ package dev.sluice.proxy.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.lifecycle.VirtualClusterState.Fallback;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
 import dev.sluice.protocol.Endpoint;
@@ -59,7 +58,7 @@ class InPlaceSwitchFallbackTest {
       newBroker.stopAccepting();
 
       ProxyOperations.awaitResult(
-          steps.switchTo(ProxyFixture.NAME, generation, SwitchMode.IN_PLACE, Fallback.ROLL_BACK));
+          steps.switchTo(ProxyFixture.NAME, generation, SwitchMode.IN_PLACE));
       assertThat(client.readToEnd()).isEmpty();
       client.disconnect();
       ProxyOperations.awaitReloadComplete(proxy);

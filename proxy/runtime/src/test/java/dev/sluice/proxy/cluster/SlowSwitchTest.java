@@ -8,7 +8,6 @@ import dev.sluice.filter.ApiSelector;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
-import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.ConfigOverrides;
 import dev.sluice.proxy.KafkaFrames;
@@ -20,7 +19,6 @@ import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
-import dev.sluice.proxy.reload.ReloadRequest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -152,7 +150,7 @@ class SlowSwitchTest {
   }
 
   private static void reload(ProxyFixture proxy, VirtualClusterConfig next) {
-    var request = new ReloadRequest(List.of(next), ReloadPolicy.DEFAULT);
+    var request = List.of(next);
     assertThat(ProxyOperations.awaitResult(proxy.proxy().reload(request)).outcome())
         .isEqualTo(Outcome.APPLIED);
   }

@@ -7,8 +7,8 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.lifecycle.RetryDecision;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
-import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Escalation;
 import dev.sluice.lifecycle.VirtualClusterLifecycle;
+import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.Initializing;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
@@ -65,7 +65,7 @@ class VirtualClusterStartupTest {
             .isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)));
       }
       ProxyFixture.releasePort(occupiedSocket);
-      assertThat(proxy.proxy().retry("bad")).isPresent();
+      assertThat(proxy.proxy().start("bad")).isPresent();
       proxy.awaitServing("bad");
       try (var client = TestSocket.connect(new Endpoint("127.0.0.1", badPort))) {
         client.write(KafkaFrames.heartbeat(2));
@@ -124,7 +124,7 @@ class VirtualClusterStartupTest {
                     VirtualClusterFailurePolicy.Retry.UNLIMITED,
                     Duration.ofMillis(50),
                     Duration.ofMillis(200))));
-    var recorder = new EscalationRecorder(policy);
+    var recorder = new FailureRecorder();
     try (var occupiedSocket = ProxyFixture.occupyPort(port);
         var broker = StubBroker.echo();
         var proxy =
@@ -133,8 +133,8 @@ class VirtualClusterStartupTest {
                 policy,
                 List.of(ProxyFixture.clusterConfig("one", broker.endpoint(), port)),
                 recorder)) {
-      await().until(recorder.escalations::size, size -> size >= 3);
-      assertThat(recorder.escalations).containsOnly(Escalation.FAILED);
+      await().until(recorder.willRetry::size, size -> size >= 3);
+      assertThat(recorder.willRetry).containsOnly(true);
       ProxyFixture.releasePort(occupiedSocket);
       proxy.awaitServing("one");
     }
@@ -149,7 +149,7 @@ class VirtualClusterStartupTest {
             Optional.of(
                 new VirtualClusterFailurePolicy.Retry(
                     2, Duration.ofMillis(20), Duration.ofMillis(200))));
-    var recorder = new EscalationRecorder(policy);
+    var recorder = new FailureRecorder();
     try (var _ = ProxyFixture.occupyPort(port);
         var proxy =
             ProxyFixture.start(
@@ -158,27 +158,20 @@ class VirtualClusterStartupTest {
                 List.of(ProxyFixture.clusterConfig("one", UNREACHABLE, port)),
                 recorder)) {
       assertThat(proxy.awaitShutdown().byFailurePolicy()).isTrue();
-      assertThat(recorder.escalations)
-          .containsExactly(
-              Escalation.FAILED,
-              Escalation.FAILED,
-              Escalation.FAILED,
-              Escalation.RETRIES_EXHAUSTED);
+      assertThat(recorder.willRetry).containsExactly(true, true, false);
     }
   }
 
-  private static final class EscalationRecorder implements LifecycleListener {
-    final Queue<Escalation> escalations = new ConcurrentLinkedQueue<>();
-    private final VirtualClusterFailurePolicy policy;
-
-    EscalationRecorder(VirtualClusterFailurePolicy policy) {
-      this.policy = policy;
-    }
+  private static final class FailureRecorder implements LifecycleListener {
+    final Queue<Boolean> willRetry = new ConcurrentLinkedQueue<>();
 
     @Override
     public void onTransition(
-        VirtualClusterLifecycle before, VirtualClusterLifecycle after, TransitionResult result) {
-      escalations.addAll(policy.evaluate(result).escalations());
+        VirtualClusterLifecycle before, VirtualClusterLifecycle after, TransitionResult result) {}
+
+    @Override
+    public void onFailed(VirtualClusterLifecycle lifecycle, VirtualClusterState.Failed state) {
+      willRetry.add(state.retryDecision().nextRetry().isPresent());
     }
   }
 

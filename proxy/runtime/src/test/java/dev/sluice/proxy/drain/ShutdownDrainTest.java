@@ -294,7 +294,7 @@ class ShutdownDrainTest {
       assertThat(first.toCompletableFuture().get().reason()).isEqualTo("first");
       assertThat(second.toCompletableFuture().get().reason()).isEqualTo("first");
       assertThat(proxy.proxy().stop("third").toCompletableFuture()).isCompleted();
-      assertThat(proxy.proxy().retry(ProxyFixture.NAME).orElseThrow().toCompletableFuture())
+      assertThat(proxy.proxy().start(ProxyFixture.NAME).orElseThrow().toCompletableFuture())
           .isCompletedExceptionally();
     }
   }

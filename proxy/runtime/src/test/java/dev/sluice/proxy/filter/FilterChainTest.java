@@ -11,9 +11,7 @@ import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
-import dev.sluice.lifecycle.reload.ConfigSection;
 import dev.sluice.localcluster.FreePorts;
-import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
@@ -22,7 +20,6 @@ import dev.sluice.proxy.ScriptedFilter;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
-import dev.sluice.proxy.config.ConfigFingerprinter;
 import dev.sluice.proxy.connection.ConnectionChannels;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import io.netty.buffer.Unpooled;
@@ -342,35 +339,6 @@ class FilterChainTest {
     }
     await().untilAsserted(() -> assertThat(next.closeCount).hasValue(1));
     assertThat(previous.closeCount).hasValue(1);
-  }
-
-  @Test
-  void shouldChangeFingerprintOnlyWhenFilterConfigChanges() {
-    var config = ProxyFixture.clusterConfig("one", new Endpoint("127.0.0.1", 1), 9_000);
-    var filter = new ScriptedFilter(REQUESTS);
-    var fingerprint = ConfigFingerprinter.fingerprint(ScriptedFilter.addTo(config, filter));
-    assertThat(
-            ConfigFingerprinter.fingerprint(
-                ScriptedFilter.addTo(config, new ScriptedFilter(RESPONSES))))
-        .isEqualTo(fingerprint);
-    assertThat(ConfigFingerprinter.fingerprint(ScriptedFilter.addTo(config, filter, filter)))
-        .isNotEqualTo(fingerprint);
-    assertThat(ConfigFingerprinter.fingerprint(config)).isNotEqualTo(fingerprint);
-  }
-
-  @Test
-  void shouldReportNamesSectionChangedWhenFilterRewritesNames() {
-    var config = ProxyFixture.clusterConfig("one", new Endpoint("127.0.0.1", 1), 9_000);
-    var plain =
-        ConfigFingerprinter.fingerprint(ScriptedFilter.addTo(config, new ScriptedFilter(REQUESTS)));
-    var renaming =
-        ConfigFingerprinter.fingerprint(
-            ScriptedFilter.addTo(config, new ScriptedFilter(REQUESTS).rewritingNames()));
-
-    assertThat(ConfigFingerprinter.fingerprint(config).differences(plain))
-        .containsExactly(ConfigSection.FILTERS);
-    assertThat(ConfigFingerprinter.fingerprint(config).differences(renaming))
-        .containsExactly(ConfigSection.FILTERS, ConfigSection.NAMES);
   }
 
   @Test

@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
-import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.KafkaFrames;
@@ -26,7 +25,6 @@ import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.reload.ReloadReport;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
-import dev.sluice.proxy.reload.ReloadRequest;
 import dev.sluice.proxy.tls.TlsConfig;
 import java.io.IOException;
 import java.net.Inet4Address;
@@ -125,8 +123,7 @@ class LoopbackBindingTest {
         var _ = new ServerSocket(port, 1, InetAddress.ofLiteral(loopbacks().getLast()))) {
       var report = tryReload(proxy, cluster("localhost", null));
 
-      assertThat(report.clusters().getFirst().outcome().orElseThrow().message())
-          .containsOnlyOnce("already in use");
+      assertThat(report.clusters().getFirst().message()).containsOnlyOnce("already in use");
       assertRefusedAt(new Endpoint("127.0.0.1", port + 1));
     }
   }
@@ -224,7 +221,6 @@ class LoopbackBindingTest {
   }
 
   private static ReloadReport tryReload(ProxyFixture proxy, VirtualClusterConfig... clusters) {
-    return ProxyOperations.awaitResult(
-        proxy.proxy().reload(new ReloadRequest(List.of(clusters), ReloadPolicy.DEFAULT)));
+    return ProxyOperations.awaitResult(proxy.proxy().reload(List.of(clusters)));
   }
 }

@@ -3,8 +3,6 @@ package dev.sluice.proxy.listener;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
-import dev.sluice.lifecycle.reload.ClusterOutcome;
-import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.KafkaFrames;
@@ -20,7 +18,6 @@ import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.reload.ReloadReport;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
-import dev.sluice.proxy.reload.ReloadRequest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -122,10 +119,7 @@ class PortReassignmentTest {
               cluster(ProxyFixture.NAME, LOOPBACK, secondPort),
               cluster(OTHER, LOOPBACK, firstPort));
       assertThat(report.outcome()).isEqualTo(Outcome.FAILED);
-      assertThat(outcome(report, OTHER))
-          .isInstanceOfSatisfying(
-              ClusterOutcome.Rejected.class,
-              rejected -> assertThat(rejected.reason()).contains(ProxyFixture.NAME + ", " + OTHER));
+      assertThat(outcome(report, OTHER).message()).contains(ProxyFixture.NAME + ", " + OTHER);
       assertThat(proxy.status().lifecycle().latestGeneration()).isEqualTo(1);
     }
   }
@@ -179,15 +173,13 @@ class PortReassignmentTest {
   }
 
   private static ReloadReport tryReload(ProxyFixture proxy, VirtualClusterConfig... clusters) {
-    return ProxyOperations.awaitResult(
-        proxy.proxy().reload(new ReloadRequest(Arrays.asList(clusters), ReloadPolicy.DEFAULT)));
+    return ProxyOperations.awaitResult(proxy.proxy().reload(Arrays.asList(clusters)));
   }
 
-  private static ClusterOutcome outcome(ReloadReport report, String name) {
+  private static ReloadReport.ClusterReport outcome(ReloadReport report, String name) {
     return report.clusters().stream()
         .filter(cluster -> cluster.change().name().equals(name))
         .findFirst()
-        .flatMap(ReloadReport.ClusterReport::outcome)
         .orElseThrow();
   }
 

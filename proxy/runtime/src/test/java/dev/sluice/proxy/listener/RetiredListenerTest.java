@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
-import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MetadataProbeCodec;
@@ -20,7 +19,6 @@ import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.reload.ReloadReport;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
-import dev.sluice.proxy.reload.ReloadRequest;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -219,7 +217,6 @@ class RetiredListenerTest {
   }
 
   private static ReloadReport tryReload(ProxyFixture proxy, VirtualClusterConfig... clusters) {
-    return ProxyOperations.awaitResult(
-        proxy.proxy().reload(new ReloadRequest(Arrays.asList(clusters), ReloadPolicy.DEFAULT)));
+    return ProxyOperations.awaitResult(proxy.proxy().reload(Arrays.asList(clusters)));
   }
 }

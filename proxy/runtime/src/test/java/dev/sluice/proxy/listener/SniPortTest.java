@@ -8,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 import ch.qos.logback.classic.Level;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
-import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.localcluster.IssuedCertificate;
 import dev.sluice.protocol.Endpoint;
@@ -29,7 +28,6 @@ import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.metrics.SniRejectReason;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
-import dev.sluice.proxy.reload.ReloadRequest;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -270,7 +268,7 @@ class SniPortTest {
               proxy.proxy().reload(request(proxy.status().config(), conflicting)));
 
       assertThat(report.outcome()).isEqualTo(Outcome.FAILED);
-      assertThat(report.clusters().getLast().outcome().orElseThrow().message())
+      assertThat(report.clusters().getLast().message())
           .contains(
               "port "
                   + port
@@ -403,7 +401,7 @@ class SniPortTest {
     assertThat(report.outcome()).isEqualTo(Outcome.APPLIED);
   }
 
-  private static ReloadRequest request(VirtualClusterConfig... clusters) {
-    return new ReloadRequest(List.of(clusters), ReloadPolicy.DEFAULT);
+  private static List<VirtualClusterConfig> request(VirtualClusterConfig... clusters) {
+    return List.of(clusters);
   }
 }

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
-import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.localcluster.IssuedCertificate;
 import dev.sluice.localcluster.TestCertificateAuthority;
@@ -170,7 +169,7 @@ class ReloadAccessTest {
         proxy.awaitPendingTasks();
         assertThat(proxy.status().connections()).isGreaterThan(traffic.size() * 3 / 4);
 
-        var request = new ReloadRequest(List.of(reload.after()), ReloadPolicy.DEFAULT);
+        var request = List.of(reload.after());
         var report = ProxyOperations.awaitResult(proxy.proxy().reload(request));
 
         assertThat(report.outcome()).as("%s", report).isEqualTo(Outcome.APPLIED);

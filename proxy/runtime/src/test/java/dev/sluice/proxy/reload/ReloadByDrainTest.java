@@ -11,9 +11,9 @@ import dev.sluice.proxy.ConfigOverrides;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
-import dev.sluice.proxy.ReloadSteps;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestSocket;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 
@@ -114,22 +114,22 @@ class ReloadByDrainTest {
   }
 
   @Test
-  void shouldKnowBothClusterIdsOnceGenerationIsPrepared() throws Exception {
+  void shouldPassThroughDrainingAndInitializingWhenKafkaClusterChanges() throws Exception {
     try (var oldBroker = StubBroker.echo("old-cluster");
         var newBroker = StubBroker.echo("new-cluster");
         var proxy = ProxyFixture.serving(oldBroker)) {
       var config =
           ProxyFixture.clusterConfig(
               ProxyFixture.NAME, newBroker.endpoint(), proxy.bootstrap().port());
-      var submission =
+
+      var report =
           ProxyOperations.awaitResult(
-              ReloadSteps.of(proxy.proxy())
-                  .submit(ConfigOverrides.withClusterId(config, "new-cluster")));
-      ProxyOperations.awaitPrepared(proxy, submission.generation());
-      var steps = ReloadSteps.of(proxy.proxy());
-      assertThat(steps.upstreamClusterId(ProxyFixture.NAME, 1)).contains("old-cluster");
-      assertThat(steps.upstreamClusterId(ProxyFixture.NAME, 2)).contains("new-cluster");
-      assertThat(steps.upstreamClusterId(ProxyFixture.NAME, 3)).isEmpty();
+              proxy.proxy().reload(List.of(ConfigOverrides.withClusterId(config, "new-cluster"))));
+
+      assertThat(report.clusters().getFirst().message()).contains("different Kafka cluster");
+      assertThat(proxy.status().lifecycle().history().transitions())
+          .extracting(transition -> transition.to().label())
+          .containsExactly("serving", "draining", "initializing", "serving");
     }
   }
 

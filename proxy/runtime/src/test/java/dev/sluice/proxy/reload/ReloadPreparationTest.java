@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.filter.ApiSelector;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
-import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
@@ -25,6 +24,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -57,6 +58,8 @@ class ReloadPreparationTest {
   void shouldRefuseToLeadPortToAnotherBroker() {
     assertRefused(withNodes(port + 1, 0, 2), "Port " + (port + 1), "broker 1");
     assertRefused(withNodes(port + 2, 1, 2), "Port " + (port + 2), "broker 2");
+    assertRefused(
+        ProxyFixture.clusterConfig(NAME, broker.endpoint(), port + 2), "a bootstrap server");
 
     assertThat(reload(withNodes(port + 1, 1, 3)).outcome()).isEqualTo(Outcome.APPLIED);
     assertThat(reload(withNodes(port + 4, 0, 2)).outcome()).isEqualTo(Outcome.APPLIED);
@@ -75,6 +78,28 @@ class ReloadPreparationTest {
     assertRefused(ScriptedFilter.addTo(config, first, second), "too deep");
 
     Awaitility.await().until(() -> first.closeCount.get() == 1);
+  }
+
+  @Test
+  void shouldShutDownWhileFilterHangsAndCloseItLater() throws Exception {
+    var entered = new CountDownLatch(1);
+    var mayContinue = new CompletableFuture<Boolean>();
+    var filter =
+        new ScriptedFilter(ApiSelector.NONE)
+            .onInitialize(
+                () -> {
+                  entered.countDown();
+                  mayContinue.join();
+                  return null;
+                });
+    var reload = proxy.proxy().reload(List.of(ScriptedFilter.addTo(config, filter)));
+    entered.await();
+
+    proxy.stop();
+
+    assertThat(ProxyOperations.awaitResult(reload).outcome()).isEqualTo(Outcome.ABORTED);
+    mayContinue.complete(true);
+    Awaitility.await().until(() -> filter.closeCount.get() == 1);
   }
 
   @Test
@@ -105,11 +130,10 @@ class ReloadPreparationTest {
   private void assertRefused(VirtualClusterConfig next, String... message) {
     var report = reload(next);
     assertThat(report.outcome()).isEqualTo(Outcome.FAILED);
-    assertThat(report.clusters().getFirst().outcome().orElseThrow().message()).contains(message);
+    assertThat(report.clusters().getFirst().message()).contains(message);
   }
 
   private ReloadReport reload(VirtualClusterConfig next) {
-    return ProxyOperations.awaitResult(
-        proxy.proxy().reload(new ReloadRequest(List.of(next), ReloadPolicy.DEFAULT)));
+    return ProxyOperations.awaitResult(proxy.proxy().reload(List.of(next)));
   }
 }

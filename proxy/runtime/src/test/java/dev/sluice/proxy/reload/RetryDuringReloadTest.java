@@ -6,15 +6,12 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
-import dev.sluice.lifecycle.VirtualClusterState.Fallback;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
-import dev.sluice.lifecycle.reload.ReloadMode;
-import dev.sluice.lifecycle.reload.ReloadPolicy;
-import dev.sluice.lifecycle.reload.ReloadStrategy;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
+import dev.sluice.proxy.ReloadSteps;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.config.VirtualClusterConfig;
@@ -128,7 +125,7 @@ class RetryDuringReloadTest {
 
   private static CompletionStage<ReloadReport> reload(
       ProxyFixture proxy, VirtualClusterConfig... clusters) {
-    return proxy.proxy().reload(new ReloadRequest(List.of(clusters), ReloadPolicy.DEFAULT));
+    return proxy.proxy().reload(List.of(clusters));
   }
 
   /** Re-adds the cluster on its occupied port, where it keeps retrying. */
@@ -137,11 +134,8 @@ class RetryDuringReloadTest {
       VirtualClusterConfig healthyCluster,
       VirtualClusterConfig failingCluster) {
     ProxyOperations.awaitResult(reload(proxy, healthyCluster));
-    var policy =
-        new ReloadPolicy(
-            ReloadMode.BEST_EFFORT, ReloadStrategy.LEAST_DISRUPTIVE, Fallback.KEEP_NEW);
-    ProxyOperations.awaitResult(
-        proxy.proxy().reload(new ReloadRequest(List.of(healthyCluster, failingCluster), policy)));
+    ProxyOperations.awaitResult(ReloadSteps.of(proxy.proxy()).add(failingCluster));
+    awaitFailed(proxy);
   }
 
   private static VirtualClusterLifecycle lifecycle(ProxyFixture proxy) {

@@ -10,7 +10,6 @@ import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
-import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.localcluster.IssuedCertificate;
 import dev.sluice.localcluster.TestCertificateAuthority;
@@ -28,7 +27,6 @@ import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
-import dev.sluice.proxy.reload.ReloadRequest;
 import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.SocketChannel;
@@ -219,8 +217,7 @@ class ProxyTlsTest {
   }
 
   private static void reload(ProxyFixture proxy, VirtualClusterConfig config) {
-    ProxyOperations.awaitResult(
-        proxy.proxy().reload(new ReloadRequest(List.of(config), ReloadPolicy.DEFAULT)));
+    ProxyOperations.awaitResult(proxy.proxy().reload(List.of(config)));
   }
 
   @Test

@@ -312,8 +312,7 @@ class SslContextLoaderTest {
             Optional.of(new PrivateKeyConfig.Store(config, inlinePassword(PASSWORD))),
             new TrustConfig.Insecure());
 
-    assertThat(tls.toString() + tls.materialFingerprint() + tls.protocolFingerprint())
-        .doesNotContain(PASSWORD);
+    assertThat(tls.toString() + tls.protocolFingerprint()).doesNotContain(PASSWORD);
   }
 
   private static Path path(String name) {

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
-import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.localcluster.IssuedCertificate;
 import dev.sluice.localcluster.TestCertificateAuthority;
@@ -29,7 +28,6 @@ import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.reload.ReloadReport;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
-import dev.sluice.proxy.reload.ReloadRequest;
 import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
 import io.netty.pkitesting.CertificateBuilder;
 import java.io.FilterOutputStream;
@@ -134,8 +132,7 @@ class TrustReloadTest {
       var report = tryReload(proxy, next);
 
       assertThat(report.outcome()).isEqualTo(Outcome.FAILED);
-      assertThat(report.clusters().getFirst().outcome().orElseThrow().message())
-          .contains("CRL", "CN=test");
+      assertThat(report.clusters().getFirst().message()).contains("CRL", "CN=test");
       try (var revoked = connect(bob)) {
         assertClosed(revoked);
       }
@@ -190,7 +187,7 @@ class TrustReloadTest {
       assertServed(trusted);
 
       var next = cluster(trusting(after));
-      var request = new ReloadRequest(List.of(next), ReloadPolicy.DEFAULT);
+      var request = List.of(next);
       var plan =
           ProxyOperations.awaitResult(proxy.proxy().planReload(request)).clusters().getFirst();
       assertThat(((DryRunResult.Planned) plan.dryRun().orElseThrow()).impact().clients())
@@ -364,7 +361,7 @@ class TrustReloadTest {
 
       var report = tryReload(proxy, cluster(trusting(forged)));
 
-      assertThat(report.clusters().getFirst().outcome().orElseThrow().message())
+      assertThat(report.clusters().getFirst().message())
           .contains("gateway local: tls.trust: The signature of the CRL of 'CN=test'");
       assertServed(client);
     }
@@ -605,7 +602,6 @@ class TrustReloadTest {
   }
 
   private static ReloadReport tryReload(ProxyFixture proxy, VirtualClusterConfig cluster) {
-    return ProxyOperations.awaitResult(
-        proxy.proxy().reload(new ReloadRequest(List.of(cluster), ReloadPolicy.DEFAULT)));
+    return ProxyOperations.awaitResult(proxy.proxy().reload(List.of(cluster)));
   }
 }

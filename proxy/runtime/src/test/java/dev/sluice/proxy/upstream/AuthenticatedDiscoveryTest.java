@@ -9,7 +9,6 @@ import static org.awaitility.Awaitility.await;
 import ch.qos.logback.classic.Level;
 import dev.sluice.filter.ApiSelector;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
-import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.KafkaFrames;
@@ -26,7 +25,6 @@ import dev.sluice.proxy.config.RedactedSource;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.reload.ReloadReport;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
-import dev.sluice.proxy.reload.ReloadRequest;
 import dev.sluice.proxy.tls.FileReference;
 import io.micrometer.core.instrument.Gauge;
 import java.io.IOException;
@@ -289,7 +287,7 @@ class AuthenticatedDiscoveryTest {
       throws Exception {
     return proxy
         .proxy()
-        .reload(new ReloadRequest(List.of(config), ReloadPolicy.DEFAULT))
+        .reload(List.of(config))
         .toCompletableFuture()
         .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
   }

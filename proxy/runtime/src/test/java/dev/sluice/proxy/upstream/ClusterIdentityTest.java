@@ -9,7 +9,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState;
-import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MetadataProbeCodec;
@@ -22,7 +21,6 @@ import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.reload.ReloadReport;
-import dev.sluice.proxy.reload.ReloadRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -359,12 +357,7 @@ class ClusterIdentityTest {
   void shouldNotLearnClusterIdFromDryRun() throws Exception {
     sasl = true;
     try (var proxy = serving(config(own))) {
-      awaitResult(
-          proxy
-              .proxy()
-              .planReload(
-                  new ReloadRequest(
-                      List.of(withClusterId(config(other), "other-id")), ReloadPolicy.DEFAULT)));
+      awaitResult(proxy.proxy().planReload(List.of(withClusterId(config(other), "other-id"))));
 
       assertThat(isServed(port)).isTrue();
     }
@@ -408,8 +401,7 @@ class ClusterIdentityTest {
   }
 
   private static ReloadReport reload(ProxyFixture proxy, VirtualClusterConfig... configs) {
-    return awaitResult(
-        proxy.proxy().reload(new ReloadRequest(List.of(configs), ReloadPolicy.DEFAULT)));
+    return awaitResult(proxy.proxy().reload(List.of(configs)));
   }
 
   /** Returns whether a request on a new connection gets a response. */

@@ -148,11 +148,12 @@ class DashboardIT {
   private void verifyReloads(LocalCluster kafka) throws Exception {
     writeConfig(kafka, "2h", port + PAYMENTS_PORT_OFFSET);
     planAndApplyReload("drainTimeout", "applied");
-    assertThat(browser.text("#reload-body tbody")).contains("Keeps connections open", "switched");
+    assertThat(browser.text("#reload-body tbody")).contains("Changed drainTimeout.", "applied");
     try (var _ = new ServerSocket(port + 4, 1, InetAddress.getLoopbackAddress())) {
       writeConfig(kafka, "2h", port + 4);
       planAndApplyReload("gateways", "failed");
-      assertThat(browser.text("#reload-body tbody")).contains("kept old config", "" + (port + 4));
+      assertThat(browser.text("#reload-body tbody"))
+          .contains("Kept the previous configuration", "" + (port + 4));
       browser.awaitText("#reload-body summary", "applied");
       browser.screenshot(SCREENSHOTS_DIR.resolve("reload-failed.png"));
     }

@@ -81,7 +81,7 @@ final class MatrixProxy implements AutoCloseable {
         .singleElement()
         .satisfies(
             change -> {
-              assertThat(change.path("outcome").asText()).as("outcome").isEqualTo("switched");
+              assertThat(change.path("outcome").asText()).as("outcome").isEqualTo("applied");
               assertThat(change.at("/connections/switched").asInt()).as("switched").isPositive();
               assertThat(change.at("/connections/forced").asInt()).as("force-closed").isZero();
             });

@@ -61,7 +61,7 @@ class HelmChartsIT {
   @CsvSource({
     "bootstrapServers=other:9092, false",
     "bootstrapPort=9300, false",
-    "config.reload.mode=atomic, false",
+    "config.reload.watch=true, false",
     "config.management.readiness=any, true",
     "config.network.proxy.workerThreadCount=4, true",
     "config.proxy.onVirtualClusterFailure.serve=remaining, true",

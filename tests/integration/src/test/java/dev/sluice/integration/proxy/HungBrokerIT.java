@@ -10,11 +10,9 @@ import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.SecuredCluster;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
-import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.config.VirtualClusterConfig;
-import dev.sluice.proxy.reload.ReloadRequest;
 import dev.sluice.proxy.tls.AllowDenyList;
 import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.tls.KeyStoreConfig;
@@ -128,8 +126,7 @@ class HungBrokerIT {
                     withUpstream(
                         config, config.bootstrapServers().subList(0, 2), config.upstreamTls()))
             .toList();
-    ProxyOperations.awaitResult(
-        proxy.proxy().reload(new ReloadRequest(changed, ReloadPolicy.DEFAULT)));
+    ProxyOperations.awaitResult(proxy.proxy().reload(changed));
     assertThat(proxy.proxy().lifecycles()).allMatch(lifecycle -> lifecycle.generation() == 2);
   }
 

@@ -11,7 +11,6 @@ import dev.sluice.audit.ledger.ClientLogCollector;
 import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.ReloadTestHarness;
-import dev.sluice.lifecycle.reload.SwitchDecision;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.protocol.Endpoint;
 import java.util.ArrayList;
@@ -91,8 +90,8 @@ final class ClusterMigrationWorkload implements AutoCloseable {
   }
 
   /** Moves to the other Kafka cluster and back, and returns the reasons for the two drains. */
-  List<SwitchDecision.Reason> migrateAndReturn() throws Exception {
-    var reasons = new ArrayList<SwitchDecision.Reason>();
+  List<String> migrateAndReturn() throws Exception {
+    var reasons = new ArrayList<String>();
     for (var target : List.of(otherKafka, kafka)) {
       reasons.add(harness.migrateTo(target));
       awaitAcknowledged();

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.integration.fixture.ReloadTestHarness;
 import dev.sluice.integration.fixture.SharedClusterExtension;
-import dev.sluice.lifecycle.reload.SwitchDecision;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.LocalClusterConfig;
 import java.util.ArrayList;
@@ -28,7 +27,7 @@ class ReloadByDrainIT {
       var reasons = new ArrayList<>(workload.migrateAndReturn());
       reasons.addAll(workload.migrateAndReturn());
 
-      assertThat(reasons).containsOnly(SwitchDecision.Reason.DIFFERENT_KAFKA_CLUSTER);
+      assertThat(reasons).allMatch(reason -> reason.contains("different Kafka cluster"));
       probe.stopAndVerify();
       workload.stopAndVerify();
     }

@@ -68,7 +68,7 @@ class ReloadTriggersIT {
 
       assertThat(
               runSluice("reload", "--management-url", managementUrl(), "--token-file", tokenFile()))
-          .contains("switched", "in_place", "Reload applied: 1 of 1 virtual cluster affected");
+          .contains("Changed drainTimeout.", "Reload applied: 1 of 1 virtual cluster affected");
       assertThat(generation()).isEqualTo(2);
 
       writeConfig(file, 3, false);
@@ -77,8 +77,8 @@ class ReloadTriggersIT {
 
       writeConfig(file, 4, false);
       assertThat(postReload("")).contains("\"outcome\":\"applied\"");
-      assertThat(postReload(yaml(5, false))).contains("\"source\":\"request body\"");
-      awaitGeneration(5);
+      assertThat(postReload(yaml(5, false))).contains("only for a dry run");
+      assertThat(generation()).isEqualTo(4);
     }
   }
 

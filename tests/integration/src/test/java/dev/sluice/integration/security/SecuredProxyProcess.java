@@ -21,15 +21,14 @@ import java.util.stream.Stream;
  */
 final class SecuredProxyProcess implements AutoCloseable {
 
-  /** Configuration changes that together exercise every reload strategy. */
+  /** Configuration changes that keep and that close connections. */
   enum Change {
     BOOTSTRAP_SERVER_ADDED,
     CERTIFICATE,
     LIMITS,
     FILTERS,
     NODE_PORTS,
-    BOOTSTRAP_SERVERS_REPLACED,
-    LIMITS_BY_DRAIN
+    BOOTSTRAP_SERVERS_REPLACED
   }
 
   private final SecuredCluster cluster;
@@ -50,7 +49,7 @@ final class SecuredProxyProcess implements AutoCloseable {
     this.brokers = List.of(cluster.bootstrapServers().split(",", -1));
     this.upstream = brokers.getFirst();
     issueCertificate();
-    writeConfig(false);
+    writeConfig();
     this.process = start();
   }
 
@@ -62,14 +61,14 @@ final class SecuredProxyProcess implements AutoCloseable {
     switch (change) {
       case BOOTSTRAP_SERVER_ADDED -> upstream += "," + brokers.get(1);
       case CERTIFICATE -> issueCertificate();
-      case LIMITS, LIMITS_BY_DRAIN -> maxConnections++;
+      case LIMITS -> maxConnections++;
       case FILTERS -> filtered = !filtered;
       case NODE_PORTS -> nodePortsMoved = !nodePortsMoved;
       // Aliases, so that the proxy cannot recognize them as brokers of the same cluster.
       case BOOTSTRAP_SERVERS_REPLACED ->
           upstream = String.join(",", brokers.reversed()).replace("127.0.0.1", "localhost");
     }
-    writeConfig(change == Change.LIMITS_BY_DRAIN);
+    writeConfig();
     var plan = commandAsJson("reload", "--dry-run").at("/virtualClusters/0");
     var result = commandAsJson("reload");
     assertThat(result.path("outcome").asText()).isEqualTo("applied");
@@ -78,7 +77,7 @@ final class SecuredProxyProcess implements AutoCloseable {
 
   /** Compares majorities, because clients open and close connections in the meantime. */
   private static void assertPredicted(JsonNode plan, JsonNode result) {
-    assertThat(plan.path("mode")).isEqualTo(result.path("mode"));
+    assertThat(plan.path("message")).isEqualTo(result.path("message"));
     assertThat(plan.findValuesAsText("principal")).contains("app");
     var predicted = plan.at("/impact/connections");
     var actual = result.path("connections");
@@ -127,12 +126,12 @@ final class SecuredProxyProcess implements AutoCloseable {
     certificate.writePrivateKey(directory.resolve("gateway.key"));
   }
 
-  private void writeConfig(boolean drain) throws IOException {
+  private void writeConfig() throws IOException {
     Files.writeString(
         directory.resolve("proxy.yaml"),
         """
         management: { port: %d }
-        reload: { watch: false, strategy: %s }
+        reload: { watch: false }
         network: { proxy: { shutdownTimeout: 60s } }
         filterDefinitions:
           - { name: audit, type: AuditLog, timeout: 60s }
@@ -154,7 +153,6 @@ final class SecuredProxyProcess implements AutoCloseable {
         """
             .formatted(
                 managementPort,
-                drain ? "drain" : "least-disruptive",
                 upstream,
                 cluster.caCertificate(),
                 maxConnections,

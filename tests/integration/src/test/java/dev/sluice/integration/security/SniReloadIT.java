@@ -20,11 +20,12 @@ import dev.sluice.integration.fixture.ReloadFixtures;
 import dev.sluice.integration.fixture.TlsProxyConfigs;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.lifecycle.quiesce.QuiesceOutcome;
-import dev.sluice.lifecycle.reload.ReloadPolicy;
-import dev.sluice.lifecycle.reload.ReloadStrategy;
 import dev.sluice.localcluster.FreePorts;
+import dev.sluice.proxy.ProxyOperations;
+import dev.sluice.proxy.ReloadSteps;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.drain.DrainReport;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -65,22 +66,19 @@ class SniReloadIT {
 
         var limits = new LimitsConfig(1_000_000, 5_000, 1_000);
         var current = withLimits(orders, limits);
-        assertSwitched(proxy, current, payments, SwitchMode.IN_PLACE, ReloadPolicy.DEFAULT);
+        assertSwitched(proxy, current, payments, SwitchMode.IN_PLACE);
         awaitLoad(ordersAudit);
         var gateway = current.gateways().getFirst();
         current =
             withGateways(
                 current,
                 List.of(gateway.withTls(Optional.of(kafka.gatewayTlsWithProtocol("TLSv1.3")))));
-        assertSwitched(proxy, current, payments, SwitchMode.HANDOVER, ReloadPolicy.DEFAULT);
+        assertSwitched(proxy, current, payments, SwitchMode.HANDOVER);
         awaitLoad(ordersAudit);
         current = withLimits(current, LimitsConfig.DEFAULT);
-        var drainPolicy =
-            new ReloadPolicy(
-                ReloadPolicy.DEFAULT.mode(),
-                ReloadStrategy.DRAIN,
-                ReloadPolicy.DEFAULT.onFailure());
-        assertSwitched(proxy, current, payments, SwitchMode.DRAIN, drainPolicy);
+        // A change that requires a drain would also change the topics that the clients see.
+        var drained = ReloadSteps.of(proxy.proxy()).replace(current, SwitchMode.DRAIN);
+        assertGraceful(ProxyOperations.awaitResult(drained).drain());
         awaitLoad(ordersAudit);
 
         assertNoViolations(ordersAudit);
@@ -93,12 +91,15 @@ class SniReloadIT {
       EmbeddedProxy proxy,
       VirtualClusterConfig next,
       VirtualClusterConfig payments,
-      SwitchMode mode,
-      ReloadPolicy policy)
+      SwitchMode mode)
       throws Exception {
-    var report = ReloadFixtures.reload(proxy.proxy(), policy, next, payments);
+    var report = ReloadFixtures.reload(proxy.proxy(), next, payments);
     var cluster = ReloadFixtures.assertSwitched(report, "orders", mode);
-    assertThat(cluster.drain())
+    assertGraceful(cluster.drain());
+  }
+
+  private static void assertGraceful(Optional<DrainReport> report) {
+    assertThat(report)
         .hasValueSatisfying(
             drain -> {
               assertThat(drain.connections()).as("connections under load").isPositive();

@@ -106,19 +106,21 @@ class TlsRotationIT {
     unrelatedCa.writeTrustStore(dir.resolve("closed.p12"), "PKCS12", "another-password");
     var validYaml = yaml(kafka, "good.p12");
     for (int attempt = 0; attempt < 2; attempt++) {
-      assertThat(postReload(yaml(kafka, "nowhere.p12")))
+      assertThat(reloadWith(yaml(kafka, "nowhere.p12")))
           .contains("\"outcome\":\"failed\"", "tls.trust.storeFile", "nowhere.p12");
-      assertThat(postReload(yaml(kafka, "closed.p12")))
+      assertThat(reloadWith(yaml(kafka, "closed.p12")))
           .contains("\"outcome\":\"failed\"", "tls.trust.storePassword", "closed.p12");
-      assertThat(postReload(yaml(kafka, "stranger.p12")))
+      assertThat(reloadWith(yaml(kafka, "stranger.p12")))
           .contains("\"outcome\":\"failed\"", "TLS handshake failed");
-      assertThat(postReload(validYaml.replace("gateways:", "gatways:")))
+      assertThat(reloadWith(validYaml.replace("gateways:", "gatways:")))
           .contains("\"outcome\":\"invalid\"", "virtualClusters[0].gatways", "unknown key");
-      assertThat(postReload(validYaml + "  - {")).contains("\"outcome\":\"invalid\"", "\"line\"");
+      assertThat(reloadWith(validYaml + "  - {")).contains("\"outcome\":\"invalid\"", "\"line\"");
       AuditPair.awaitLoad(audit, RECORDS_BETWEEN_RELOADS);
     }
     Files.copy(dir.resolve("trust.p12"), dir.resolve("good.p12"));
-    assertThat(postReload(validYaml)).contains("\"outcome\":\"applied\"", "in_place");
+    assertThat(reloadWith(validYaml))
+        .contains("\"outcome\":\"applied\"")
+        .doesNotContain("must reconnect");
     AuditPair.awaitLoad(audit, RECORDS_BETWEEN_RELOADS);
   }
 
@@ -201,11 +203,12 @@ class TlsRotationIT {
     return "http://127.0.0.1:" + (port + 2);
   }
 
-  private String postReload(String body) throws InterruptedException {
+  private String reloadWith(String yaml) throws IOException, InterruptedException {
+    Files.writeString(dir.resolve("proxy.yaml"), "reload: { watch: false }\n" + yaml);
     return send(
         HttpRequest.newBuilder(URI.create(managementUrl() + "/api/v1/reload"))
             .header("Authorization", "Bearer test-token")
-            .POST(BodyPublishers.ofString(body))
+            .POST(BodyPublishers.noBody())
             .build());
   }
 

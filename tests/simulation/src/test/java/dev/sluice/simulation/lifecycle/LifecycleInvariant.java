@@ -7,6 +7,10 @@ import java.util.function.Supplier;
 public enum LifecycleInvariant {
   /** A cluster stops only on removal, shutdown or a manual drain. */
   STOPS_ONLY_ON_REQUEST,
+  /**
+   * After a reload's preparation fails, a serving cluster still serves and any other is stopped.
+   */
+  FAILED_PREPARATION_CHANGES_NOTHING,
   /** A stopped cluster never changes state. */
   STOPPED_IS_FINAL,
   /** A failed or stopped cluster holds no resource and no connection. */

@@ -6,8 +6,8 @@ import dev.sluice.lifecycle.LifecycleEvent.DrainRequested;
 import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
 import dev.sluice.lifecycle.LifecycleEvent.RemovalRequested;
 import dev.sluice.lifecycle.LifecycleEvent.RetryDue;
-import dev.sluice.lifecycle.LifecycleEvent.RetryRequested;
 import dev.sluice.lifecycle.LifecycleEvent.ShutdownRequested;
+import dev.sluice.lifecycle.LifecycleEvent.StartRequested;
 import dev.sluice.lifecycle.LifecycleEvent.SwitchRequested;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterState;
@@ -16,6 +16,7 @@ import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.GenerationChange.Retiring;
 import dev.sluice.lifecycle.VirtualClusterState.Initializing;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.Setup;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import java.time.Instant;
@@ -52,6 +53,9 @@ final class LifecycleInvariantChecker {
           case TransitionResult.Ignored _, TransitionResult.Rejected _ -> before;
         };
     recordEvent(before, event, result, after);
+    if (event instanceof PrepareFailed && !(result instanceof TransitionResult.Ignored)) {
+      checkFailedPreparation(before, after);
+    }
     if (before instanceof Stopped) {
       LifecycleInvariant.STOPPED_IS_FINAL.require(
           after.equals(before), () -> "state changed to " + after);
@@ -62,6 +66,18 @@ final class LifecycleInvariantChecker {
     if (result instanceof TransitionResult.Transitioned) {
       checkTransition(before, event, after);
     }
+  }
+
+  private void checkFailedPreparation(VirtualClusterState before, VirtualClusterState after) {
+    boolean unchanged = true;
+    if (before instanceof Serving) {
+      unchanged = after instanceof Serving && after.generation() == before.generation();
+    } else if (before instanceof Initializing(_, _, Setup.Tentative(var stopReason), _)) {
+      unchanged = after instanceof Stopped stopped && stopped.stopReason() == stopReason;
+      stopRequested = true;
+    }
+    LifecycleInvariant.FAILED_PREPARATION_CHANGES_NOTHING.require(
+        unchanged, () -> before + " became " + after);
   }
 
   void checkDeadline(VirtualClusterState state, Instant now) {
@@ -110,7 +126,7 @@ final class LifecycleInvariantChecker {
     boolean transitioned = result instanceof TransitionResult.Transitioned;
     switch (event) {
       case DrainRequested _, RemovalRequested _, ShutdownRequested _ -> stopRequested = true;
-      case RetryRequested _, ConfigurationAccepted _ -> failureCount = 0;
+      case StartRequested _, ConfigurationAccepted _ -> failureCount = 0;
       case PrepareFailed _ when transitioned && after instanceof Failed -> failureCount++;
       default -> {}
     }

@@ -5,12 +5,11 @@ import dev.sluice.lifecycle.LifecycleEvent;
 import dev.sluice.lifecycle.LifecycleEvent.DeadlinePassed;
 import dev.sluice.lifecycle.LifecycleEvent.Prepared;
 import dev.sluice.lifecycle.LifecycleEvent.Quiesced;
-import dev.sluice.lifecycle.LifecycleEvent.RetryRequested;
 import dev.sluice.lifecycle.LifecycleEvent.ShutdownRequested;
+import dev.sluice.lifecycle.LifecycleEvent.StartRequested;
 import dev.sluice.lifecycle.RetryDecision;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
-import dev.sluice.lifecycle.VirtualClusterFailurePolicy.FailureOutcome;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
 import dev.sluice.lifecycle.VirtualClusterState.DrainPurpose;
@@ -43,6 +42,14 @@ final class LifecycleMutants {
             "a quiesced reload stops",
             LifecycleInvariant.STOPS_ONLY_ON_REQUEST,
             QuiescedReloadStops::new),
+        new Mutant<>(
+            "a cluster that a reload adds falls under the failure policy",
+            LifecycleInvariant.FAILED_PREPARATION_CHANGES_NOTHING,
+            AddedClusterFails::new),
+        new Mutant<>(
+            "a failed preparation drains the serving generation",
+            LifecycleInvariant.FAILED_PREPARATION_CHANGES_NOTHING,
+            FailedPreparationDrains::new),
         new Mutant<>(
             "a stopped cluster is retried",
             LifecycleInvariant.STOPPED_IS_FINAL,
@@ -133,15 +140,41 @@ final class LifecycleMutants {
     }
   }
 
+  private static final class AddedClusterFails implements LifecycleUnderTest {
+    @Override
+    public TransitionResult handle(
+        String cluster, VirtualClusterState state, LifecycleEvent event) {
+      return LifecycleUnderTest.super.handle(
+          cluster,
+          state instanceof Initializing(int generation, int attempt, Setup.Tentative _, var barrier)
+              ? new Initializing(generation, attempt, Setup.FRESH, barrier)
+              : state,
+          event);
+    }
+  }
+
+  private static final class FailedPreparationDrains implements LifecycleUnderTest {
+    @Override
+    public TransitionResult handle(
+        String cluster, VirtualClusterState state, LifecycleEvent event) {
+      return LifecycleUnderTest.super.handle(
+          cluster,
+          state,
+          state instanceof Serving && event instanceof LifecycleEvent.PrepareFailed
+              ? new LifecycleEvent.RemovalRequested(Instant.MAX)
+              : event);
+    }
+  }
+
   private static final class StoppedIsRetried implements LifecycleUnderTest {
     @Override
     public TransitionResult handle(
         String cluster, VirtualClusterState state, LifecycleEvent event) {
       var original = LifecycleUnderTest.super.handle(cluster, state, event);
-      return state instanceof Stopped && event instanceof RetryRequested
+      return state instanceof Stopped && event instanceof StartRequested
           ? transitionTo(
               original,
-              new Initializing(state.generation(), 1, new Setup.Fresh(), Barrier.OPEN),
+              new Initializing(state.generation(), 1, Setup.FRESH, Barrier.OPEN),
               new LifecycleAction.PrepareGeneration(state.generation(), 1))
           : original;
     }
@@ -251,17 +284,15 @@ final class LifecycleMutants {
 
   private static final class ShutsDownOnAnyFailure implements LifecycleUnderTest {
     @Override
-    public FailureOutcome evaluate(VirtualClusterFailurePolicy policy, TransitionResult result) {
-      var original = LifecycleUnderTest.super.evaluate(policy, result);
-      return new FailureOutcome(
-          original.escalations(), !original.escalations().isEmpty(), original.cause());
+    public boolean requiresShutdown(VirtualClusterFailurePolicy policy, VirtualClusterState state) {
+      return state instanceof Failed;
     }
   }
 
   private static final class NeverShutsDown implements LifecycleUnderTest {
     @Override
-    public FailureOutcome evaluate(VirtualClusterFailurePolicy policy, TransitionResult result) {
-      return FailureOutcome.NO_ACTION;
+    public boolean requiresShutdown(VirtualClusterFailurePolicy policy, VirtualClusterState state) {
+      return false;
     }
   }
 

@@ -3,11 +3,10 @@ package dev.sluice.simulation.lifecycle;
 import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
 import dev.sluice.lifecycle.LifecycleEvent.ConnectionsAllowed;
 import dev.sluice.lifecycle.LifecycleEvent.DrainRequested;
-import dev.sluice.lifecycle.LifecycleEvent.RetryRequested;
 import dev.sluice.lifecycle.LifecycleEvent.ShutdownRequested;
+import dev.sluice.lifecycle.LifecycleEvent.StartRequested;
 import dev.sluice.lifecycle.RetryDecision;
 import dev.sluice.lifecycle.StartupBarrier;
-import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Retry;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Serve;
@@ -17,6 +16,7 @@ import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.GenerationChange;
 import dev.sluice.lifecycle.VirtualClusterState.Initializing;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.Setup;
 import dev.sluice.lifecycle.VirtualClusterState.StopReason;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.simulation.SeededRandom;
@@ -126,10 +126,10 @@ public final class LifecycleSimulation implements Simulation {
   }
 
   /** Checks all clusters and applies the failure policy and the startup barrier. */
-  void onTransition(SimVirtualCluster cluster, TransitionResult result) {
+  void onTransition(SimVirtualCluster cluster) {
     clusters.forEach(SimVirtualCluster::check);
     wereAllPrepared |= clusters.stream().allMatch(LifecycleSimulation::isPreparedOrStopped);
-    if (logic.evaluate(policy, result).shutdownRequired() && !shuttingDown) {
+    if (logic.requiresShutdown(policy, cluster.state()) && !shuttingDown) {
       LifecycleInvariant.SHUTDOWN_ONLY_BY_POLICY.require(
           policy.serve() == Serve.NONE
               && cluster.state() instanceof Failed
@@ -157,10 +157,11 @@ public final class LifecycleSimulation implements Simulation {
         policy.serve() == Serve.REMAINING || wereAllPrepared, () -> "a client is admitted");
   }
 
-  void restart(SimVirtualCluster stopped) {
+  void restart(SimVirtualCluster stopped, Setup setup) {
     if (!shuttingDown) {
       var barrier = barrierOpen ? Barrier.OPEN : StartupBarrier.initialState(policy.serve());
-      var next = new SimVirtualCluster(this, stopped.snapshot().restart(barrier, time.now()));
+      var next =
+          new SimVirtualCluster(this, stopped.snapshot().restart(setup, barrier, time.now()));
       clusters.set(clusters.indexOf(stopped), next);
     }
   }
@@ -183,7 +184,7 @@ public final class LifecycleSimulation implements Simulation {
           new SimVirtualCluster(
               this,
               VirtualClusterLifecycle.start(
-                  name, StartupBarrier.initialState(policy.serve()), time.now())));
+                  name, Setup.FRESH, StartupBarrier.initialState(policy.serve()), time.now())));
     }
   }
 
@@ -191,7 +192,7 @@ public final class LifecycleSimulation implements Simulation {
     var cluster = random.oneOf(clusters);
     switch (random.between(1, 18)) {
       case 1, 2, 3, 4, 5, 6 -> maybeReload();
-      case 7, 8, 9 -> cluster.handle(new RetryRequested());
+      case 7, 8, 9 -> cluster.handle(new StartRequested());
       case 10, 11 -> cluster.handle(new DrainRequested(drainDeadline()));
       case 12, 13 -> maybeRestart(cluster);
       case 14 -> {
@@ -220,7 +221,7 @@ public final class LifecycleSimulation implements Simulation {
   private void maybeRestart(SimVirtualCluster cluster) {
     if (cluster.state() instanceof Stopped(_, StopReason stopReason, _)
         && stopReason == StopReason.DRAINED) {
-      restart(cluster);
+      restart(cluster, Setup.FRESH);
     }
   }
 

@@ -26,9 +26,8 @@ public interface LifecycleUnderTest {
     return policy.decideRetry(attempt, at, jitter);
   }
 
-  default VirtualClusterFailurePolicy.FailureOutcome evaluate(
-      VirtualClusterFailurePolicy policy, TransitionResult result) {
-    return policy.evaluate(result);
+  default boolean requiresShutdown(VirtualClusterFailurePolicy policy, VirtualClusterState state) {
+    return policy.requiresShutdown(state);
   }
 
   default boolean canOpenBarrier(Collection<VirtualClusterState> states) {

@@ -1,25 +1,26 @@
 package dev.sluice.simulation.lifecycle;
 
 import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
-import dev.sluice.lifecycle.LifecycleEvent.ReloadCancelled;
 import dev.sluice.lifecycle.LifecycleEvent.RemovalRequested;
-import dev.sluice.lifecycle.LifecycleEvent.RetryRequested;
+import dev.sluice.lifecycle.LifecycleEvent.StartRequested;
 import dev.sluice.lifecycle.LifecycleEvent.SwitchRequested;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
-import dev.sluice.lifecycle.VirtualClusterState.Fallback;
 import dev.sluice.lifecycle.VirtualClusterState.GenerationChange;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.lifecycle.VirtualClusterState.Setup;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Simulates reloads by preparing all affected clusters, switching them and awaiting completion. */
+/**
+ * Simulates reloads by preparing the affected clusters, committing each and awaiting completion.
+ */
 final class SimReloader {
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(120);
-  private static final List<Fallback> FALLBACKS = List.of(Fallback.values());
+
   private static final List<SwitchMode> MODES = List.of(SwitchMode.values());
 
   private record Target(SimVirtualCluster cluster, int generation) {}
@@ -48,13 +49,13 @@ final class SimReloader {
         applyRandomChange(cluster);
       }
     }
-    boolean atomic = simulation.random().oneIn(3);
-    simulation.time().schedule(POLL_INTERVAL, () -> awaitPrepared(atomic));
+
+    simulation.time().schedule(POLL_INTERVAL, this::awaitPrepared);
   }
 
   private void applyRandomChange(SimVirtualCluster cluster) {
-    if (cluster.state() instanceof Stopped) {
-      simulation.restart(cluster);
+    if (cluster.state() instanceof Stopped stopped) {
+      simulation.restart(cluster, new Setup.Tentative(stopped.stopReason()));
       return;
     }
     if (simulation.random().oneIn(6)) {
@@ -62,7 +63,7 @@ final class SimReloader {
       return;
     }
     if (cluster.state() instanceof Failed && simulation.random().oneIn(2)) {
-      cluster.handle(new RetryRequested());
+      cluster.handle(new StartRequested());
       return;
     }
     int generation = cluster.snapshot().nextGeneration();
@@ -70,21 +71,15 @@ final class SimReloader {
     targets.add(new Target(cluster, generation));
   }
 
-  private void awaitPrepared(boolean atomic) {
+  private void awaitPrepared() {
     if (targets.stream().anyMatch(SimReloader::isPreparing)) {
-      simulation.time().schedule(POLL_INTERVAL, () -> awaitPrepared(atomic));
+      simulation.time().schedule(POLL_INTERVAL, this::awaitPrepared);
       return;
     }
-    boolean cancelled =
-        atomic
-            && targets.stream()
-                .anyMatch(target -> target.cluster.state() instanceof Serving && !isReady(target));
     for (var target : targets) {
-      if (isReady(target)) {
-        target.cluster.handle(
-            cancelled ? new ReloadCancelled(target.generation) : switchRequested(target));
-      } else if (simulation.random().oneIn(3)) {
-        target.cluster.handle(switchRequested(target)); // Simulates a stale request.
+      // A request for a generation that is not ready is stale.
+      if (isReady(target) || simulation.random().oneIn(3)) {
+        target.cluster.handle(switchRequested(target));
       }
     }
     awaitCompletion();
@@ -102,9 +97,9 @@ final class SimReloader {
     return new SwitchRequested(
         target.generation,
         simulation.random().oneOf(MODES),
-        simulation.random().oneOf(FALLBACKS),
         simulation.drainDeadline(),
-        /* restart= */ target.generation % 3 == 0);
+        /* restart= */ target.generation % 3 == 0,
+        "Simulated.");
   }
 
   private static boolean isPreparing(Target target) {

@@ -64,7 +64,7 @@ final class SimVirtualCluster {
     checker.onTransition(before, event, result);
     execute(result.actions());
     check();
-    simulation.onTransition(this, result);
+    simulation.onTransition(this);
   }
 
   void check() {
@@ -105,12 +105,11 @@ final class SimVirtualCluster {
         time.schedule(random.durationMs(1, 400), () -> acquire(generation, allocation));
       }
       case LifecycleAction.InstallGeneration(int generation) -> install(generation);
-      case LifecycleAction.RestoreGeneration(int generation) -> install(generation);
+
       case LifecycleAction.AdmitClients(int generation) -> admit(generation);
       case LifecycleAction.SwitchGeneration next -> {
         admit(next.to());
-        connections.move(
-            next.from(), next.to(), () -> handle(new Quiesced(next.from())));
+        connections.move(next.from(), next.to(), () -> handle(new Quiesced(next.from())));
         startTimer(next.deadline());
       }
       case LifecycleAction.Quiesce(int generation, _, Instant deadline) -> {
@@ -144,7 +143,7 @@ final class SimVirtualCluster {
       return;
     }
     if (simulation.shouldInjectFault()) {
-      handle(prepareFailed(generation, allocation.attempt(), "port_busy"));
+      handle(prepareFailed(generation, allocation.attempt()));
       return;
     }
     allocation.acquire();
@@ -159,14 +158,7 @@ final class SimVirtualCluster {
     LifecycleInvariant.ONLY_PREPARED_GENERATIONS_SERVE.require(
         resources.isComplete(generation),
         () -> "generation " + generation + " was installed before it was prepared");
-    boolean shouldFail = simulation.shouldInjectFault();
-    time.schedule(
-        random.durationMs(1, 300),
-        () ->
-            handle(
-                shouldFail
-                    ? prepareFailed(generation, 1, "filter-start")
-                    : new Prepared(generation, 1)));
+    time.schedule(random.durationMs(1, 300), () -> handle(new Prepared(generation, 1)));
   }
 
   private void admit(int generation) {
@@ -180,8 +172,9 @@ final class SimVirtualCluster {
     time.scheduleAt(deadline, () -> handle(new DeadlinePassed(deadline)));
   }
 
-  private PrepareFailed prepareFailed(int generation, int attempt, String code) {
-    var failure = new InitializationFailure(time.now(), generation, attempt, code, "Simulated.");
+  private PrepareFailed prepareFailed(int generation, int attempt) {
+    var failure =
+        new InitializationFailure(time.now(), generation, attempt, "port_busy", "Simulated.");
     return new PrepareFailed(failure, simulation.decideRetry(attempt));
   }
 }

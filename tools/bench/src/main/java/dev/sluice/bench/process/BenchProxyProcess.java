@@ -111,13 +111,9 @@ public final class BenchProxyProcess implements AutoCloseable {
     send(request(path).POST(BodyPublishers.noBody()).build());
   }
 
-  /** Applies a configuration and waits for the reload to complete. */
-  public void reload(String configuration) throws IOException, InterruptedException {
-    send(
-        request("/api/v1/reload")
-            .header("Content-Type", "application/yaml")
-            .POST(BodyPublishers.ofString(configuration))
-            .build());
+  /** Makes the proxy reload its file, and waits for the reload to complete. */
+  public void reload() throws IOException, InterruptedException {
+    send(request("/api/v1/reload").POST(BodyPublishers.noBody()).build());
   }
 
   private String get(String path) throws IOException, InterruptedException {

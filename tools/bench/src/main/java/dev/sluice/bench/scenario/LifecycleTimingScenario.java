@@ -103,17 +103,22 @@ public record LifecycleTimingScenario(
       var reloadTimesMs = new ArrayList<Double>();
       for (int reload = 1; reload <= RELOADS; reload++) {
         String yaml = proxyConfig(managementPort, firstPort, CLUSTERS, 1_000 + reload);
+        writeConfig(yaml);
         long startNanos = System.nanoTime();
-        proxy.reload(yaml);
+        proxy.reload();
         reloadTimesMs.add((System.nanoTime() - startNanos) / NANOS_PER_SECOND * MILLIS_PER_SECOND);
       }
       samples.add(BenchMetric.RELOAD, MedianConfidenceInterval.of(reloadTimesMs).median());
     }
   }
 
+  private Path writeConfig(String yaml) throws IOException {
+    return Files.writeString(launcher.cluster().dir().resolve("lifecycle.yaml"), yaml);
+  }
+
   private BenchProxyProcess start(String yaml, int managementPort)
       throws IOException, InterruptedException {
-    Path file = Files.writeString(launcher.cluster().dir().resolve("lifecycle.yaml"), yaml);
+    Path file = writeConfig(yaml);
     Files.writeString(tokenFile(), BenchProxyProcess.TOKEN);
     return BenchProxyProcess.start(
         launcher.pinToVariantCpu(
@@ -162,6 +167,7 @@ public record LifecycleTimingScenario(
     return """
         management: { port: %d, tokenFile: token }
         network: { proxy: { workerThreadCount: 1 } }
+        reload: { watch: false }
         virtualClusters:
         """
             .formatted(managementPort)

@@ -21,7 +21,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Test;
 
 /** Tests restarts of a virtual cluster that keep client connections open. */
-class RestartOperationTest {
+class VirtualClusterRestartTest {
 
   @Test
   void shouldKeepClientConnectionAndReconnectToBroker() throws Exception {

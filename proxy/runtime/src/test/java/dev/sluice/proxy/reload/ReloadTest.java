@@ -5,24 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.lifecycle.TransitionReason;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
-import dev.sluice.lifecycle.reload.ClusterChange.Changed;
-import dev.sluice.lifecycle.reload.ClusterOutcome;
-import dev.sluice.lifecycle.reload.ConfigSection;
-import dev.sluice.lifecycle.reload.ReloadMode;
-import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestLimits;
+import dev.sluice.proxy.cluster.ConfigSection;
 import dev.sluice.proxy.cluster.RestartMode;
 import dev.sluice.proxy.config.VirtualClusterConfig;
-import dev.sluice.proxy.reload.ReloadReport.ClusterReport;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.AfterEach;
@@ -30,11 +25,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests reloads of a running proxy with two virtual clusters. */
-class ReloadCoordinatorTest {
+class ReloadTest {
 
-  private static final ReloadPolicy ATOMIC =
-      new ReloadPolicy(
-          ReloadMode.ATOMIC, ReloadPolicy.DEFAULT.strategy(), ReloadPolicy.DEFAULT.onFailure());
   private static final String OTHER = "two";
 
   private final int firstPort = FreePorts.allocateRange(2 * (ProxyFixture.NODES + 1));
@@ -60,28 +52,24 @@ class ReloadCoordinatorTest {
 
       assertThat(report.outcome()).isEqualTo(Outcome.APPLIED);
       assertThat(report.clusters())
-          .extracting(cluster -> cluster.change().kind())
+          .extracting(cluster -> cluster.change().kind().label())
           .containsExactly("changed", "unchanged");
       assertThat(proxy.status().config().drainTimeout()).isEqualTo(Duration.ofSeconds(3));
     }
   }
 
   @Test
-  void shouldFingerprintEveryConfigComponent() {
-    assertThat(VirtualClusterConfig.class.getRecordComponents())
-        .as("new components must be added to ConfigFingerprinter")
-        .extracting(java.lang.reflect.RecordComponent::getName)
-        .filteredOn(name -> !name.equals("source")) // Only displayed, so a change needs no reload.
-        .containsExactly(
-            "name",
-            "drain",
-            "bootstrapServers",
-            "gateways",
-            "limits",
-            "filters",
-            "upstreamTls",
-            "discoveryProperties",
-            "clusterId");
+  void shouldStartDrainedClusterOnlyWhenItIsEdited() {
+    try (var proxy = startProxy()) {
+      var config = drain(proxy);
+
+      assertThat(reload(proxy, config, otherCluster).outcome()).isEqualTo(Outcome.UNCHANGED);
+      var report = reload(proxy, withDrainTimeout(config, 3), otherCluster).clusters().getFirst();
+
+      assertThat(report.change().kind()).isEqualTo(ClusterChange.Kind.CHANGED);
+      assertThat(report.outcome()).isEqualTo(Outcome.APPLIED);
+      assertThat(proxy.status().lifecycle().state()).isInstanceOf(Serving.class);
+    }
   }
 
   @Test
@@ -92,11 +80,9 @@ class ReloadCoordinatorTest {
       client.readFrame();
       var config = proxy.status().config();
       // The first reload removes a cluster, so it runs until the client disconnects.
-      var first = startReload(proxy, ReloadPolicy.DEFAULT, otherCluster);
-      var second =
-          startReload(proxy, ReloadPolicy.DEFAULT, withDrainTimeout(config, 4), otherCluster);
-      var third =
-          startReload(proxy, ReloadPolicy.DEFAULT, withDrainTimeout(config, 5), otherCluster);
+      var first = startReload(proxy, otherCluster);
+      var second = startReload(proxy, withDrainTimeout(config, 4), otherCluster);
+      var third = startReload(proxy, withDrainTimeout(config, 5), otherCluster);
       client.readToEnd();
       client.disconnect();
 
@@ -108,19 +94,25 @@ class ReloadCoordinatorTest {
   }
 
   @Test
-  void shouldSwitchNothingWhenAtomicReloadFails() throws Exception {
+  void shouldLeaveDrainedClusterAsItWasWhenItCannotStart() throws Exception {
     try (var proxy = startProxy();
         var _ = ProxyFixture.occupyPort(firstPort + 1)) {
-      var config = proxy.status().config();
-      var conflicting = ProxyFixture.clusterConfig(OTHER, broker.endpoint(), firstPort);
-      var report =
-          ProxyOperations.awaitResult(
-              startReload(proxy, ATOMIC, withDrainTimeout(config, 3), conflicting));
+      var config = drain(proxy);
+      var conflicting = ProxyFixture.clusterConfig(ProxyFixture.NAME, broker.endpoint(), firstPort);
 
-      assertThat(report.outcome()).isEqualTo(Outcome.FAILED);
-      assertThat(outcome(report, ProxyFixture.NAME)).isEqualTo(new ClusterOutcome.Cancelled(OTHER));
+      assertThat(reload(proxy, conflicting, otherCluster).outcome()).isEqualTo(Outcome.FAILED);
+
+      assertThat(proxy.status().lifecycle().state())
+          .isInstanceOf(VirtualClusterState.Stopped.class);
       assertThat(proxy.status().config()).isEqualTo(config);
+      assertThat(proxy.proxy().isStopping()).isFalse();
     }
+  }
+
+  private static VirtualClusterConfig drain(ProxyFixture proxy) {
+    ProxyOperations.awaitResult(
+        proxy.proxy().runToCompletion(ProxyFixture.NAME, proxy.proxy()::drain));
+    return proxy.status().config();
   }
 
   @Test
@@ -149,10 +141,8 @@ class ReloadCoordinatorTest {
   void shouldCompleteReloadsOnShutdown() {
     try (var proxy = startProxy()) {
       var config = proxy.status().config();
-      var activeReload =
-          startReload(proxy, ReloadPolicy.DEFAULT, withDrainTimeout(config, 3), otherCluster);
-      var queuedReload =
-          startReload(proxy, ReloadPolicy.DEFAULT, withDrainTimeout(config, 4), otherCluster);
+      var activeReload = startReload(proxy, withDrainTimeout(config, 3), otherCluster);
+      var queuedReload = startReload(proxy, withDrainTimeout(config, 4), otherCluster);
       proxy.stop();
 
       assertThat(activeReload.toCompletableFuture()).isCompleted();
@@ -168,7 +158,7 @@ class ReloadCoordinatorTest {
       client.write(KafkaFrames.heartbeat(1));
       client.readFrame();
       var config = proxy.status().config();
-      var activeReload = startReload(proxy, ReloadPolicy.DEFAULT, otherCluster);
+      var activeReload = startReload(proxy, otherCluster);
       var result =
           ProxyOperations.awaitResult(
               proxy.proxy().restart(ProxyFixture.NAME, RestartMode.CLOSE_CONNECTIONS));
@@ -186,18 +176,12 @@ class ReloadCoordinatorTest {
   void shouldPlanReloadWithoutApplyingIt() {
     try (var proxy = startProxy()) {
       var config = proxy.status().config();
-      var request = new ReloadRequest(List.of(withDrainTimeout(config, 3)), ReloadPolicy.DEFAULT);
+      var request = List.of(withDrainTimeout(config, 3));
       var report = ProxyOperations.awaitResult(proxy.proxy().planReload(request));
 
       assertThat(report.outcome()).isEqualTo(Outcome.PLANNED);
-      assertThat(report.clusters())
-          .extracting(ClusterReport::change)
-          .first()
-          .isInstanceOfSatisfying(
-              Changed.class,
-              change ->
-                  assertThat(change.changedSections())
-                      .containsExactly(ConfigSection.DRAIN_TIMEOUT));
+      assertThat(report.clusters().getFirst().change().changedSections())
+          .containsExactly(ConfigSection.DRAIN_TIMEOUT);
       assertThat(proxy.status().config()).isEqualTo(config);
     }
   }
@@ -226,19 +210,11 @@ class ReloadCoordinatorTest {
   }
 
   private static ReloadReport reload(ProxyFixture proxy, VirtualClusterConfig... clusters) {
-    return ProxyOperations.awaitResult(startReload(proxy, ReloadPolicy.DEFAULT, clusters));
+    return ProxyOperations.awaitResult(startReload(proxy, clusters));
   }
 
   private static CompletionStage<ReloadReport> startReload(
-      ProxyFixture proxy, ReloadPolicy policy, VirtualClusterConfig... clusters) {
-    return proxy.proxy().reload(new ReloadRequest(Arrays.asList(clusters), policy));
-  }
-
-  private static ClusterOutcome outcome(ReloadReport report, String name) {
-    return report.clusters().stream()
-        .filter(cluster -> cluster.change().name().equals(name))
-        .findFirst()
-        .flatMap(ClusterReport::outcome)
-        .orElseThrow();
+      ProxyFixture proxy, VirtualClusterConfig... clusters) {
+    return proxy.proxy().reload(List.of(clusters));
   }
 }

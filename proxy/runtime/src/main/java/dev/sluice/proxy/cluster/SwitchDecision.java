@@ -1,0 +1,65 @@
+package dev.sluice.proxy.cluster;
+
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * How a prepared generation replaces the serving one. Reloads, restarts and their dry runs all get
+ * it from {@link #choose}.
+ *
+ * @param changedSections the sections in which the generations differ; empty in a restart
+ * @param reason why all connections are closed, as a sentence fragment; unused in place
+ */
+public record SwitchDecision(SwitchMode mode, Set<ConfigSection> changedSections, String reason) {
+
+  /**
+   * Chooses the least disruptive mode that is safe, unless the operator asks for new connections.
+   */
+  static SwitchDecision choose(Generation current, Generation next, boolean closeConnections) {
+    return choose(
+        ConfigSection.differences(current.config(), next.config()),
+        current.clusterId(),
+        next.clusterId(),
+        closeConnections);
+  }
+
+  static SwitchDecision choose(
+      Set<ConfigSection> changed,
+      Optional<String> currentClusterId,
+      Optional<String> nextClusterId,
+      boolean closeConnections) {
+    if (changed.contains(ConfigSection.UPSTREAM_ADDRESSES)) {
+      // Assuming the same cluster could commit one cluster's offsets to another.
+      if (currentClusterId.isEmpty() || nextClusterId.isEmpty()) {
+        var reason = "the bootstrap servers changed and the cluster ID could not be verified";
+        return new SwitchDecision(SwitchMode.DRAIN, changed, reason);
+      }
+      if (!currentClusterId.equals(nextClusterId)) {
+        return new SwitchDecision(
+            SwitchMode.DRAIN, changed, "the target is a different Kafka cluster");
+      }
+    }
+    for (var mode : List.of(SwitchMode.DRAIN, SwitchMode.HANDOVER)) {
+      var causes = changed.stream().filter(section -> section.minimumMode() == mode).toList();
+      if (!causes.isEmpty()) {
+        return new SwitchDecision(mode, changed, ConfigSection.labels(causes) + " changed");
+      }
+    }
+    return closeConnections
+        ? new SwitchDecision(SwitchMode.HANDOVER, changed, "the restart closes all connections")
+        : new SwitchDecision(SwitchMode.IN_PLACE, changed, "");
+  }
+
+  /** Tells the operator what changes, and why clients must reconnect if they must. */
+  public String message() {
+    var change =
+        changedSections.isEmpty()
+            ? "Restarted."
+            : "Changed " + ConfigSection.labels(changedSections) + ".";
+    return mode == SwitchMode.IN_PLACE
+        ? change
+        : change + " Clients must reconnect because " + reason + ".";
+  }
+}
