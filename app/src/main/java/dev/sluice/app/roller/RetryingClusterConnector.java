@@ -1,6 +1,5 @@
 package dev.sluice.app.roller;
 
-
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
 import dev.sluice.kubernetes.RollControllerHealth;

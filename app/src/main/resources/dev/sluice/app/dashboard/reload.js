@@ -4,17 +4,11 @@ import { getOptional, post } from "./api.js";
 import { confirm, showMessage } from "./dialog.js";
 import { renderImpact, renderImpactWarning } from "./impact.js";
 import { element, emptyState, formatCode, formatDuration, latestOnly, muted, notice, table, tag, timeElement, updateChildren } from "./page.js";
-import { describeClosedConnections } from "./status.js";
+import { describeConnections } from "./status.js";
 
 const RELOADS_PATH = "api/v1/reloads/";
 const HISTORY_SIZE = 5;
 const SUCCESS_OUTCOMES = new Set(["applied", "unchanged", "planned"]);
-
-const MODE_LABELS = {
-  in_place: "Keeps connections open",
-  handover: "Closes old connections while accepting new ones",
-  drain: "Closes all connections, then serves again",
-};
 
 /** Completed reloads never change, so they are cached by number. */
 const completedReloads = new Map();
@@ -134,22 +128,20 @@ function renderChanges(reload) {
     changed.length > 0 &&
       table(
         "changes by virtual cluster",
-        ["virtual cluster", "change", "reason", "method", "outcome", "duration", "connections"],
+        ["virtual cluster", "change", "details", "outcome", "duration", "connections"],
         changed.map(clusterRow),
       ),
     unchangedCount > 0 && element("p", { class: "muted" }, unchangedCount === 1 ? "1 virtual cluster is unchanged." : `${unchangedCount} virtual clusters are unchanged.`),
   ].filter(Boolean);
 }
 
-function clusterRow({ name, change, changedSections = [], message, reason, mode, outcome, succeeded, durationMs, connections = {} }) {
-  const { before, not_forwarded: notForwarded, unanswered, ...outcomes } = connections;
+function clusterRow({ name, change, message, outcome, durationMs, connections }) {
   return [
     name,
-    [formatCode(change), changedSections.join(", ")].filter(Boolean).join(": "),
-    element("span", { class: succeeded === false ? "failure" : "" }, message ?? reason),
-    MODE_LABELS[mode],
-    outcome && formatCode(outcome),
-    durationMs === undefined ? "" : formatDuration(durationMs),
-    before > 0 ? describeClosedConnections(before, outcomes, notForwarded, unanswered) : "",
+    formatCode(change),
+    element("span", { class: SUCCESS_OUTCOMES.has(outcome) ? "" : "failure" }, message),
+    formatCode(outcome),
+    outcome === "planned" ? "" : formatDuration(durationMs),
+    connections ? describeConnections(connections) : "",
   ];
 }

@@ -69,14 +69,9 @@ public final class Settings {
   }
 
   /**
-   * Returns a hex-encoded SHA-256 digest of the values, which is stable across processes. It hides
-   * the values only if they cannot be guessed.
+   * Returns a hex-encoded SHA-256 digest, which is stable across processes, of the values that
+   * {@link Setting#withConfigHash} does not exclude. It hides them only if they cannot be guessed.
    */
-  public String digest() {
-    return digestOf(values);
-  }
-
-  /** Like {@link #digest}, without the settings that {@link Setting#withConfigHash} excludes. */
   public String publicDigest() {
     return publicDigest;
   }

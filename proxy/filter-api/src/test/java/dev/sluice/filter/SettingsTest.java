@@ -59,9 +59,9 @@ class SettingsTest {
     assertThat(settings).isEqualTo(Settings.of(DEFINITIONS, Map.of("name", "Ada")));
     assertThat(settings).isNotEqualTo(Settings.of(DEFINITIONS, Map.of("name", "Bob")));
     assertThat(settings.toString()).doesNotContain("Ada");
-    assertThat(settings.digest())
-        .isEqualTo(Settings.of(DEFINITIONS, Map.of("name", "Ada")).digest())
-        .isNotEqualTo(Settings.of(DEFINITIONS, Map.of("name", "Bob")).digest());
+    assertThat(settings.publicDigest())
+        .isEqualTo(Settings.of(DEFINITIONS, Map.of("name", "Ada")).publicDigest())
+        .isNotEqualTo(Settings.of(DEFINITIONS, Map.of("name", "Bob")).publicDigest());
   }
 
   @Test
@@ -71,7 +71,7 @@ class SettingsTest {
         List.of(List.of("a, b"), List.of("a", "b"), List.of("ab"), List.of(""), List.<String>of());
 
     assertThat(lists)
-        .map(names -> Settings.of(definitions, Map.of("names", names)).digest())
+        .map(names -> Settings.of(definitions, Map.of("names", names)).publicDigest())
         .doesNotHaveDuplicates();
   }
 
@@ -80,8 +80,8 @@ class SettingsTest {
     List<Setting<?>> definitions =
         List.of(Setting.string("a", "The first."), Setting.string("b", "The second."));
 
-    assertThat(Settings.of(definitions, Map.of("a", "1, b=2", "b", "3")).digest())
-        .isNotEqualTo(Settings.of(definitions, Map.of("a", "1", "b", "2, b=3")).digest());
+    assertThat(Settings.of(definitions, Map.of("a", "1, b=2", "b", "3")).publicDigest())
+        .isNotEqualTo(Settings.of(definitions, Map.of("a", "1", "b", "2, b=3")).publicDigest());
   }
 
   @Test
@@ -97,7 +97,7 @@ class SettingsTest {
     var otherField = Settings.of(definitions, Map.of("apiToken", "a", "keyField", "name"));
 
     assertThat(otherSecrets.publicDigest()).isEqualTo(base.publicDigest());
-    assertThat(otherSecrets.digest()).isNotEqualTo(base.digest());
+    assertThat(otherSecrets).isNotEqualTo(base);
     assertThat(otherField.publicDigest()).isNotEqualTo(base.publicDigest());
   }
 }

@@ -47,12 +47,16 @@ final class DrainFormatter {
             Plurals.count(counts.total(), "connection"),
             report.durationMs() / MILLIS_PER_SECOND,
             formatCounts(counts)));
-    if (counts.lostRequests() > 0) {
-      lines.add(
-          "  %s may have been lost. If Kafka did process one, the client's retry can write a duplicate."
-              .formatted(Plurals.count(counts.lostRequests(), "request")));
-    }
+    lines.addAll(formatLostRequests(counts));
     return lines;
+  }
+
+  static List<String> formatLostRequests(DrainCounts counts) {
+    return counts.lostRequests() == 0
+        ? List.of()
+        : List.of(
+            "  %s may have been lost. If Kafka did process one, the client's retry can write a duplicate."
+                .formatted(Plurals.count(counts.lostRequests(), "request")));
   }
 
   static String formatCounts(DrainCounts counts) {

@@ -20,6 +20,7 @@ record VirtualClusterSection(
     ConfigNode node,
     Optional<String> name,
     Duration drainTimeout,
+    Duration reconnectWait,
     @ConfigKey("target.cluster") ConfigNode targetName,
     ConfigNode targetCluster,
     List<GatewaySection> gateways,
@@ -41,7 +42,7 @@ record VirtualClusterSection(
     var filterConfigs = shared.filters().resolveAll(filters.orElse(shared.defaultFilters()));
     return new VirtualClusterConfig(
         clusterName,
-        DrainConfig.ofTimeout(drainTimeout),
+        new DrainConfig(drainTimeout, reconnectWait),
         target.map(TargetSection::bootstrapServers).orElse(List.of()),
         gateways.stream()
             .flatMap(gateway -> gateway.toConfig(clusterName, shared).stream())

@@ -20,7 +20,6 @@ import dev.sluice.filter.Settings;
 import dev.sluice.lifecycle.Readiness;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Serve;
-import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.config.DrainConfig;
@@ -33,7 +32,6 @@ import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.config.RedactedSource;
 import dev.sluice.proxy.config.VirtualClusterConfig;
-import dev.sluice.proxy.reload.ReloadRequest;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
@@ -283,10 +281,7 @@ class ManagementServerTest {
             Optional.empty(),
             new RedactedSource(Map.of("drainTimeout", "8s")));
 
-    proxy
-        .reload(new ReloadRequest(List.of(changed), ReloadPolicy.DEFAULT))
-        .toCompletableFuture()
-        .get(60, TimeUnit.SECONDS);
+    proxy.reload(List.of(changed)).toCompletableFuture().get(60, TimeUnit.SECONDS);
 
     assertThat(states()).containsExactly("failed");
     assertThat(json(get("/api/v1/virtual-clusters/payments/config")).at("/yaml").asText())
@@ -334,10 +329,7 @@ class ManagementServerTest {
             orders.gateways(),
             orders.limits(),
             List.of(filter));
-    proxy
-        .reload(new ReloadRequest(List.of(filtered), ReloadPolicy.DEFAULT))
-        .toCompletableFuture()
-        .get(60, TimeUnit.SECONDS);
+    proxy.reload(List.of(filtered)).toCompletableFuture().get(60, TimeUnit.SECONDS);
 
     var response = post("/api/v1/virtual-clusters/orders/restart");
 

@@ -6,12 +6,14 @@ import java.util.OptionalLong;
  * The properties of a client that affect how its connection is closed.
  *
  * @param roundTripNanos the round-trip time to the client, or 0 if unknown
+ * @param behindLoadBalancer whether the round trip is only that to a load balancer
  * @param acksZeroProducer whether the connection has carried {@code acks=0} requests
  * @param nextCommitAt when the next OffsetCommit request is expected, if at all, in nanoseconds
  */
 public record ClientTraits(
     ThrottleBehavior throttleBehavior,
     long roundTripNanos,
+    boolean behindLoadBalancer,
     boolean acksZeroProducer,
     OptionalLong nextCommitAt) {
 
@@ -30,8 +32,11 @@ public record ClientTraits(
     return Math.max(roundTripNanos, QuiesceLimits.QUIET_PERIOD.toNanos());
   }
 
-  /** Returns the throttle time, which is longer for a client that is far away. */
+  /** Returns the throttle time, which is longer for a client that is or may be far away. */
   public long throttleNanos() {
+    if (behindLoadBalancer) {
+      return QuiesceLimits.MAX_THROTTLE_TIME.toNanos();
+    }
     return Math.clamp(
         inTransitNanos() + QuiesceLimits.QUIET_PERIOD.plus(QuiesceLimits.CLOSE_MARGIN).toNanos(),
         QuiesceLimits.THROTTLE_TIME.toNanos(),

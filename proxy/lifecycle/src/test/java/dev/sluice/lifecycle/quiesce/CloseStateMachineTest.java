@@ -63,6 +63,8 @@ class CloseStateMachineTest {
     assertThat(traits(0).throttleNanos()).isEqualTo(ms(100));
     assertThat(traits(ms(120)).throttleNanos()).isEqualTo(ms(150));
     assertThat(traits(ms(900)).throttleNanos()).isEqualTo(ms(200));
+    assertThat(new ClientTraits(behavior, 0, true, false, OptionalLong.empty()).throttleNanos())
+        .isEqualTo(ms(200));
   }
 
   @Test
@@ -155,7 +157,7 @@ class CloseStateMachineTest {
   }
 
   private ClientTraits traits(long roundTripNanos) {
-    return new ClientTraits(behavior, roundTripNanos, false, OptionalLong.empty());
+    return new ClientTraits(behavior, roundTripNanos, false, false, OptionalLong.empty());
   }
 
   private static long ms(long millis) {

@@ -142,11 +142,12 @@ final class ClientInfo {
     return sentSasl || shareConsumer;
   }
 
-  ClientTraits traits(long roundTripNanos) {
+  ClientTraits traits(long roundTripNanos, boolean behindLoadBalancer) {
     // A commit could queue behind a long poll. Java consumers commit on a separate connection.
     return new ClientTraits(
         throttleSupport,
         roundTripNanos,
+        behindLoadBalancer,
         acksZeroProducer,
         fetches ? OptionalLong.empty() : nextCommitAt);
   }

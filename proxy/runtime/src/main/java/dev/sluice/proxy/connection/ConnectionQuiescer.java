@@ -6,6 +6,7 @@ import dev.sluice.lifecycle.quiesce.RequestKind;
 import dev.sluice.lifecycle.quiesce.Step;
 import dev.sluice.lifecycle.quiesce.WaitingRequest;
 import dev.sluice.protocol.ApiRegistry;
+import dev.sluice.proxy.net.ProxyProtocolHeaderReader;
 import io.netty.util.concurrent.Future;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -133,7 +134,9 @@ abstract sealed class ConnectionQuiescer implements TrafficInterceptor
     return new ConnectionSnapshot(
         now,
         deadline,
-        path.clientInfo().traits(roundTripNanos),
+        path.clientInfo()
+            .traits(
+                roundTripNanos, ProxyProtocolHeaderReader.hasHeader(connection.clientChannel())),
         inFlight.size(),
         path.broker().pendingAcksZero(),
         inFlight.writtenPosition(),

@@ -113,8 +113,7 @@ final class ResponseWriter {
 
   /** Writes the local responses that are next in request order. */
   void writeLocalResponses() {
-    while (!localResponses.isEmpty()
-        && localResponses.containsKey(inFlight.respondedPosition())) {
+    while (!localResponses.isEmpty() && localResponses.containsKey(inFlight.respondedPosition())) {
       var response = requireNonNull(localResponses.remove(inFlight.respondedPosition()));
       inFlight.markResponded();
       write(response, 1);

@@ -24,8 +24,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -173,7 +171,7 @@ public final class ListenerManager {
   }
 
   /** Names the virtual clusters of this process that listen on the given ports. Thread-safe. */
-  public CompletionStage<SortedMap<Integer, String>> findPortOwners(Collection<Integer> ports) {
+  public SortedMap<Integer, String> findPortOwners(Collection<Integer> ports) {
     var owners = new TreeMap<Integer, String>();
     for (var manager : registries.managers()) {
       for (int port : ports) {
@@ -182,7 +180,7 @@ public final class ListenerManager {
         }
       }
     }
-    return CompletableFuture.completedFuture(owners);
+    return owners;
   }
 
   /** Releases one reference to each listener. */
@@ -301,11 +299,6 @@ public final class ListenerManager {
     target = null;
     listenerSet = listenerSet.suspend();
     listeners.values().forEach(PortListener::pauseAccepting);
-  }
-
-  /** Closes the queued connections. */
-  public void rejectPending() {
-    listeners.values().forEach(PortListener::rejectPending);
   }
 
   /**

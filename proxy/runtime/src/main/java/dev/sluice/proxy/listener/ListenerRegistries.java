@@ -1,6 +1,5 @@
 package dev.sluice.proxy.listener;
 
-import io.netty.util.concurrent.EventExecutor;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -13,7 +12,7 @@ public record ListenerRegistries(
     ListeningSockets sockets, SniPortRegistry sniPorts, Set<ListenerManager> managers) {
 
   /** Creates empty registries. */
-  public ListenerRegistries(EventExecutor controlExecutor) {
+  public ListenerRegistries() {
     this(new ListeningSockets(), new SniPortRegistry(), ConcurrentHashMap.newKeySet());
   }
 }

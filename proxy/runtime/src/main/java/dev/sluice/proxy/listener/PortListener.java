@@ -66,8 +66,6 @@ final class PortListener {
   private volatile boolean retired;
   private volatile int maxConnectionsPerAddress;
 
-  private boolean rejectingPending;
-
   PortListener(GatewayEndpoint endpoint, EventExecutor controlExecutor) {
     this.endpoint = endpoint;
     this.controlExecutor = controlExecutor;
@@ -212,7 +210,6 @@ final class PortListener {
   void startAccepting(GatewayEndpoint newEndpoint, Acceptor newAcceptor) {
     endpoint = newEndpoint;
     tuneSocket();
-    rejectingPending = false;
     setAcceptor(newAcceptor);
   }
 
@@ -236,25 +233,8 @@ final class PortListener {
 
   /** Removes the acceptor, so that new connections are queued. */
   void pauseAccepting() {
-    rejectingPending = false;
     acceptor = null;
     setAccepting(false);
-  }
-
-  /** Closes the currently queued connections. Later connections are queued again. */
-  void rejectPending() {
-    var bound = socket;
-    if (acceptor == null && bound != null) {
-      rejectingPending = true;
-      setAcceptor(DiscardAndCloseHandler::reject);
-      whenBacklogIsEmpty(bound)
-          .addListener(
-              _ -> {
-                if (rejectingPending) {
-                  pauseAccepting();
-                }
-              });
-    }
   }
 
   private void setAccepting(boolean accept) {

@@ -5,16 +5,18 @@ import static dev.sluice.proxy.ConfigOverrides.withUpstream;
 import static dev.sluice.proxy.ProxyFixture.NAME;
 import static dev.sluice.proxy.ProxyOperations.awaitResult;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.filter.ApiSelector;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState;
-import dev.sluice.lifecycle.reload.ReloadPolicy;
 import dev.sluice.localcluster.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
+import dev.sluice.proxy.ScriptedFilter;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TakeOverControl;
 import dev.sluice.proxy.TestLimits;
@@ -22,7 +24,6 @@ import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.reload.ReloadReport;
-import dev.sluice.proxy.reload.ReloadRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -33,6 +34,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.HeartbeatResponseData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
@@ -141,6 +143,24 @@ class ClusterIdentityTest {
 
       own.clusterId = "own-id";
       assertThat(isServed(port + portOffset)).isTrue();
+    }
+  }
+
+  @Test
+  void shouldNotSendRequestOfFilterToOtherCluster() throws Exception {
+    var filter = new ScriptedFilter(ApiSelector.NONE);
+    try (var _ = serving(ScriptedFilter.addTo(config(own), filter))) {
+      assertThat(isServed(port)).isTrue();
+      var client = filter.factoryContext().kafkaClient();
+
+      own.clusterId = "other-id";
+      var refused = client.send(new HeartbeatRequestData(), (short) 4).toCompletableFuture();
+      assertThatThrownBy(refused::get).hasMessageContaining("other-id");
+      assertThat(own.requests).hasValue(1);
+
+      own.clusterId = "own-id";
+      assertThat(isServed(port)).isTrue();
+      assertThat(awaitResult(client.send(new HeartbeatRequestData(), (short) 4))).isNotNull();
     }
   }
 
@@ -359,12 +379,7 @@ class ClusterIdentityTest {
   void shouldNotLearnClusterIdFromDryRun() throws Exception {
     sasl = true;
     try (var proxy = serving(config(own))) {
-      awaitResult(
-          proxy
-              .proxy()
-              .planReload(
-                  new ReloadRequest(
-                      List.of(withClusterId(config(other), "other-id")), ReloadPolicy.DEFAULT)));
+      awaitResult(proxy.proxy().planReload(List.of(withClusterId(config(other), "other-id"))));
 
       assertThat(isServed(port)).isTrue();
     }
@@ -408,8 +423,7 @@ class ClusterIdentityTest {
   }
 
   private static ReloadReport reload(ProxyFixture proxy, VirtualClusterConfig... configs) {
-    return awaitResult(
-        proxy.proxy().reload(new ReloadRequest(List.of(configs), ReloadPolicy.DEFAULT)));
+    return awaitResult(proxy.proxy().reload(List.of(configs)));
   }
 
   /** Returns whether a request on a new connection gets a response. */

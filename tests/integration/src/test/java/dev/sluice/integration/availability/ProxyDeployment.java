@@ -182,6 +182,7 @@ final class ProxyDeployment implements AutoCloseable {
     return """
           - name: %s
             drainTimeout: 10m
+            reconnectWait: 1s
             targetCluster: %s
             gateways:
               - name: shared

@@ -81,9 +81,11 @@ final class MatrixProxy implements AutoCloseable {
         .singleElement()
         .satisfies(
             change -> {
-              assertThat(change.path("outcome").asText()).as("outcome").isEqualTo("switched");
-              assertThat(change.at("/connections/switched").asInt()).as("switched").isPositive();
-              assertThat(change.at("/connections/forced").asInt()).as("force-closed").isZero();
+              assertThat(change.path("outcome").asText()).as("outcome").isEqualTo("applied");
+              assertThat(change.at("/connections/kept").asInt()).as("kept").isPositive();
+              assertThat(change.requiredAt("/connections/forceClosed").asInt())
+                  .as("force-closed")
+                  .isZero();
             });
   }
 

@@ -149,7 +149,7 @@ class ClientImpactIT {
   }
 
   private static void assertKept(DrainReport report, Audit audit) {
-    assertThat(report.counts().kept()).as("%s", report).isPositive();
+    assertThat(report.counts().kept()).as("%s", report).isGreaterThan(report.counts().closed());
     awaitProgress(audit);
   }
 

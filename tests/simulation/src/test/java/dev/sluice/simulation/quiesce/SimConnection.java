@@ -313,6 +313,7 @@ final class SimConnection {
     return new ClientTraits(
         scenario.assumedBehavior(),
         scenario.latency().multipliedBy(2).plusMillis(3).toNanos(),
+        false,
         acksZeroProducer,
         nextCommitAt);
   }

@@ -5,6 +5,7 @@ import dev.sluice.app.console.Plurals;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.api.ReloadJson;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
+import dev.sluice.lifecycle.quiesce.DrainCounts;
 import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.ProxyConfig;
@@ -35,20 +36,18 @@ final class DemoReload {
     ReloadTable.format(response).forEach(env::printDetail);
     var result = Json.fromTree(response, ReloadJson.class);
     var cluster = clusterResult(result);
-    int initialConnections = cluster.connections().getOrDefault("before", 0);
-    int switched = cluster.connections().getOrDefault("switched", 0);
-    int closedByClient = cluster.connections().getOrDefault("client_closed", 0);
+    // The clients may close a few connections by themselves.
+    var counts = Objects.requireNonNullElse(cluster.connections(), DrainCounts.NONE);
     boolean succeeded =
         result.outcome().equals("applied")
-            && "in_place".equals(cluster.mode())
-            && switched > 0
-            && switched + closedByClient == initialConnections;
+            && counts.kept() > counts.closed()
+            && counts.forceClosed() == 0;
     return new DemoStep.Result(
         succeeded,
         succeeded
-            ? "%d of %s switched to the new configuration; the proxy closed none"
-                .formatted(switched, Plurals.count(initialConnections, "connection"))
-            : "Some connections were not switched in place: " + response);
+            ? "%d of %s stayed open and use the new configuration"
+                .formatted(counts.kept(), Plurals.count(counts.total(), "connection"))
+            : "The connections were not kept: " + response);
   }
 
   private static void printChange(
