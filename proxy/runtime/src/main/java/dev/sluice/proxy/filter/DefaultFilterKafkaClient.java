@@ -20,7 +20,6 @@ import io.netty.util.concurrent.Future;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.List;
-import java.util.OptionalInt;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -192,7 +191,7 @@ public final class DefaultFilterKafkaClient implements FilterKafkaClient {
     unsent.add(call);
     if (!connecting) {
       connecting = true;
-      upstream.connect(OptionalInt.empty(), eventLoop).addListener(this::onConnectComplete);
+      upstream.connectToOwnCluster(eventLoop).addListener(this::onConnectComplete);
     }
   }
 

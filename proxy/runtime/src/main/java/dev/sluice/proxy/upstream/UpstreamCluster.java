@@ -6,6 +6,7 @@ import static dev.sluice.proxy.net.NettyFutures.recover;
 import static dev.sluice.proxy.net.NettyFutures.then;
 
 import dev.sluice.protocol.Endpoint;
+import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.protocol.MetadataProbeCodec.ClusterMetadata;
 import dev.sluice.protocol.rewrite.BrokerAddressListener;
 import dev.sluice.proxy.config.InitializationException;
@@ -15,6 +16,7 @@ import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.net.HostResolver;
+import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.TlsContexts;
 import io.netty.buffer.ByteBuf;
@@ -346,6 +348,37 @@ public final class UpstreamCluster {
                   ? discovery.sendForFilter(channel, request, parser)
                   : eventLoop.newFailedFuture(new IOException("its address is unknown"));
           return response.addListener(_ -> channel.close());
+        });
+  }
+
+  /** Connects to a bootstrap server, and fails if it belongs to another than the known cluster. */
+  public Future<Channel> connectToOwnCluster(EventLoop eventLoop) {
+    return then(
+        prober.connectToBootstrapServer(eventLoop),
+        eventLoop,
+        channel -> {
+          var route = BrokerRouteVerifier.of(channel);
+          if (clusterId().isEmpty() || identity.isVerified(route)) {
+            return eventLoop.newSucceededFuture(channel);
+          }
+          channel.config().setAutoRead(true);
+          var lookup =
+              BrokerClient.probe(
+                  channel, MetadataProbeCodec::metadataRequest, MetadataProbeCodec::parse);
+          return NettyFutures.handle(
+              lookup,
+              eventLoop,
+              _ -> {
+                var refusal =
+                    lookup.isSuccess()
+                        ? verify(route, lookup.getNow())
+                        : Optional.of(
+                            "it does not report its cluster ID; check whether it requires SASL");
+                refusal.ifPresent(_ -> channel.close());
+                return refusal.isPresent()
+                    ? eventLoop.newFailedFuture(new IOException(refusal.get()))
+                    : eventLoop.newSucceededFuture(channel);
+              });
         });
   }
 
