@@ -102,14 +102,10 @@ public final class ProxyServer implements AutoCloseable {
     webhook.ifPresent(listeners::add);
     this.proxy =
         Proxy.start(
-            config.proxy(),
-            registry,
-            clock,
-            new CompositeLifecycleListener(listeners),
-            takeOverClient.map(TakeOverClient::state));
+            config.proxy(), registry, clock, listeners, takeOverClient.map(TakeOverClient::state));
     metrics.bindTo(proxy, clock);
     this.reloader = new ConfigReloader(proxy, configFile, config, clock, connector);
-    reloader.addListener(new ReloadMetrics(registry));
+    reloader.addListener(new ReloadMetrics(registry)::onReloadCompleted);
     if (connector.notAfter().isPresent()) {
       CERTIFICATE_EXPIRATION.registerGauge(
           registry, () -> connector.notAfter().map(Instant::getEpochSecond).orElse(0L));

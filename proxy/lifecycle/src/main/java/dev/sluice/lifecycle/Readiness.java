@@ -37,17 +37,9 @@ public record Readiness(boolean ready, List<String> reasons) {
   /**
    * Evaluates readiness. Removed and manually drained clusters are ignored. A reloading cluster
    * counts as ready until its deadline. A proxy that is shutting down is never ready.
-   */
-  public static Readiness of(
-      Policy policy, Collection<VirtualClusterLifecycle> snapshots, Instant now) {
-    return of(policy, snapshots, Map.of(), now);
-  }
-
-  /**
-   * Like {@link #of(Policy, Collection, Instant)}, but the named clusters are not ready either.
    *
-   * @param upstreamProblems why a running cluster cannot use its brokers, by name, as a phrase that
-   *     follows the name
+   * @param upstreamProblems why a running cluster cannot use its brokers and is not ready, by name,
+   *     as a phrase that follows the name
    */
   public static Readiness of(
       Policy policy,

@@ -12,6 +12,7 @@ import dev.sluice.lifecycle.VirtualClusterState.StopReason;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -119,7 +120,7 @@ class ProxyStateTest {
   }
 
   private static Readiness readiness(Policy policy, Instant now, String... stateNames) {
-    return Readiness.of(policy, snapshots(stateNames), now);
+    return Readiness.of(policy, snapshots(stateNames), Map.of(), now);
   }
 
   private static List<VirtualClusterLifecycle> snapshots(String... stateNames) {

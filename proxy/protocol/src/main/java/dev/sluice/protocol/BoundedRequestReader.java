@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * generated classes call {@link #remaining()} between reading an array's length and allocating the
  * array, which is where this class counts. Other callers must use {@code buffer().remaining()}.
  */
-public final class BoundedRequestReader extends MeteredReader {
+final class BoundedRequestReader extends MeteredReader {
 
   /** Thrown before the elements that exceed the limit are read. */
   static final class LimitExceededException extends RuntimeException {
@@ -57,10 +57,6 @@ public final class BoundedRequestReader extends MeteredReader {
   private long probesLeft;
   private int lastLength;
   private int stringElements;
-
-  public BoundedRequestReader(ByteBuffer buffer, short apiKey, short version, int maxElements) {
-    this(buffer, apiKey, version, maxElements, UNMETERED);
-  }
 
   BoundedRequestReader(
       ByteBuffer buffer, short apiKey, short version, int maxElements, LongConsumer memory) {

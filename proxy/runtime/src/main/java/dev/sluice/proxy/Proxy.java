@@ -79,7 +79,7 @@ public final class Proxy {
       ProxyConfig config,
       MeterRegistry registry,
       Clock clock,
-      LifecycleListener listener,
+      List<LifecycleListener> listeners,
       Optional<TakeOverControl.State> inherited) {
     var transport = Transport.detect();
     this.workerGroup =
@@ -98,7 +98,6 @@ public final class Proxy {
             task -> Thread.ofVirtual().name("tls-task").start(task),
             controlExecutor,
             config.network(),
-            config.shutdown().closePortsFirst(),
             registry,
             new ProxyMetrics(registry, config.network()),
             MemoryManager.forJvm(),
@@ -113,7 +112,7 @@ public final class Proxy {
             config,
             network,
             listenerContext,
-            listener,
+            listeners,
             clusterIds,
             inherited.map(TakeOverControl.State::routing),
             this::terminate);
@@ -133,7 +132,7 @@ public final class Proxy {
    */
   public static Proxy start(
       ProxyConfig config, MeterRegistry registry, Clock clock, LifecycleListener listener) {
-    return start(config, registry, clock, listener, Optional.empty());
+    return start(config, registry, clock, List.of(listener), Optional.empty());
   }
 
   /**
@@ -146,9 +145,9 @@ public final class Proxy {
       ProxyConfig config,
       MeterRegistry registry,
       Clock clock,
-      LifecycleListener listener,
+      List<LifecycleListener> listeners,
       Optional<TakeOverControl.State> inherited) {
-    var proxy = new Proxy(config, registry, clock, listener, inherited);
+    var proxy = new Proxy(config, registry, clock, listeners, inherited);
     var executor = proxy.controlExecutor;
     executor.execute(proxy.clusterManager::start);
     executor.scheduleAtFixedRate(

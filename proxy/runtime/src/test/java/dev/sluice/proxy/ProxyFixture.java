@@ -98,7 +98,7 @@ public final class ProxyFixture implements AutoCloseable {
 
   private ProxyFixture(
       ProxyConfig config, LifecycleListener listener, Optional<TakeOverControl.State> inherited) {
-    this.proxy = Proxy.start(config, registry, Clock.systemUTC(), listener, inherited);
+    this.proxy = Proxy.start(config, registry, Clock.systemUTC(), List.of(listener), inherited);
   }
 
   /** Starts a proxy that binds its own ports, but routes as a previous process did. */

@@ -24,7 +24,6 @@ public final class TestNetworkContexts {
         Runnable::run,
         ImmediateEventExecutor.INSTANCE,
         NetworkConfig.DEFAULT,
-        false,
         registry,
         new ProxyMetrics(registry, NetworkConfig.DEFAULT),
         MemoryManager.forJvm(),

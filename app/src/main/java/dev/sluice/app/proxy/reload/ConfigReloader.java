@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -42,7 +43,7 @@ public final class ConfigReloader {
   private final Clock clock;
   private final ManagementTlsReloader tlsReloader;
 
-  private final List<ReloadListener> listeners = new CopyOnWriteArrayList<>();
+  private final List<Consumer<ReloadResult>> listeners = new CopyOnWriteArrayList<>();
   private final Object lock = new Object();
   private final ReloadHistory history = new ReloadHistory();
 
@@ -110,8 +111,11 @@ public final class ConfigReloader {
     return history.isInProgress(number);
   }
 
-  /** Adds a listener for completed reloads. */
-  public void addListener(ReloadListener listener) {
+  /**
+   * Adds a listener for completed reloads, except dry runs. It runs on any thread and must not
+   * block.
+   */
+  public void addListener(Consumer<ReloadResult> listener) {
     listeners.add(listener);
   }
 
@@ -238,7 +242,7 @@ public final class ConfigReloader {
     log(result);
     for (var listener : listeners) {
       try {
-        listener.onReloadCompleted(result);
+        listener.accept(result);
       } catch (RuntimeException | Error e) {
         LOG.atError().setCause(e).log("Uncaught exception in reload listener");
       }

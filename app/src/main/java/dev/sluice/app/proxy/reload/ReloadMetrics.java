@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** Exposes reload results as metrics. The reload counter starts at zero for every outcome. */
-public final class ReloadMetrics implements ReloadListener {
+public final class ReloadMetrics {
 
   private static final MetricDefinition RELOADS =
       MetricDefinition.counter(
@@ -51,7 +51,7 @@ public final class ReloadMetrics implements ReloadListener {
     ReloadResult.outcomes().forEach(this::reloadCounter);
   }
 
-  @Override
+  /** Records the result of a reload. Thread-safe. */
   public void onReloadCompleted(ReloadResult result) {
     reloadCounter(result.outcome()).increment();
     duration.record(result.duration());

@@ -1,5 +1,7 @@
 package dev.sluice.proxy.cluster;
 
+import static dev.sluice.proxy.net.NettyFutures.toStage;
+
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.memory.MemoryManager;
@@ -42,7 +44,6 @@ public final class ClusterIdLookup {
             Thread::startVirtualThread,
             eventLoops.next(),
             networkConfig,
-            false,
             registry,
             new ProxyMetrics(registry, networkConfig),
             MemoryManager.forJvm(),
@@ -51,11 +52,11 @@ public final class ClusterIdLookup {
     var identity = new ClusterIdRegistry().open(config);
     Function<TlsContexts, CompletableFuture<Void>> discover =
         tls ->
-            Stages.of(
+            toStage(
                 new UpstreamCluster(
                         config, identity, List.of(), tls, Optional.empty(), network, _ -> {})
                     .discover(TIMEOUT, Optional.empty()));
-    return TlsContextsFactory.loadAsync(config)
+    return TlsContextsFactory.loadAsync(config, network)
         .thenComposeAsync(discover, network.controlExecutor())
         .handle((_, failure) -> failure == null ? identity.clusterId() : Optional.<String>empty())
         .whenComplete((_, _) -> eventLoops.shutdownGracefully(0, 0, TimeUnit.SECONDS));

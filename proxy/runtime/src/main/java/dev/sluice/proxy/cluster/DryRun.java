@@ -1,5 +1,7 @@
 package dev.sluice.proxy.cluster;
 
+import static dev.sluice.proxy.net.NettyFutures.toStage;
+
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ClientConnection;
@@ -60,8 +62,7 @@ public final class DryRun {
       VirtualClusterConfig config, boolean closeConnections) {
     var generations = cluster.generations();
     var current = generations.get(cluster.lifecycle().generation());
-    return Stages.of(
-            generations.prepareDryRun(cluster.lifecycle().nextGeneration(), config, current))
+    return toStage(generations.prepareDryRun(cluster.lifecycle().nextGeneration(), config, current))
         .handle(
             (next, failure) ->
                 failure != null
@@ -93,8 +94,8 @@ public final class DryRun {
    */
   public static CompletionStage<Optional<DryRunResult>> start(
       VirtualClusterConfig config, ProxyContext network) {
-    return Stages.of(UpstreamCluster.resolveBootstrapServers(config, network))
-        .thenCompose(_ -> TlsContextsFactory.loadAsync(config))
+    return toStage(UpstreamCluster.resolveBootstrapServers(config, network))
+        .thenCompose(_ -> TlsContextsFactory.loadAsync(config, network))
         .handle(
             (_, failure) ->
                 Optional.ofNullable(failure)

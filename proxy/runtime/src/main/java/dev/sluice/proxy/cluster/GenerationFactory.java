@@ -1,5 +1,7 @@
 package dev.sluice.proxy.cluster;
 
+import static dev.sluice.proxy.net.NettyFutures.toStage;
+
 import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.lifecycle.listener.ListenerKey;
 import dev.sluice.proxy.config.FilterConfig;
@@ -24,6 +26,7 @@ import dev.sluice.proxy.metrics.LogRateLimiter;
 import dev.sluice.proxy.metrics.RemovedApiVersionLogger;
 import dev.sluice.proxy.metrics.VirtualClusterMetrics;
 import dev.sluice.proxy.net.ControlExecutor;
+import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.tls.PeerVerifier;
@@ -44,7 +47,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Prepares one generation. {@link #prepare} lists the steps, which run in sequence on a virtual
@@ -129,9 +131,8 @@ final class GenerationFactory {
   Future<Generation> start() {
     var control = network.controlExecutor();
     var timer = control.schedule(this::onTimeout, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-    var _ =
-        Stages.onVirtualThread("prepare-" + config.name(), this::prepare)
-            .whenCompleteAsync(this::finish, control);
+    NettyFutures.runBlocking("prepare-" + config.name(), control, this::prepare)
+        .addListener(this::finish);
     return result.addListener(_ -> timer.cancel(false));
   }
 
@@ -142,7 +143,7 @@ final class GenerationFactory {
   }
 
   private Generation prepare() throws Exception {
-    await(() -> Stages.of(UpstreamCluster.resolveBootstrapServers(config, network)));
+    await(() -> toStage(UpstreamCluster.resolveBootstrapServers(config, network)));
 
     begin("loading the TLS files");
     var tls = TlsContextsFactory.load(config, serving);
@@ -161,7 +162,7 @@ final class GenerationFactory {
 
     begin("resolving the bind addresses");
     var endpoints =
-        await(() -> Stages.of(GatewayEndpoints.resolve(gateways, network.controlExecutor())));
+        await(() -> toStage(GatewayEndpoints.resolve(gateways, network.controlExecutor())));
     failIfPresent(findReassignedPort(context));
 
     begin("checking the certificates of open connections");
@@ -174,7 +175,7 @@ final class GenerationFactory {
     var listenerKeys = bind(dryRun ? List.of() : endpoints.all());
 
     begin("discovering the brokers");
-    await(() -> Stages.of(upstream.discover(discoveryTimeout(), previous)));
+    await(() -> toStage(upstream.discover(discoveryTimeout(), previous)));
     await(this::afterEarlierTenants);
     failIfPresent(onControlThread(() -> findUpstreamError(context).or(this::claimTenant)));
 
@@ -182,12 +183,12 @@ final class GenerationFactory {
     return new Generation(connections, endpoints, listenerKeys);
   }
 
-  private void finish(Generation generation, @Nullable Throwable cause) {
-    if (cause != null) {
-      fail(cause);
+  private void finish(Future<? super Generation> prepared) {
+    if (!prepared.isSuccess()) {
+      fail(prepared.cause());
     } else if (!failure.isDone()) {
       identity.onInitialized();
-      result.setSuccess(generation);
+      result.setSuccess((Generation) prepared.getNow());
     }
   }
 
@@ -204,7 +205,7 @@ final class GenerationFactory {
       // Binding is quick, so this can wait for it to know which ports are held.
       var _ =
           ports
-              .thenCompose(keys -> Stages.of(cluster.listeners().release(keys)))
+              .thenCompose(keys -> toStage(cluster.listeners().release(keys)))
               .whenComplete((_, _) -> result.setFailure(cause));
     }
   }
@@ -308,7 +309,7 @@ final class GenerationFactory {
 
   private Set<ListenerKey> bind(Collection<GatewayEndpoint> endpoints) throws Exception {
     try {
-      return await(() -> ports = Stages.of(cluster.listeners().acquire(endpoints)));
+      return await(() -> ports = toStage(cluster.listeners().acquire(endpoints)));
     } catch (PortBindException e) {
       throw e.toInitializationException(
           onControlThread(() -> cluster.listeners().findPortOwners(e.portsInUse())));

@@ -1,5 +1,7 @@
 package dev.sluice.proxy.cluster;
 
+import static dev.sluice.proxy.net.NettyFutures.toStage;
+
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.cluster.GenerationFactory.ClusterResources;
 import dev.sluice.proxy.config.NodeAddressMapping;
@@ -171,7 +173,7 @@ public final class GenerationManager {
     preparing = null;
     if (factory != null) {
       cancelled =
-          CompletableFuture.allOf(cancelled, Stages.of(factory.cancel()).handle((_, _) -> true));
+          CompletableFuture.allOf(cancelled, toStage(factory.cancel()).handle((_, _) -> true));
     }
   }
 

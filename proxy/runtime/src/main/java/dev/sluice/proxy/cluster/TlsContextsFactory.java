@@ -1,9 +1,13 @@
 package dev.sluice.proxy.cluster;
 
+import static dev.sluice.proxy.net.NettyFutures.toStage;
+
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayHostnameChecker;
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.net.NettyFutures;
+import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.tls.CertificateInfo;
 import dev.sluice.proxy.tls.PeerVerifier;
@@ -31,8 +35,11 @@ final class TlsContextsFactory {
   private TlsContextsFactory() {}
 
   /** Loads the files on a virtual thread, to check a virtual cluster that is not running. */
-  static CompletableFuture<TlsContexts> loadAsync(VirtualClusterConfig config) {
-    return Stages.onVirtualThread("tls-loader", () -> load(config, Optional.empty()));
+  static CompletableFuture<TlsContexts> loadAsync(
+      VirtualClusterConfig config, ProxyContext network) {
+    return toStage(
+        NettyFutures.runBlocking(
+            "tls-loader", network.controlExecutor(), () -> load(config, Optional.empty())));
   }
 
   /**

@@ -1,5 +1,7 @@
 package dev.sluice.proxy.cluster;
 
+import static dev.sluice.proxy.net.NettyFutures.toStage;
+
 import dev.sluice.lifecycle.InitializationFailure;
 import dev.sluice.lifecycle.LifecycleAction;
 import dev.sluice.lifecycle.LifecycleEvent;
@@ -448,7 +450,7 @@ public final class VirtualCluster {
     return generations
         .whenCancelled()
         .thenCompose(
-            _ -> Stages.of(drainManager.combineWithPendingReports(listenerManager.closeFuture())));
+            _ -> toStage(drainManager.combineWithPendingReports(listenerManager.closeFuture())));
   }
 
   void removeMetrics() {
@@ -590,11 +592,12 @@ public final class VirtualCluster {
    * serve queued connections, so the draining one does.
    */
   private void drainToStop(DrainPurpose purpose) {
-    if (drainManager.serveLateConnections(listenerManager::closeAll)) {
+    var drain = drainManager.activeDrain();
+    if (drain.serveLateConnections(listenerManager::closeAll)) {
       generations.admit(generations.get(lifecycle().generation()));
     }
-    if (network.closePortsFirst() && purpose instanceof DrainPurpose.Shutdown) {
-      drainManager.closePorts();
+    if (proxyConfig.shutdown().closePortsFirst() && purpose instanceof DrainPurpose.Shutdown) {
+      drain.closePorts();
     }
   }
 

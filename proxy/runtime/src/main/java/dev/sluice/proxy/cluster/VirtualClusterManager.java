@@ -86,7 +86,7 @@ public final class VirtualClusterManager {
       ProxyConfig config,
       ProxyContext network,
       ListenerRegistries listenerContext,
-      LifecycleListener listener,
+      List<LifecycleListener> initialListeners,
       ClusterIdRegistry clusterIds,
       Optional<List<RoutingSnapshot>> inherited,
       Runnable onShutdownComplete) {
@@ -98,7 +98,7 @@ public final class VirtualClusterManager {
     this.onShutdownComplete = onShutdownComplete;
 
     listeners.add(new TransitionLogger(name -> cluster(name).orElseThrow().config()));
-    listeners.add(listener);
+    listeners.addAll(initialListeners);
 
     var initialClusters = new LinkedHashMap<String, VirtualCluster>();
     for (var clusterConfig : config.virtualClusters()) {
@@ -373,7 +373,7 @@ public final class VirtualClusterManager {
   }
 
   private void onDrained(DrainReport report) {
-    shutdownResult = shutdownResult().orElseThrow().plusForced(report.forcedConnections());
+    shutdownResult = shutdownResult().orElseThrow().plusForced(report.counts().forceClosed());
   }
 
   private void completeShutdownWhenReleased() {

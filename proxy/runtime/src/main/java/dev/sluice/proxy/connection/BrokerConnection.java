@@ -6,15 +6,12 @@ import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.connection.ReadController.PauseReason;
 import dev.sluice.proxy.metrics.DisconnectCause;
+import dev.sluice.proxy.net.DiscardHandler;
 import dev.sluice.proxy.net.GracefulChannelCloser;
-import dev.sluice.proxy.net.SocketChannels;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.SocketChannel;
-import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import java.time.Duration;
 import java.util.Optional;
@@ -450,31 +447,6 @@ final class BrokerConnection {
   void closeWithShortTimeout() {
     if (upstream != null) {
       upstream.closer().closeWithShortTimeout();
-    }
-  }
-
-  private static final class DiscardHandler extends ChannelInboundHandlerAdapter {
-    private final GracefulChannelCloser closer;
-
-    DiscardHandler(GracefulChannelCloser closer) {
-      this.closer = closer;
-    }
-
-    @Override
-    public void channelRead(ChannelHandlerContext ctx, Object message) {
-      ReferenceCountUtil.release(message);
-    }
-
-    @Override
-    public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-      if (SocketChannels.isEndOfInput(event)) {
-        closer.onInputClosed();
-      }
-    }
-
-    @Override
-    public void exceptionCaught(ChannelHandlerContext ctx, Throwable failure) {
-      ctx.close(); // A broker that receives EOF while responding may reset the connection.
     }
   }
 }

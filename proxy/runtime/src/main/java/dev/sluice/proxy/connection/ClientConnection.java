@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * When its generation ends, {@link Successor#decide} chooses between a {@link GenerationSwitch} and
  * a {@link GracefulClose}.
  *
- * <p>Public methods are thread-safe unless noted otherwise. All others run on the connection's
+ * <p>Public methods are thread-safe , except for the callbacks. All others run on the connection's
  * event loop.
  */
 public final class ClientConnection implements ConnectionOwner, GracefulClose.Listener {
@@ -260,9 +260,10 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
     path.closer().forceClose();
   }
 
-  /** Describes what currently keeps this connection from draining. Call on its event loop. */
-  public UndrainedConnectionInfo describeDrainBlocker(long nowNanos) {
-    return UndrainedConnectionInfo.of(path, nowNanos);
+  /** Finds out what currently keeps this connection from draining. */
+  public CompletableFuture<UndrainedConnectionInfo> describeDrainBlocker() {
+    return CompletableFuture.supplyAsync(
+        () -> UndrainedConnectionInfo.of(path, System.nanoTime()), eventLoop());
   }
 
   @Override

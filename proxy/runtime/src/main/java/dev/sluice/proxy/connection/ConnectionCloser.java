@@ -88,7 +88,7 @@ final class ConnectionCloser implements CloseController {
     recordCause(DisconnectCause.CLIENT_CLOSED);
 
     if (!isForwarding()) {
-      close(DisconnectCause.CLIENT_CLOSED, null);
+      state.close(DisconnectCause.CLIENT_CLOSED, null);
     }
     onProgress();
   }
@@ -106,7 +106,7 @@ final class ConnectionCloser implements CloseController {
   void closeIfClientInactive() {
     if (!clientChannel.isOpen() && !isForwarding()) {
       broker.flush();
-      close(DisconnectCause.CLIENT_CLOSED, null);
+      state.close(DisconnectCause.CLIENT_CLOSED, null);
     }
   }
 
@@ -121,7 +121,7 @@ final class ConnectionCloser implements CloseController {
     } else if (SocketChannels.isDisconnect(failure)) {
       recordCause(DisconnectCause.CLIENT_CLOSED);
     } else {
-      close(
+      state.close(
           DisconnectCause.TLS_FAILED,
           SocketChannels.describe(failure, SocketChannels.sslHandler(clientChannel)));
     }
@@ -141,7 +141,7 @@ final class ConnectionCloser implements CloseController {
       if (failure instanceof IOException) {
         SocketChannels.forceClose(clientChannel);
       } else {
-        close(DisconnectCause.FAILED, null);
+        state.close(DisconnectCause.FAILED, null);
       }
     }
   }
@@ -150,12 +150,12 @@ final class ConnectionCloser implements CloseController {
   public void onUpstreamInputClosed() {
     broker.onInputClosed();
 
-    close(DisconnectCause.UPSTREAM_CLOSED, null);
+    state.close(DisconnectCause.UPSTREAM_CLOSED, null);
   }
 
   @Override
   public void onUpstreamInactive() {
-    close(DisconnectCause.UPSTREAM_CLOSED, null);
+    state.close(DisconnectCause.UPSTREAM_CLOSED, null);
     onProgress();
   }
 
@@ -168,7 +168,7 @@ final class ConnectionCloser implements CloseController {
     try {
       logFailure(failure);
     } finally { // Close even if logging throws.
-      close(
+      state.close(
           failure instanceof IOException ? DisconnectCause.UPSTREAM_CLOSED : DisconnectCause.FAILED,
           null);
     }
@@ -213,15 +213,6 @@ final class ConnectionCloser implements CloseController {
                       .setCause(failure)
                       .log("Closed connection after an internal error"));
     }
-  }
-
-  /**
-   * Closes both channels after their pending writes complete.
-   *
-   * @param reason the message to log, or null for a routine close
-   */
-  void close(DisconnectCause cause, @Nullable String reason) {
-    close(cause, reason, null);
   }
 
   @Override
@@ -272,23 +263,20 @@ final class ConnectionCloser implements CloseController {
         .context()
         .logLimiter()
         .tryAcquire(cause)
-        .ifPresent(suppressed -> logClose(cause, reason, failure, suppressed));
-  }
-
-  private void logClose(
-      DisconnectCause cause, String reason, @Nullable Throwable failure, long suppressed) {
-    LogRateLimiter.withSuppressed(suppressed, LOG.atWarn())
-        .addKeyValue("virtualCluster", state.context().name())
-        .addKeyValue("client", state.remoteAddress())
-        .addKeyValue("cause", cause.label())
-        .setCause(failure)
-        .log("Closed connection: {}", reason);
+        .ifPresent(
+            suppressed ->
+                LogRateLimiter.withSuppressed(suppressed, LOG.atWarn())
+                    .addKeyValue("virtualCluster", state.context().name())
+                    .addKeyValue("client", state.remoteAddress())
+                    .addKeyValue("cause", cause.label())
+                    .setCause(failure)
+                    .log("Closed connection: {}", reason));
   }
 
   /** Closes the client channel immediately, discarding pending writes. */
   void forceClose() {
     try {
-      close(DisconnectCause.FORCED, null);
+      state.close(DisconnectCause.FORCED, null);
       broker.closeWithShortTimeout();
     } finally {
       SocketChannels.forceClose(clientChannel);
@@ -306,7 +294,7 @@ final class ConnectionCloser implements CloseController {
   /** Closes a drained connection without waiting for the client's EOF. */
   void closeWithoutClientEof() {
     try {
-      close(DisconnectCause.DRAINED, null);
+      state.close(DisconnectCause.DRAINED, null);
     } finally {
       SocketChannels.forceClose(clientChannel);
     }
@@ -344,7 +332,7 @@ final class ConnectionCloser implements CloseController {
       return;
     }
     if (inFlightCount() == 0) {
-      close(DisconnectCause.CLIENT_CLOSED, null);
+      state.close(DisconnectCause.CLIENT_CLOSED, null);
     } else {
       broker.shutdownOutput();
     }
@@ -389,7 +377,7 @@ final class ConnectionCloser implements CloseController {
   void closeIfTimedOut(long nowNanos, NetworkConfig networkConfig) {
     if (memory.isBlockingOthers(nowNanos, networkConfig.partialFrameTimeout())) {
       state.metrics().recordLimitReached(LimitType.PARTIAL_FRAME_TIMEOUT);
-      close(
+      state.close(
           DisconnectCause.STALLED,
           "a request or response held memory for longer than partialFrameTimeout of %s while other connections were waiting for it"
               .formatted(DurationFormat.format(networkConfig.partialFrameTimeout())));
@@ -400,12 +388,12 @@ final class ConnectionCloser implements CloseController {
     }
     if (hasHalfCloseTimedOut(nowNanos, networkConfig)) {
       state.metrics().recordLimitReached(LimitType.PARTIAL_FRAME_TIMEOUT);
-      close(DisconnectCause.CLIENT_CLOSED, null);
+      state.close(DisconnectCause.CLIENT_CLOSED, null);
       return;
     }
     if (timeouts.isAuthenticationOverdue(nowNanos, networkConfig)) {
       state.metrics().recordLimitReached(LimitType.AUTHENTICATION_TIMEOUT);
-      close(
+      state.close(
           DisconnectCause.UNAUTHENTICATED,
           "the client did not authenticate within unauthenticatedIdleTimeout of "
               + DurationFormat.format(networkConfig.authenticationTimeout())
@@ -414,7 +402,7 @@ final class ConnectionCloser implements CloseController {
         && timeouts.isInactiveFor(nowNanos, networkConfig.idleTimeout())) {
       // While a response is outstanding, timeouts are left to the client and the broker.
       state.metrics().recordLimitReached(LimitType.IDLE_TIMEOUT);
-      close(DisconnectCause.IDLE, null);
+      state.close(DisconnectCause.IDLE, null);
     } else {
       closeIfStalled(nowNanos, networkConfig);
     }
@@ -432,7 +420,7 @@ final class ConnectionCloser implements CloseController {
 
   private void closeStalled(String frameDescription, NetworkConfig networkConfig) {
     state.metrics().recordLimitReached(LimitType.PARTIAL_FRAME_TIMEOUT);
-    close(
+    state.close(
         DisconnectCause.STALLED,
         "a partial %s stalled for longer than partialFrameTimeout of %s"
             .formatted(

@@ -4,9 +4,6 @@ import dev.sluice.lifecycle.quiesce.DrainCounts;
 import dev.sluice.proxy.listener.GatewayEndpoint;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.net.AcceptedConnection;
-import io.netty.util.concurrent.Future;
-import io.netty.util.concurrent.Promise;
-import io.netty.util.concurrent.PromiseCombiner;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -232,19 +229,6 @@ public final class ConnectionRegistry {
     }
   }
 
-  /**
-   * Closes all connections immediately.
-   *
-   * @return a future that succeeds on the control thread once the lost requests are reported
-   */
-  public Future<Void> forceCloseAll() {
-    var combiner = new PromiseCombiner(context.network().controlExecutor());
-    connections.forEach(connection -> combiner.add((Future<?>) connection.forceClose()));
-    Promise<Void> allClosed = context.network().controlExecutor().newPromise();
-    combiner.finish(allClosed);
-    return allClosed;
-  }
-
   /** Stops accepting and force-closes all connections. May be called only once. */
   public void release() {
     if (released) {
@@ -253,6 +237,6 @@ public final class ConnectionRegistry {
     }
     released = true;
     reconnectListener = null;
-    var _ = forceCloseAll();
+    connections.forEach(ClientConnection::forceClose);
   }
 }

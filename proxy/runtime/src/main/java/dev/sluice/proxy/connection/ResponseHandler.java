@@ -29,7 +29,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
 
   private boolean consuming;
 
-  /** Chunks received while a response was waiting for a filter or for memory. */
+  /** Chunks stay here while a response waits for a filter or for memory. */
   private final Deque<ByteBuf> bufferedChunks = new ArrayDeque<>(0);
 
   private final StreamedBytes bufferedBytes;
@@ -62,8 +62,8 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
     var chunk = (ByteBuf) message;
+    bufferedChunks.add(chunk);
     if (isBlocked()) {
-      bufferedChunks.add(chunk);
       bufferedBytes.add(chunk);
       if (bufferedBytes.isOverrun()) {
         state.close(DisconnectCause.OUT_OF_MEMORY, StreamedBytes.OVERRUN);
@@ -71,7 +71,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
       return;
     }
     timeouts.recordActivity();
-    consumeAndRelease(chunk);
+    consumeChunks();
   }
 
   private boolean isBlocked() {
@@ -80,10 +80,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
 
   /** Processes the input that was waiting for a filter or for memory. */
   void consumeBuffered() {
-    while (!consuming && !bufferedChunks.isEmpty() && !isBlocked()) {
-      consumeAndRelease(bufferedChunks.remove());
-    }
-    bufferedBytes.set(bufferedChunks, null);
+    consumeChunks();
     frameReader.onReadComplete();
     responseWriter.flush();
     if (eofPending && !isBlocked() && bufferedChunks.isEmpty()) {
@@ -102,11 +99,22 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
     }
   }
 
+  private void consumeChunks() {
+    while (!consuming && !bufferedChunks.isEmpty() && !isBlocked()) {
+      consumeAndRelease(bufferedChunks.remove());
+    }
+    bufferedBytes.set(bufferedChunks, null);
+  }
+
   private void consumeAndRelease(ByteBuf chunk) {
     consuming = true;
     try {
       if (!state.isClosing()) {
-        consume(chunk);
+        if (partialHeader != null) {
+          completeHeader(partialHeader, chunk);
+        } else {
+          consume(chunk);
+        }
       }
     } catch (MalformedFrameException e) {
       state.close(DisconnectCause.BAD_RESPONSE, e.getMessage());
@@ -170,121 +178,71 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
   }
 
   private void consume(ByteBuf chunk) throws MalformedFrameException {
-    if (partialHeader != null && !completeHeader(partialHeader, chunk) && !isBlocked()) {
-      return;
-    }
-
-    if (isBlocked()) {
-      bufferRemainder(chunk, chunk.readerIndex());
-      return;
-    }
     int index = chunk.readerIndex();
     int end = chunk.writerIndex();
     int sliceStart = index;
-    while (true) {
-      int length = (int) Math.min(frameReader.remainingBytes(), end - index);
-      if (length > 0) {
-        int unchangedBytes = consumeFrameBytes(chunk, sliceStart, index, length);
-        if (unchangedBytes < length) {
-          forward(chunk, sliceStart, index + unchangedBytes);
-          sliceStart = index + length;
+    try {
+      while (true) {
+        int length = (int) Math.min(frameReader.remainingBytes(), end - index);
+        if (length > 0) {
+          int unchangedBytes = frameReader.consume(chunk, index, length);
+          if (unchangedBytes < length) {
+            forward(chunk, sliceStart, index + unchangedBytes);
+            sliceStart = index + length;
+          }
+          index += length;
+          if (frameReader.remainingBytes() == 0) {
+            frameReader.completeFrame();
+          } else {
+            frameReader.maybeStartStreaming();
+          }
         }
-        index += length;
-        if (frameReader.remainingBytes() == 0) {
-          frameReader.completeFrame();
-        } else {
-          frameReader.maybeStartStreaming();
+        if (frameReader.remainingBytes() == 0 && inFlight.isNextResponseLocal()) {
+          forward(chunk, sliceStart, index);
+          sliceStart = index;
+          responseWriter.writeLocalResponses();
+        }
+        if (isBlocked()
+            || end - index < ResponseFrameReader.HEADER_BYTES
+            || !frameReader.tryReserveMemory(chunk, index)) {
+          break;
+        }
+        if (!frameReader.startFrame(chunk, index)) {
+          forward(chunk, sliceStart, index);
+          state.close(
+              DisconnectCause.BAD_RESPONSE, frameReader.diagnoseInvalidHeader(chunk, index));
+          return;
         }
       }
-      if (isBlocked()) {
-        bufferRemainder(chunk, index);
-        return;
-      }
-      if (frameReader.remainingBytes() == 0 && inFlight.isNextResponseLocal()) {
-        forward(chunk, sliceStart, index);
-        sliceStart = index;
-        responseWriter.writeLocalResponses();
-      }
-      if (end - index < ResponseFrameReader.HEADER_BYTES) {
-        break;
-      }
-      if (!frameReader.tryReserveMemory(chunk, index)) {
-        forward(chunk, sliceStart, index);
-        bufferRemainder(chunk, index);
-        return;
-      }
-      if (!startFrame(chunk, sliceStart, index)) {
-        forward(chunk, sliceStart, index);
-        onInvalidHeader(chunk, index);
-        return;
-      }
-    }
-    if (index < end) {
-      partialHeader =
-          chunk
-              .alloc()
-              .buffer(ResponseFrameReader.HEADER_BYTES)
-              .writeBytes(chunk, index, end - index);
+    } catch (MalformedFrameException e) {
+      forward(chunk, sliceStart, index); // The responses that precede the malformed one are valid.
+      throw e;
     }
     forward(chunk, sliceStart, index);
-  }
-
-  /** Buffers the rest of the current chunk, ahead of any chunks that were read after it. */
-  private void bufferRemainder(ByteBuf chunk, int index) {
-    reads.updateBrokerReads();
-    if (index < chunk.writerIndex()) {
-      bufferedChunks.addFirst(chunk.retainedSlice(index, chunk.writerIndex() - index));
-      bufferedBytes.add(chunk);
+    chunk.readerIndex(index);
+    if (isBlocked()) {
+      reads.updateBrokerReads();
+      requeue(chunk);
+    } else if (chunk.isReadable() && !state.isClosing()) {
+      partialHeader = chunk.alloc().buffer(ResponseFrameReader.HEADER_BYTES).writeBytes(chunk);
     }
   }
 
-  /** Starts a frame. If it is malformed, the preceding responses are still forwarded. */
-  private boolean startFrame(ByteBuf chunk, int sliceStart, int index)
-      throws MalformedFrameException {
-    try {
-      return frameReader.startFrame(chunk, index);
-    } catch (MalformedFrameException e) {
-      forward(chunk, sliceStart, index);
-      throw e;
+  /** Puts the rest of a chunk ahead of any chunks that were read after it. */
+  private void requeue(ByteBuf chunk) {
+    if (chunk.isReadable()) {
+      bufferedChunks.addFirst(chunk.retain());
     }
   }
 
-  /** Consumes part of a frame. If it is malformed, the preceding responses are still forwarded. */
-  private int consumeFrameBytes(ByteBuf chunk, int sliceStart, int index, int count)
-      throws MalformedFrameException {
-    try {
-      return frameReader.consume(chunk, index, count);
-    } catch (MalformedFrameException e) {
-      forward(chunk, sliceStart, index);
-      throw e;
-    }
-  }
-
-  /** Appends the missing bytes to a partial header and returns whether its frame was started. */
-  private boolean completeHeader(ByteBuf header, ByteBuf chunk) throws MalformedFrameException {
+  /** Appends the missing bytes to a partial header, which then becomes a chunk like any other. */
+  private void completeHeader(ByteBuf header, ByteBuf chunk) {
     int missingBytes = ResponseFrameReader.HEADER_BYTES - header.readableBytes();
     header.writeBytes(chunk, Math.min(missingBytes, chunk.readableBytes()));
-    if (header.readableBytes() < ResponseFrameReader.HEADER_BYTES
-        || !frameReader.tryReserveMemory(header, 0)) {
-      return false;
-    }
-    partialHeader = null;
-    try {
-      if (!frameReader.startFrame(header, 0)) {
-        onInvalidHeader(header, 0);
-        return false;
-      }
-      int unchangedBytes = frameReader.consume(header, 0, ResponseFrameReader.HEADER_BYTES);
-      if (frameReader.remainingBytes() == 0) {
-        frameReader.completeFrame();
-      }
-      forward(header, 0, unchangedBytes);
-      if (frameReader.remainingBytes() == 0 && !isBlocked()) {
-        responseWriter.writeLocalResponses();
-      }
-      return true;
-    } finally {
-      header.release();
+    if (header.readableBytes() == ResponseFrameReader.HEADER_BYTES) {
+      partialHeader = null;
+      requeue(chunk);
+      bufferedChunks.addFirst(header);
     }
   }
 
@@ -292,9 +250,5 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
     if (sliceEnd > sliceStart) {
       frameReader.forward(chunk.retainedSlice(sliceStart, sliceEnd - sliceStart));
     }
-  }
-
-  private void onInvalidHeader(ByteBuf in, int index) {
-    state.close(DisconnectCause.BAD_RESPONSE, frameReader.diagnoseInvalidHeader(in, index));
   }
 }

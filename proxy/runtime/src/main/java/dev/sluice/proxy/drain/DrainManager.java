@@ -5,19 +5,19 @@ import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.connection.UndrainedConnectionInfo;
 import dev.sluice.proxy.metrics.VirtualClusterMetrics;
+import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
-import io.netty.util.concurrent.PromiseCombiner;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -107,20 +107,9 @@ public final class DrainManager {
     }
   }
 
-  /**
-   * Makes the active drain serve new connections until it closes the ports, and then drain them
-   * too.
-   *
-   * @param closePorts starts closing the ports; its future completes on the control thread
-   * @return false if this was already requested
-   */
-  public boolean serveLateConnections(Supplier<Future<?>> closePorts) {
-    return Objects.requireNonNull(activeDrain).serveLateConnections(closePorts);
-  }
-
-  /** Makes the active drain close the ports that it has kept open for late connections. */
-  public void closePorts() {
-    Objects.requireNonNull(activeDrain).closePorts();
+  /** Returns the active drain. There must be one. */
+  public DrainOperation activeDrain() {
+    return Objects.requireNonNull(activeDrain);
   }
 
   public void tightenDeadline(Instant deadline) {
@@ -130,10 +119,12 @@ public final class DrainManager {
     }
   }
 
+  /** Closes connections at once. The report waits until they have been counted. */
   public void forceClose(Collection<ConnectionRegistry> registries) {
-    for (var registry : registries) {
-      reportFuture = combine(reportFuture, registry.forceCloseAll());
-    }
+    var pending = new ArrayList<Future<?>>(List.of(reportFuture));
+    registries.forEach(
+        registry -> registry.stream().forEach(connection -> pending.add(connection.forceClose())));
+    reportFuture = NettyFutures.allDone(pending, network.controlExecutor());
   }
 
   /** Completes the active drain, if any, and publishes its report. */
@@ -168,7 +159,7 @@ public final class DrainManager {
   }
 
   private void maybeLogForced(DrainReport report, Instant deadline) {
-    int forced = report.forcedConnections();
+    int forced = report.counts().forceClosed();
     if (forced == 0) {
       return;
     }
@@ -206,15 +197,6 @@ public final class DrainManager {
 
   /** Returns a future that completes once all reports are published and {@code other} is done. */
   public Future<?> combineWithPendingReports(Future<?> other) {
-    return combine(reportFuture, other);
-  }
-
-  private Future<?> combine(Future<?> first, Future<?> second) {
-    var combiner = new PromiseCombiner(network.controlExecutor());
-    combiner.add(first);
-    combiner.add(second);
-    Promise<Void> combined = network.controlExecutor().newPromise();
-    combiner.finish(combined);
-    return combined;
+    return NettyFutures.allDone(List.of(reportFuture, other), network.controlExecutor());
   }
 }

@@ -111,9 +111,10 @@ public final class DrainOperation
   /**
    * Serves new connections for a while, as described in {@link LateConnections}.
    *
+   * @param closePorts starts closing the ports; its future completes on the control thread
    * @return false if this was already requested
    */
-  boolean serveLateConnections(Supplier<Future<?>> closePorts) {
+  public boolean serveLateConnections(Supplier<Future<?>> closePorts) {
     if (lateConnections != null) {
       return false;
     }
@@ -133,7 +134,7 @@ public final class DrainOperation
   }
 
   /** Closes the ports now if they were kept open for late connections. */
-  void closePorts() {
+  public void closePorts() {
     var late = lateConnections;
     if (late != null) {
       late.closePorts();
@@ -222,7 +223,7 @@ public final class DrainOperation
   public void onConnectionRemoved(ClientConnection connection) {
     controlExecutor.execute(
         () -> { // A connection that has only moved to a newer generation may still have to be
-                // closed.
+          // closed.
           if (connection.outcome().toCompletableFuture().isDone()) {
             onConnectionClosed(connection);
           }

@@ -11,10 +11,4 @@ import java.time.Instant;
  * @param counts a busy connection that is going to be switched later counts as kept
  */
 public record DrainReport(
-    Instant startedAt, Duration duration, int lateConnections, DrainCounts counts) {
-
-  /** Returns the number of connections that were force-closed. */
-  public int forcedConnections() {
-    return counts.forceClosed();
-  }
-}
+    Instant startedAt, Duration duration, int lateConnections, DrainCounts counts) {}

@@ -6,9 +6,9 @@ import dev.sluice.proxy.net.ControlExecutor;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -37,7 +37,7 @@ final class SlowDrainMonitor {
   private final long startNanos = System.nanoTime();
   private final Future<?> timer;
 
-  private int pendingSamples;
+  private CompletableFuture<?> sampling = CompletableFuture.completedFuture(true);
   private boolean reported;
   private volatile List<UndrainedConnectionInfo> longestWaiting = List.of();
 
@@ -73,37 +73,29 @@ final class SlowDrainMonitor {
 
   /** Samples connections on their event loops. An unresponsive loop only delays the next poll. */
   private void poll() {
-    if (pendingSamples > 0) {
-      return;
-    }
-    var connections = remainingConnections.get().limit(MAX_SAMPLED).toList();
-    var samples = new ArrayList<UndrainedConnectionInfo>();
-    pendingSamples = connections.size();
-    for (var connection : connections) {
-      connection
-          .eventLoop()
-          .execute(
-              () -> {
-                var sample = connection.describeDrainBlocker(System.nanoTime());
-                controlExecutor.execute(() -> onSample(samples, sample));
-              });
-    }
-    if (connections.isEmpty()) {
-      longestWaiting = List.of();
+    if (sampling.isDone()) {
+      var samples =
+          remainingConnections
+              .get()
+              .limit(MAX_SAMPLED)
+              .map(ClientConnection::describeDrainBlocker)
+              .toList();
+      sampling =
+          CompletableFuture.allOf(samples.toArray(CompletableFuture<?>[]::new))
+              .thenRunAsync(
+                  () -> onSampled(samples.stream().map(CompletableFuture::resultNow)),
+                  controlExecutor);
     }
   }
 
-  private void onSample(List<UndrainedConnectionInfo> samples, UndrainedConnectionInfo sample) {
-    samples.add(sample);
-    pendingSamples--;
-    if (pendingSamples == 0) {
-      longestWaiting = samples.stream().sorted(LONGEST_FIRST).limit(MAX_REPORTED).toList();
-      if (!reported
-          && !timer.isCancelled()
-          && System.nanoTime() - startNanos >= SLOW_THRESHOLD.toNanos()) {
-        reported = true;
-        onSlow.accept(longestWaiting);
-      }
+  private void onSampled(Stream<UndrainedConnectionInfo> samples) {
+    longestWaiting = samples.sorted(LONGEST_FIRST).limit(MAX_REPORTED).toList();
+    if (!reported
+        && !longestWaiting.isEmpty()
+        && !timer.isCancelled()
+        && System.nanoTime() - startNanos >= SLOW_THRESHOLD.toNanos()) {
+      reported = true;
+      onSlow.accept(longestWaiting);
     }
   }
 }

@@ -3,6 +3,7 @@ package dev.sluice.proxy.listener;
 import static dev.sluice.proxy.net.NettyFutures.then;
 
 import dev.sluice.proxy.net.AcceptedConnection;
+import dev.sluice.proxy.net.DiscardHandler;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
@@ -168,7 +169,7 @@ final class PortListener {
         }
         if (current.equals(acceptor)) {
           // The generation was released while this listener was closing.
-          DiscardAndCloseHandler.reject(client);
+          DiscardHandler.reject(client);
           client.replayBufferedInput().run();
           return true;
         }
@@ -182,7 +183,7 @@ final class PortListener {
 
   private void enqueue(AcceptedConnection client) {
     if (pendingConnections.size() >= MAX_PENDING_CONNECTIONS) {
-      DiscardAndCloseHandler.reject(client);
+      DiscardHandler.reject(client);
       client.replayBufferedInput().run();
       return;
     }
@@ -256,7 +257,7 @@ final class PortListener {
     if (acceptor != null) {
       return then(whenBacklogIsEmpty(bound), controlExecutor, _ -> bound.remove(this));
     }
-    acceptor = DiscardAndCloseHandler::reject;
+    acceptor = DiscardHandler::reject;
     var closed = bound.remove(this);
     dispatchAllPending();
     return closed;

@@ -3,6 +3,7 @@ package dev.sluice.proxy.listener;
 import dev.sluice.proxy.config.SniHostPattern;
 import dev.sluice.proxy.metrics.LogRateLimiter;
 import dev.sluice.proxy.metrics.SniRejectReason;
+import dev.sluice.proxy.net.DiscardHandler;
 import dev.sluice.proxy.net.ProxyContext;
 import io.netty.channel.socket.SocketChannel;
 import java.net.InetAddress;
@@ -100,7 +101,7 @@ final class SniPort {
     var gateways =
         reachableListeners().map(listener -> listener.endpoint().gateway().config()).toList();
     if (gateways.isEmpty()) {
-      DiscardAndCloseHandler.reject(client);
+      DiscardHandler.reject(client);
       return;
     }
     SniRoutingHandler.install(client, gateways, this, network.config().tlsHandshakeTimeout());

@@ -6,6 +6,7 @@ import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.metrics.LogRateLimiter;
 import dev.sluice.proxy.metrics.SniRejectReason;
 import dev.sluice.proxy.net.AcceptedConnection;
+import dev.sluice.proxy.net.DiscardHandler;
 import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyProtocolHeaderReader;
 import dev.sluice.proxy.net.SetupMemoryHandler;
@@ -143,7 +144,7 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
     } else if (hostName != null && port.isKnownHost(hostName)) {
       // The cluster is stopped or failed. Close without an alert so that the client retries.
       port.recordClusterUnavailable();
-      DiscardAndCloseHandler.reject(client);
+      DiscardHandler.reject(client);
       handOff();
     } else {
       rejectUnknownHost(hostName);
@@ -177,7 +178,7 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
                             : "unknown SNI host name '" + sanitize(hostName) + "'",
                         TruncatedListFormat.format(port.hostPatterns())));
     client.writeAndFlush(Unpooled.wrappedBuffer(UNRECOGNIZED_NAME));
-    DiscardAndCloseHandler.reject(client);
+    DiscardHandler.reject(client);
     handOff();
   }
 
@@ -189,7 +190,7 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
 
   private void reject(SniRejectReason reason, String message) {
     if (tryReject(reason, message)) {
-      DiscardAndCloseHandler.reject(client);
+      DiscardHandler.reject(client);
     }
   }
 

@@ -7,6 +7,7 @@ import io.netty.util.concurrent.PromiseCombiner;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -72,7 +73,7 @@ public final class NettyFutures {
           try {
             var value = task.call();
             execute(executor, () -> result.trySuccess(value));
-          } catch (Exception e) {
+          } catch (Exception | Error e) {
             execute(executor, () -> result.tryFailure(e));
           }
         };
@@ -88,6 +89,20 @@ public final class NettyFutures {
     futures.forEach(combiner::add);
     combiner.finish(executor.<Void>newPromise().addListener(_ -> result.trySuccess(null)));
     return result;
+  }
+
+  /** Returns a stage that completes on the future's executor. */
+  public static <T> CompletableFuture<T> toStage(Future<T> future) {
+    var stage = new CompletableFuture<T>();
+    future.addListener(
+        _ -> {
+          if (future.isSuccess()) {
+            stage.complete(future.getNow());
+          } else {
+            stage.completeExceptionally(future.cause());
+          }
+        });
+    return stage;
   }
 
   /** Runs the action after the delay, unless the future has completed by then. */

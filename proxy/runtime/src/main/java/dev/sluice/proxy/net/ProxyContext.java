@@ -16,7 +16,6 @@ import java.util.function.LongSupplier;
  * @param workerGroup the I/O event loops, which must never block
  * @param tlsExecutor runs delegated TLS tasks, which may block, without queuing them
  * @param controlExecutor the single thread on which virtual cluster state changes
- * @param closePortsFirst whether a shutdown closes ports before draining connections
  * @param connectionIds returns a new ID on each call, on any thread
  */
 public record ProxyContext(
@@ -25,7 +24,6 @@ public record ProxyContext(
     Executor tlsExecutor,
     EventExecutor controlExecutor,
     NetworkConfig config,
-    boolean closePortsFirst,
     MeterRegistry meterRegistry,
     ProxyMetrics metrics,
     MemoryManager memoryManager,

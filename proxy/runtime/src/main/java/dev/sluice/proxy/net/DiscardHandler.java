@@ -1,8 +1,5 @@
-package dev.sluice.proxy.listener;
+package dev.sluice.proxy.net;
 
-import dev.sluice.proxy.net.AcceptedConnection;
-import dev.sluice.proxy.net.GracefulChannelCloser;
-import dev.sluice.proxy.net.SocketChannels;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.SocketChannel;
@@ -10,31 +7,30 @@ import io.netty.util.ReferenceCountUtil;
 import java.time.Duration;
 
 /**
- * Gracefully closes a connection that will not be served. Its input is read and discarded, because
- * closing a socket with unread bytes would reset the connection.
+ * Discards the input of a channel that is closing gracefully. Closing a socket with unread bytes
+ * would reset the connection.
  */
-final class DiscardAndCloseHandler extends ChannelInboundHandlerAdapter {
-
+public final class DiscardHandler extends ChannelInboundHandlerAdapter {
   private final GracefulChannelCloser closer;
 
-  private DiscardAndCloseHandler(GracefulChannelCloser closer) {
+  public DiscardHandler(GracefulChannelCloser closer) {
     this.closer = closer;
   }
 
   /**
    * Rejects a connection on its event loop. Always returns true, so it can serve as an acceptor.
    */
-  static boolean reject(AcceptedConnection client) {
+  public static boolean reject(AcceptedConnection client) {
     reject(client.channel());
     return true;
   }
 
-  /** Rejects a channel that has not been routed to a listener. */
-  static void reject(SocketChannel client) {
+  /** Gracefully closes a channel that has not been routed to a listener. */
+  public static void reject(SocketChannel client) {
     var closer =
         new GracefulChannelCloser(
             client, Duration.ofSeconds(GracefulChannelCloser.LINGER_SECONDS), () -> {});
-    client.pipeline().addLast(new DiscardAndCloseHandler(closer));
+    client.pipeline().addLast(new DiscardHandler(closer));
     client.config().setAutoRead(true);
     closer.close();
   }
@@ -53,6 +49,6 @@ final class DiscardAndCloseHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable failure) {
-    ctx.close();
+    ctx.close(); // A peer that receives EOF while it is sending may reset the connection.
   }
 }
