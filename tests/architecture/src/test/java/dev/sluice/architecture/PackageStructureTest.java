@@ -39,7 +39,7 @@ class PackageStructureTest {
       delimiter = ':',
       textBlock =
           """
-          proxy: . > reload > cluster > drain > connection > filter > listener > upstream > net > metrics > config memory > tls
+          proxy: . > reload > cluster > drain > connection > connection.setup connection.quiesce > connection.forward > connection.state > filter > listener > upstream > net > metrics > config memory > tls
 
           protocol: rewrite > scan > .
 
@@ -79,22 +79,22 @@ class PackageStructureTest {
   void shouldDependOnlyOnLowerConnectionLayers() {
     var ranks =
         ranks(
-            "proxy.connection",
+            "proxy.connection.forward",
             String.join(
                 " > ",
-                "ClientConnection ConnectionRegistry",
-                "GenerationSwitch",
-                "ConnectionQuiescer",
+                "ForwardingPath",
                 "ConnectionCloser",
                 "RequestHandler ResponseHandler",
-                "RequestFrameReader ResponseFrameReader AuthenticationGate",
-                "BrokerConnection ResponseWriter",
-                "ConnectionFilters FilterOriginatedRequestHandler",
+                "RequestFrameReader ResponseFrameReader ",
+                "ResponseWriter",
+                "ConnectionFilters",
+                "BrokerConnection",
+                "FilterOriginatedRequestHandler",
                 "ReadController"));
     assertThat(DEPENDENCIES.keySet()).containsAll(ranks.keySet());
     DEPENDENCIES.forEach(
         (origin, targets) -> {
-          if (packageOf(origin).equals("proxy.connection")) {
+          if (packageOf(origin).equals("proxy.connection.forward")) {
             int rank = ranks.getOrDefault(origin, Integer.MAX_VALUE);
             assertThat(targets)
                 .as(origin)
@@ -106,7 +106,10 @@ class PackageStructureTest {
   @Test
   void shouldSetAutoReadOfConnectionsOnlyInReadController() {
     var callers =
-        ProductionClasses.ALL.getPackage("dev.sluice.proxy.connection").getClasses().stream()
+        ProductionClasses.ALL
+            .getPackage("dev.sluice.proxy.connection")
+            .getClassesInPackageTree()
+            .stream()
             .flatMap(type -> type.getMethodCallsFromSelf().stream())
             .filter(call -> call.getName().equals("setAutoRead"))
             .map(call -> call.getOriginOwner().getSimpleName());

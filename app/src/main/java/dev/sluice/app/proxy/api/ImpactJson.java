@@ -2,7 +2,7 @@ package dev.sluice.app.proxy.api;
 
 import dev.sluice.app.http.Json;
 import dev.sluice.proxy.cluster.ImpactPreview;
-import dev.sluice.proxy.connection.ConnectionImpact.Effect;
+import dev.sluice.proxy.connection.quiesce.ConnectionImpact.Effect;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

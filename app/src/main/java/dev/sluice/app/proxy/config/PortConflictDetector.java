@@ -1,7 +1,7 @@
 package dev.sluice.app.proxy.config;
 
 import dev.sluice.app.config.ConfigNode;
-import dev.sluice.lifecycle.reload.BindAddress;
+import dev.sluice.lifecycle.listener.BindAddress;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;

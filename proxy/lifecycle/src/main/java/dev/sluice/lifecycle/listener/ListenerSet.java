@@ -1,6 +1,5 @@
 package dev.sluice.lifecycle.listener;
 
-import dev.sluice.lifecycle.reload.BindAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;

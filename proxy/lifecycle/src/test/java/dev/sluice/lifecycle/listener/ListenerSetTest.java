@@ -2,7 +2,6 @@ package dev.sluice.lifecycle.listener;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lifecycle.reload.BindAddress;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,7 +5,7 @@ import static dev.sluice.proxy.net.NettyFutures.toStage;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ClientConnection;
-import dev.sluice.proxy.connection.ConnectionImpact;
+import dev.sluice.proxy.connection.quiesce.ConnectionImpact;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.upstream.UpstreamCluster;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package dev.sluice.proxy.cluster;
 
-import dev.sluice.proxy.connection.ConnectionImpact;
-import dev.sluice.proxy.connection.ConnectionImpact.Effect;
+import dev.sluice.proxy.connection.quiesce.ConnectionImpact;
+import dev.sluice.proxy.connection.quiesce.ConnectionImpact.Effect;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

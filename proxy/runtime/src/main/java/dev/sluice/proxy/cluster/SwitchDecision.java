@@ -1,8 +1,8 @@
 package dev.sluice.proxy.cluster;
 
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
-import dev.sluice.proxy.connection.ConnectionImpact;
-import dev.sluice.proxy.connection.Successor;
+import dev.sluice.proxy.connection.quiesce.ConnectionImpact;
+import dev.sluice.proxy.connection.quiesce.Successor;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

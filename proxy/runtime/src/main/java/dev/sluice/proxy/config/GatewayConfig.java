@@ -1,6 +1,6 @@
 package dev.sluice.proxy.config;
 
-import dev.sluice.lifecycle.reload.BindAddress;
+import dev.sluice.lifecycle.listener.BindAddress;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.tls.TlsConfig;
 import java.net.InetSocketAddress;

@@ -1,6 +1,6 @@
 package dev.sluice.proxy.config;
 
-import dev.sluice.lifecycle.reload.BindAddress;
+import dev.sluice.lifecycle.listener.BindAddress;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,8 @@
 package dev.sluice.proxy.connection;
 
 import dev.sluice.lifecycle.quiesce.DrainCounts;
+import dev.sluice.proxy.connection.setup.ConnectionLimiter;
+import dev.sluice.proxy.connection.state.SharedConnectionContext;
 import dev.sluice.proxy.listener.GatewayEndpoint;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.net.AcceptedConnection;

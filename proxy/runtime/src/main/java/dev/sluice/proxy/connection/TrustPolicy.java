@@ -1,6 +1,7 @@
 package dev.sluice.proxy.connection;
 
 import dev.sluice.proxy.config.NodeAddressMapping;
+import dev.sluice.proxy.connection.state.SharedConnectionContext;
 import dev.sluice.proxy.listener.GatewayEndpoint;
 import dev.sluice.proxy.listener.GatewayEndpoints;
 import dev.sluice.proxy.net.ProxyProtocolHeaderReader;

@@ -1,6 +1,7 @@
 package dev.sluice.proxy.connection;
 
 import dev.sluice.protocol.ApiRegistry;
+import dev.sluice.proxy.connection.forward.ForwardingPath;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Locale;

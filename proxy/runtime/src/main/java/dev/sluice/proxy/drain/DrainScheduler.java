@@ -3,7 +3,7 @@ package dev.sluice.proxy.drain;
 import dev.sluice.lifecycle.quiesce.DrainDeadline;
 import dev.sluice.lifecycle.quiesce.DrainOrder;
 import dev.sluice.proxy.connection.ClientConnection;
-import dev.sluice.proxy.connection.ClientRoute;
+import dev.sluice.proxy.connection.state.ClientRoute;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package dev.sluice.proxy.listener;
 
+import dev.sluice.lifecycle.listener.BindAddress;
 import dev.sluice.lifecycle.listener.ListenerKey;
-import dev.sluice.lifecycle.reload.BindAddress;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.SniHostPattern;
 import dev.sluice.proxy.net.AcceptedConnection;

@@ -3,8 +3,8 @@ package dev.sluice.proxy.listener;
 import static dev.sluice.proxy.net.NettyFutures.handle;
 import static dev.sluice.proxy.net.NettyFutures.map;
 
+import dev.sluice.lifecycle.listener.BindAddress;
 import dev.sluice.lifecycle.listener.ListenerKey;
-import dev.sluice.lifecycle.reload.BindAddress;
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.LocalAddresses;
 import dev.sluice.proxy.config.NodeAddressMapping;

@@ -3,9 +3,9 @@ package dev.sluice.proxy.listener;
 import static dev.sluice.proxy.net.NettyFutures.allDone;
 import static dev.sluice.proxy.net.NettyFutures.then;
 
+import dev.sluice.lifecycle.listener.BindAddress;
 import dev.sluice.lifecycle.listener.ListenerKey;
 import dev.sluice.lifecycle.listener.ListenerSet;
-import dev.sluice.lifecycle.reload.BindAddress;
 import dev.sluice.proxy.config.SniHostPattern;
 import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.net.AcceptedConnection;

@@ -14,7 +14,7 @@ import dev.sluice.proxy.cluster.SwitchDecision;
 import dev.sluice.proxy.cluster.VirtualCluster;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.config.VirtualClusterConfig;
-import dev.sluice.proxy.connection.ConnectionImpact;
+import dev.sluice.proxy.connection.quiesce.ConnectionImpact;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.reload.ClusterChange.Kind;
 import dev.sluice.proxy.reload.ReloadReport.ClusterReport;

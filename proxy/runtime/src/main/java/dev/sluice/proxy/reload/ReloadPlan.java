@@ -5,7 +5,7 @@ import dev.sluice.lifecycle.VirtualClusterState.Draining;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
-import dev.sluice.lifecycle.reload.BindAddress;
+import dev.sluice.lifecycle.listener.BindAddress;
 import dev.sluice.proxy.cluster.ConfigSection;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.NodeAddressMapping;

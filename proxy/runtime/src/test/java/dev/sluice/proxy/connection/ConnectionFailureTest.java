@@ -21,6 +21,7 @@ import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.connection.forward.ConnectionCloser;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import java.io.IOException;
 import java.nio.file.Path;

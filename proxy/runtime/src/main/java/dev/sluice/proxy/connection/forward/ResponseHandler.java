@@ -1,0 +1,257 @@
+package dev.sluice.proxy.connection.forward;
+
+import dev.sluice.protocol.MalformedFrameException;
+import dev.sluice.proxy.connection.forward.ReadController.PauseReason;
+import dev.sluice.proxy.connection.state.ConnectionState;
+import dev.sluice.proxy.connection.state.ConnectionTimeouts;
+import dev.sluice.proxy.connection.state.InFlightRequests;
+import dev.sluice.proxy.metrics.DisconnectCause;
+import dev.sluice.proxy.net.SocketChannels;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads responses from a broker. Each chunk is scanned from header to header and forwarded as one
+ * slice. {@link ResponseFrameReader} decides which responses are buffered or rewritten.
+ */
+final class ResponseHandler extends ChannelInboundHandlerAdapter {
+
+  private final ConnectionState state;
+  private final ConnectionTimeouts timeouts;
+  private final ReadController reads;
+  private final BrokerConnection broker;
+  private final InFlightRequests inFlight;
+  private final ResponseWriter responseWriter;
+  private final ResponseFrameReader frameReader;
+
+  private @Nullable ByteBuf partialHeader;
+
+  private boolean consuming;
+
+  /** Chunks stay here while a response waits for a filter or for memory. */
+  private final Deque<ByteBuf> bufferedChunks = new ArrayDeque<>(0);
+
+  private final StreamedBytes bufferedBytes;
+
+  /** Whether EOF arrived while a response was waiting for a filter or for memory. */
+  private boolean eofPending;
+
+  ResponseHandler(
+      ConnectionState state,
+      ConnectionTimeouts timeouts,
+      ReadController reads,
+      BrokerConnection broker,
+      InFlightRequests inFlight,
+      ResponseWriter responseWriter,
+      ResponseFrameReader frameReader) {
+    this.state = state;
+    this.timeouts = timeouts;
+    this.reads = reads;
+    this.broker = broker;
+    this.inFlight = inFlight;
+    this.responseWriter = responseWriter;
+    this.frameReader = frameReader;
+    this.bufferedBytes = new StreamedBytes(state);
+  }
+
+  void onContextSwitched() {
+    frameReader.onContextSwitched();
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext ctx, Object message) {
+    var chunk = (ByteBuf) message;
+    bufferedChunks.add(chunk);
+    if (isBlocked()) {
+      bufferedBytes.add(chunk);
+      if (bufferedBytes.isOverrun()) {
+        state.close(DisconnectCause.OUT_OF_MEMORY, StreamedBytes.OVERRUN);
+      }
+      return;
+    }
+    timeouts.recordActivity();
+    consumeChunks();
+  }
+
+  private boolean isBlocked() {
+    return reads.areResponsesBlocked() && !state.isClosing();
+  }
+
+  /** Processes the input that was waiting for a filter or for memory. */
+  void consumeBuffered() {
+    consumeChunks();
+    frameReader.onReadComplete();
+    responseWriter.flush();
+    if (eofPending && !isBlocked() && bufferedChunks.isEmpty()) {
+      eofPending = false;
+      state.closer().onUpstreamInputClosed();
+    }
+    reads.updateBrokerReads();
+  }
+
+  /** Releases the waiting input, because the connection is closing. */
+  void discardBuffered() {
+    releaseBufferedChunks();
+    if (eofPending) {
+      eofPending = false;
+      broker.onInputClosed();
+    }
+  }
+
+  private void consumeChunks() {
+    while (!consuming && !bufferedChunks.isEmpty() && !isBlocked()) {
+      consumeAndRelease(bufferedChunks.remove());
+    }
+    bufferedBytes.set(bufferedChunks, null);
+  }
+
+  private void consumeAndRelease(ByteBuf chunk) {
+    consuming = true;
+    try {
+      if (!state.isClosing()) {
+        if (partialHeader != null) {
+          completeHeader(partialHeader, chunk);
+        } else {
+          consume(chunk);
+        }
+      }
+    } catch (MalformedFrameException e) {
+      state.close(DisconnectCause.BAD_RESPONSE, e.getMessage());
+    } finally {
+      consuming = false;
+      chunk.release();
+    }
+    timeouts.onResponseBytes(partialHeader != null, frameReader.remainingBytes() > 0);
+  }
+
+  @Override
+  public void channelReadComplete(ChannelHandlerContext ctx) {
+    frameReader.onReadComplete();
+    responseWriter.flush();
+  }
+
+  @Override
+  public void channelWritabilityChanged(ChannelHandlerContext ctx) {
+    if (ctx.channel().isWritable()) {
+      reads.resume(PauseReason.UPSTREAM_UNWRITABLE);
+    } else {
+      reads.pause(PauseReason.UPSTREAM_UNWRITABLE);
+    }
+  }
+
+  @Override
+  public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+    if (SocketChannels.isEndOfInput(event)) {
+      eofPending = isBlocked();
+      if (!eofPending) {
+        state.closer().onUpstreamInputClosed();
+      }
+    }
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext ctx) {
+    state.closer().onUpstreamInactive();
+  }
+
+  @Override
+  public void handlerRemoved(ChannelHandlerContext ctx) {
+
+    if (partialHeader != null) {
+      partialHeader.release();
+      partialHeader = null;
+    }
+    releaseBufferedChunks();
+    frameReader.release();
+  }
+
+  private void releaseBufferedChunks() {
+    bufferedChunks.forEach(ByteBuf::release);
+    bufferedChunks.clear();
+    bufferedBytes.set(0);
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext ctx, Throwable failure) {
+    state.closer().onUpstreamError(SocketChannels.unwrap(failure));
+  }
+
+  private void consume(ByteBuf chunk) throws MalformedFrameException {
+    int index = chunk.readerIndex();
+    int end = chunk.writerIndex();
+    int sliceStart = index;
+    try {
+      while (true) {
+        int length = (int) Math.min(frameReader.remainingBytes(), end - index);
+        if (length > 0) {
+          int unchangedBytes = frameReader.consume(chunk, index, length);
+          if (unchangedBytes < length) {
+            forward(chunk, sliceStart, index + unchangedBytes);
+            sliceStart = index + length;
+          }
+          index += length;
+          if (frameReader.remainingBytes() == 0) {
+            frameReader.completeFrame();
+          } else {
+            frameReader.maybeStartStreaming();
+          }
+        }
+        if (frameReader.remainingBytes() == 0 && inFlight.isNextResponseLocal()) {
+          forward(chunk, sliceStart, index);
+          sliceStart = index;
+          responseWriter.writeLocalResponses();
+        }
+        if (isBlocked()
+            || end - index < ResponseFrameReader.HEADER_BYTES
+            || !frameReader.tryReserveMemory(chunk, index)) {
+          break;
+        }
+        if (!frameReader.startFrame(chunk, index)) {
+          forward(chunk, sliceStart, index);
+          state.close(
+              DisconnectCause.BAD_RESPONSE, frameReader.diagnoseInvalidHeader(chunk, index));
+          return;
+        }
+      }
+    } catch (MalformedFrameException e) {
+      forward(chunk, sliceStart, index); // The responses that precede the malformed one are valid.
+      throw e;
+    }
+    forward(chunk, sliceStart, index);
+    chunk.readerIndex(index);
+    if (isBlocked()) {
+      reads.updateBrokerReads();
+      requeue(chunk);
+    } else if (chunk.isReadable() && !state.isClosing()) {
+      partialHeader = chunk.alloc().buffer(ResponseFrameReader.HEADER_BYTES).writeBytes(chunk);
+    }
+  }
+
+  /** Puts the rest of a chunk ahead of any chunks that were read after it. */
+  private void requeue(ByteBuf chunk) {
+    if (chunk.isReadable()) {
+      bufferedChunks.addFirst(chunk.retain());
+    }
+  }
+
+  /** Appends the missing bytes to a partial header, which then becomes a chunk like any other. */
+  private void completeHeader(ByteBuf header, ByteBuf chunk) {
+    int missingBytes = ResponseFrameReader.HEADER_BYTES - header.readableBytes();
+    header.writeBytes(chunk, Math.min(missingBytes, chunk.readableBytes()));
+    if (header.readableBytes() == ResponseFrameReader.HEADER_BYTES) {
+      partialHeader = null;
+      requeue(chunk);
+      bufferedChunks.addFirst(header);
+    }
+  }
+
+  private void forward(ByteBuf chunk, int sliceStart, int sliceEnd) {
+    if (sliceEnd > sliceStart) {
+      frameReader.forward(chunk.retainedSlice(sliceStart, sliceEnd - sliceStart));
+    }
+  }
+}

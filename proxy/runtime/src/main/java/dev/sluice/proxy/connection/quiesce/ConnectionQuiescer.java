@@ -1,0 +1,187 @@
+package dev.sluice.proxy.connection.quiesce;
+
+import dev.sluice.lifecycle.quiesce.ConnectionSnapshot;
+import dev.sluice.lifecycle.quiesce.DrainDeadline;
+import dev.sluice.lifecycle.quiesce.RequestKind;
+import dev.sluice.lifecycle.quiesce.Step;
+import dev.sluice.lifecycle.quiesce.WaitingRequest;
+import dev.sluice.protocol.ApiRegistry;
+import dev.sluice.proxy.connection.forward.ForwardingPath;
+import dev.sluice.proxy.connection.state.ClientInfo;
+import dev.sluice.proxy.connection.state.ConnectionState;
+import dev.sluice.proxy.connection.state.TrafficInterceptor;
+import dev.sluice.proxy.net.ProxyProtocolHeaderReader;
+import io.netty.util.concurrent.Future;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs a state machine that waits for a connection's requests: shows it the connection after any
+ * traffic, and when its timer expires.
+ *
+ * <p>The state machine always advances in a task of its own, so it never sees or interrupts a frame
+ * that is half handled.
+ *
+ * <p>Not thread-safe; use only on the connection's event loop.
+ */
+public abstract sealed class ConnectionQuiescer implements TrafficInterceptor
+    permits GracefulClose, GenerationSwitch {
+  private static final Logger LOG = LoggerFactory.getLogger(ConnectionQuiescer.class);
+
+  final ForwardingPath path;
+  final ConnectionState connection;
+
+  private final long roundTripNanos;
+  private DrainDeadline deadline;
+  private long lastActivityAt;
+  private boolean advanceScheduled;
+  private @Nullable Future<?> timer;
+
+  ConnectionQuiescer(ForwardingPath path, DrainDeadline deadline) {
+    this.path = path;
+    this.connection = path.state();
+    this.deadline = deadline;
+    this.roundTripNanos = ClientInfo.roundTripNanos(connection.clientChannel());
+    this.lastActivityAt = path.timeouts().lastActivityNanos();
+  }
+
+  /** Advances the state machine, and acts on its new state. */
+  abstract Step<?> advance(ConnectionSnapshot snapshot);
+
+  /** Starts to intercept the connection's traffic. */
+  public final void start() {
+    connection.setInterceptor(this);
+    tighten(deadline);
+  }
+
+  /** Stops intercepting. Does nothing if another interceptor has taken over. */
+  public void stop() {
+    cancelTimer();
+    if (isActive()) {
+      connection.setInterceptor(NONE);
+    }
+  }
+
+  private boolean isActive() {
+    return equals(connection.interceptor());
+  }
+
+  final DrainDeadline deadline() {
+    return deadline;
+  }
+
+  /** Moves the deadline earlier, never later. */
+  public final void tighten(DrainDeadline other) {
+    deadline = deadline.min(other);
+    path.broker().limitConnectDelay(deadline.maxBacklogWaitNanos(System.nanoTime()));
+    run();
+  }
+
+  @Override
+  public final void onProgress() {
+    lastActivityAt = System.nanoTime();
+    scheduleAdvance();
+  }
+
+  final void scheduleAdvance() {
+    if (!advanceScheduled) {
+      advanceScheduled = true;
+      connection.eventLoop().execute(this::run);
+    }
+  }
+
+  private void run() {
+    advanceScheduled = false;
+    cancelTimer();
+    if (!isActive()) {
+      return;
+    }
+    try {
+      var step = advance(snapshot());
+      LOG.trace("Connection of {} is in state {}", connection.remoteAddress(), step.state());
+      if (isActive()) {
+        timer =
+            connection
+                .eventLoop()
+                .schedule(this::run, step.wakeAt() - System.nanoTime(), TimeUnit.NANOSECONDS);
+        if (step.respondEarly()) {
+          path.respondEarly();
+          scheduleAdvance();
+        }
+      }
+    } catch (RuntimeException | Error e) {
+      path.closer().onClientError(e);
+    }
+  }
+
+  private void cancelTimer() {
+    if (timer != null) {
+      timer.cancel(false);
+      timer = null;
+    }
+  }
+
+  final ConnectionSnapshot snapshot() {
+    long now = System.nanoTime();
+    var inFlight = path.inFlight();
+    long next = inFlight.respondedPosition();
+    boolean answerable = path.isWaitingForBroker() && canCreateResponse(next);
+    long brokerBusyUntil = now;
+    for (long position = inFlight.brokerPosition(); position < next; position++) {
+      long until = inFlight.receivedNanos(position) + maxWaitNanos(position);
+      brokerBusyUntil += Math.max(0, until - brokerBusyUntil);
+    }
+    return new ConnectionSnapshot(
+        now,
+        deadline,
+        path.clientInfo()
+            .traits(
+                roundTripNanos, ProxyProtocolHeaderReader.hasHeader(connection.clientChannel())),
+        inFlight.size(),
+        path.broker().pendingAcksZero(),
+        inFlight.writtenPosition(),
+        answerable
+            ? Optional.of(
+                new WaitingRequest(
+                    kindOf(inFlight.apiKey(next)),
+                    inFlight.receivedNanos(next),
+                    maxWaitNanos(next)))
+            : Optional.empty(),
+        brokerBusyUntil,
+        connection.isClosing() || path.isAtFrameBoundary(),
+        lastActivityAt,
+        path.closer().isClientOutputAcknowledged() || !connection.clientChannel().isOpen());
+  }
+
+  /** A Fetch whose fields arrived in pieces has no known session, and is left to the broker. */
+  private boolean canCreateResponse(long position) {
+    var inFlight = path.inFlight();
+    short apiKey = inFlight.apiKey(position);
+    return apiKey == ApiKeys.FETCH.id
+        ? inFlight.maxWaitMs(position) >= 0
+        : ApiRegistry.isDecodable(apiKey, inFlight.version(position));
+  }
+
+  /** Returns how long the broker may delay a request that it has received. */
+  private long maxWaitNanos(long position) {
+    var inFlight = path.inFlight();
+    return inFlight.isLocalResponse(position)
+        ? 0
+        : TimeUnit.MILLISECONDS.toNanos(Math.max(0, inFlight.maxWaitMs(position)));
+  }
+
+  /** Classifies a request that has a response. */
+  static RequestKind kindOf(short apiKey) {
+    return switch (ApiKeys.forId(apiKey)) {
+      case FETCH -> RequestKind.FETCH;
+      case OFFSET_COMMIT -> RequestKind.OFFSET_COMMIT;
+      case JOIN_GROUP, SYNC_GROUP -> RequestKind.GROUP_WAIT;
+      case API_VERSIONS, SASL_HANDSHAKE, SASL_AUTHENTICATE -> RequestKind.HANDSHAKE;
+      default -> RequestKind.ORDINARY;
+    };
+  }
+}

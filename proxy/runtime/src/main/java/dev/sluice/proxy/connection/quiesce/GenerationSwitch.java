@@ -1,0 +1,143 @@
+package dev.sluice.proxy.connection.quiesce;
+
+import dev.sluice.lifecycle.quiesce.ConnectionSnapshot;
+import dev.sluice.lifecycle.quiesce.DrainDeadline;
+import dev.sluice.lifecycle.quiesce.Step;
+import dev.sluice.lifecycle.quiesce.SwitchState;
+import dev.sluice.proxy.connection.forward.BrokerConnection;
+import dev.sluice.proxy.connection.forward.ForwardingPath;
+import io.netty.channel.Channel;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Moves one connection to another generation as {@link SwitchState} decides, without disconnecting
+ * the client.
+ *
+ * <p>If the broker connection is to be replaced, the new one is opened first, so that the client
+ * does not wait for it.
+ *
+ * <p>Not thread-safe; use only on the connection's event loop.
+ */
+public final class GenerationSwitch extends ConnectionQuiescer {
+  private static final Logger LOG = LoggerFactory.getLogger(GenerationSwitch.class);
+
+  /**
+   * The longest fetch wait for which the broker connection is kept. Later requests queue behind the
+   * fetch at the broker, even if the proxy has already responded to it.
+   */
+  private static final long MAX_BLOCKING_FETCH_WAIT_MS = TimeUnit.SECONDS.toMillis(1);
+
+  /** Receives the result, after the switch has stopped intercepting. */
+  public interface Listener {
+    void onSwitched();
+
+    /** Called if the connection must be closed after all. */
+    void onSwitchFailed(DrainDeadline deadline);
+
+    void onSwitchTimedOut();
+  }
+
+  private final Successor.InPlace successor;
+  private final Listener listener;
+  private SwitchState state = new SwitchState.Connecting();
+
+  /** The attempt to replace the broker connection, if there is one. */
+  private @Nullable Future<Channel> newBroker;
+
+  public GenerationSwitch(
+      ForwardingPath path, Successor.InPlace successor, DrainDeadline deadline, Listener listener) {
+    super(path, deadline);
+    this.successor = successor;
+    this.listener = listener;
+    if (wantsNewBroker()) {
+      newBroker =
+          successor.context().upstream().connect(connection.nodeId(), connection.eventLoop());
+      newBroker.addListener(this::onConnectComplete);
+    }
+  }
+
+  private boolean wantsNewBroker() {
+    var inFlight = path.inFlight();
+    boolean hasLongFetch =
+        LongStream.range(
+                Math.min(inFlight.writtenPosition(), inFlight.brokerPosition()),
+                inFlight.nextPosition())
+            .anyMatch(position -> inFlight.maxWaitMs(position) > MAX_BLOCKING_FETCH_WAIT_MS);
+    return path.broker().isConnected()
+        && !path.clientInfo().hasBrokerSession()
+        && (successor.needsNewBroker(path) || successor.renewsBrokerConnections() || hasLongFetch);
+  }
+
+  private void onConnectComplete(Future<?> attempt) {
+    if (!attempt.isSuccess()) {
+      LOG.atDebug()
+          .addKeyValue("virtualCluster", connection.context().name())
+          .addKeyValue("client", connection.remoteAddress())
+          .setCause(attempt.cause())
+          .log("Cannot connect to a broker with the new configuration");
+    }
+    scheduleAdvance();
+  }
+
+  @Override
+  public boolean defersRequests() {
+    return !(state instanceof SwitchState.Connecting);
+  }
+
+  @Override
+  Step<?> advance(ConnectionSnapshot snapshot) {
+    boolean connecting = newBroker != null && !newBroker.isDone();
+    var step = state.advance(snapshot, connecting);
+    state = step.state();
+    var channel = usableNewBroker();
+    // Decided again each time, because the client may have logged in since the switch began.
+    if (!successor.decide(path).keepsConnection()
+        || (!connecting && channel == null && successor.needsNewBroker(path))) {
+      stop();
+      listener.onSwitchFailed(deadline());
+      return step;
+    }
+    switch (state) {
+      case SwitchState.Connecting _ -> {}
+      case SwitchState.AwaitingResponses _ -> path.reads().stopAtFrameBoundary();
+      case SwitchState.Ready _ -> {
+        if (channel != null) {
+          newBroker = null;
+        }
+        stop();
+        path.switchContext(successor.context(), channel);
+        listener.onSwitched();
+      }
+      case SwitchState.TimedOut _ -> listener.onSwitchTimedOut();
+    }
+    return step;
+  }
+
+  private @Nullable SocketChannel usableNewBroker() {
+    return newBroker != null
+            && !path.clientInfo().hasBrokerSession()
+            && newBroker.getNow() instanceof SocketChannel channel
+            && channel.isActive()
+            && !channel.isInputShutdown()
+        ? channel
+        : null;
+  }
+
+  /** Abandons the switch if it has not happened, and lets requests start again. */
+  @Override
+  public void stop() {
+    super.stop();
+    path.reads().cancelStop();
+    var attempt = newBroker;
+    newBroker = null;
+    if (attempt != null) {
+      attempt.addListener(_ -> BrokerConnection.discard(attempt));
+    }
+  }
+}

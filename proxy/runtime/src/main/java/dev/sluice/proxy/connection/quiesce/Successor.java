@@ -1,0 +1,59 @@
+package dev.sluice.proxy.connection.quiesce;
+
+import dev.sluice.proxy.connection.forward.ForwardingPath;
+import dev.sluice.proxy.connection.state.SharedConnectionContext;
+
+/**
+ * What replaces the generation that serves a connection. {@link #decide} is the one place that
+ * determines whether a connection is kept or closed, for a reload, restart, drain, shutdown,
+ * take-over, an operator's request, and the dry run of any of them.
+ */
+public sealed interface Successor {
+
+  /**
+   * Nothing in this process takes the connections over, or their clients must start afresh.
+   *
+   * @param impact what that means for every connection
+   */
+  record None(ConnectionImpact impact) implements Successor {}
+
+  /**
+   * A generation that can adopt connections.
+   *
+   * @param renewsBrokerConnections whether to replace each broker connection that can be replaced
+   *     without affecting its client, as a restart does
+   */
+  record InPlace(SharedConnectionContext context, boolean renewsBrokerConnections)
+      implements Successor {
+
+    /** Returns whether the connection's present broker connection may not be used any more. */
+    boolean needsNewBroker(ForwardingPath path) {
+      return path.broker().isConnected()
+          && !context.hasSameUpstreamSettings(path.state().context());
+    }
+  }
+
+  /**
+   * Decides what happens to a connection. It is kept only if it gets nothing by that which a new
+   * connection could not get. Thread-safe.
+   */
+  default ConnectionImpact decide(ForwardingPath path) {
+    if (!(this instanceof InPlace next)) {
+      return ((None) this).impact();
+    }
+    var state = path.state();
+    var client = path.clientInfo();
+    if (next.context().matchingGateway(state.gateway()) == null) {
+      return ConnectionImpact.reconnect(state.gateway() + " is removed");
+    }
+    if (client.hasSentSasl() && next.context().hasNewLoginFilter(state.context())) {
+      return ConnectionImpact.reconnect("a new filter has not seen the SASL login");
+    }
+    if (client.hasBrokerSession() && next.needsNewBroker(path)) {
+      return ConnectionImpact.reconnect(
+          "the %s session cannot move to a new broker connection"
+              .formatted(client.hasSentSasl() ? "SASL" : "share"));
+    }
+    return ConnectionImpact.KEPT;
+  }
+}

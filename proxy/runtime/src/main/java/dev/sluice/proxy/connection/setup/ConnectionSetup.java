@@ -1,0 +1,133 @@
+package dev.sluice.proxy.connection.setup;
+
+import dev.sluice.protocol.RequestHeaderParser;
+import dev.sluice.proxy.connection.forward.ForwardingPath;
+import dev.sluice.proxy.connection.state.ConnectionState;
+import dev.sluice.proxy.connection.state.SetupStages;
+import dev.sluice.proxy.listener.GatewayEndpoint;
+import dev.sluice.proxy.metrics.DisconnectCause;
+import dev.sluice.proxy.net.ProxyProtocolHeaderReader;
+import dev.sluice.proxy.net.SocketChannels;
+import io.netty.buffer.ByteBuf;
+import java.util.List;
+
+/**
+ * Takes a connection from accept to the point where its requests are simply forwarded.
+ *
+ * <ol>
+ *   <li>The PROXY protocol header and the TLS handshake, each in a Netty handler.
+ *   <li>{@link AuthenticationGate} holds back all but the login, which {@link ClientAuthentication}
+ *       observes.
+ *   <li>{@link RouteVerification} checks the broker's cluster ID and node ID.
+ * </ol>
+ *
+ * <p>Afterwards, a request only passes the two checks of whether a stage must run again: for a SASL
+ * re-authentication, or because the broker's address now belongs to another node or cluster.
+ *
+ * <p>Not thread-safe; use only on the connection's event loop.
+ */
+public final class ConnectionSetup implements SetupStages {
+  private final ForwardingPath path;
+  private final ConnectionState state;
+  private final ConnectionPermit permit;
+  private final ClientAuthentication authentication;
+  private final RouteVerification route;
+  private final AuthenticationGate gate;
+
+  public ConnectionSetup(ForwardingPath path, ConnectionLimiter limiter) {
+    this.path = path;
+    state = path.state();
+    permit = new ConnectionPermit(state, limiter);
+    authentication = new ClientAuthentication(state, path.clientInfo(), permit);
+    route = new RouteVerification(path);
+    gate = new AuthenticationGate(path, authentication, route);
+  }
+
+  /**
+   * Builds the client pipeline.
+   *
+   * @param checkTrust called whenever more is known about the client; may close the connection
+   */
+  public void initPipeline(GatewayEndpoint endpoint, Runnable checkTrust) {
+    var channel = state.clientChannel();
+    var context = state.context();
+    var gateway = endpoint.gateway().config();
+    // On an SNI port, the listener has already read the PROXY protocol header.
+    if (endpoint.sniHosts().isEmpty()) {
+      ProxyProtocolHeaderReader.maybeInstall(
+          channel,
+          List.of(gateway),
+          address -> {
+            checkTrust.run(); // A reload may have removed the sender since it connected.
+            if (!state.isClosing()) {
+              state.setRemoteAddress(address);
+              permit.onAddressKnown();
+            }
+          },
+          reason -> {
+            boolean untrusted =
+                ProxyProtocolHeaderReader.hasHeader(channel)
+                    && ProxyProtocolHeaderReader.check(channel, gateway).isPresent();
+            state.close(
+                untrusted ? DisconnectCause.UNTRUSTED : DisconnectCause.BAD_REQUEST, reason);
+          });
+    }
+    context.tlsContexts().addSslHandler(channel, endpoint.gateway(), context.network());
+    state.setSetup(this);
+    path.addClientHandlers();
+    var sslHandler = SocketChannels.sslHandler(channel);
+    if (sslHandler != null) {
+      path.timeouts().onTlsHandshakeStarted(context.network().config().tlsHandshakeTimeout());
+      sslHandler
+          .handshakeFuture()
+          .addListener(
+              handshake -> {
+                if (handshake.isSuccess()) {
+                  path.timeouts().onTlsHandshakeCompleted();
+                  checkTrust.run();
+                }
+              });
+    }
+  }
+
+  /** Counts the connection toward the limits, and returns false if it was closed instead. */
+  public boolean acquirePermit() {
+    return permit.acquire();
+  }
+
+  public void releasePermit() {
+    permit.onClosed();
+  }
+
+  /** Called when the connection has moved to a listener that may have other requirements. */
+  public void onUpstreamChanged() {
+    authentication.onUpstreamChanged();
+  }
+
+  @Override
+  public boolean tryPass(RequestHeaderParser header, boolean needsBroker) {
+    return gate.tryPass(header.apiKey(), header.frameBytes())
+        && (!needsBroker || route.tryPass(header.apiKey(), header.apiVersion()));
+  }
+
+  @Override
+  public boolean observes(RequestHeaderParser header) {
+    return authentication.observes(header);
+  }
+
+  @Override
+  public boolean onRequest(ByteBuf frame) {
+    return authentication.onRequest(frame);
+  }
+
+  @Override
+  public boolean onSaslResponse(short apiKey, short version, ByteBuf frame, Runnable forwardLater) {
+    boolean wasAuthenticated = state.isAuthenticated();
+    authentication.onResponse(apiKey, version, frame);
+    if (authentication.hasFailed()) {
+      route.closeIfLoginWasMisrouted();
+    }
+    boolean loggedIn = !wasAuthenticated && state.isAuthenticated();
+    return !state.isClosing() && !(loggedIn && route.maybeVerifyBeforeLogin(forwardLater));
+  }
+}

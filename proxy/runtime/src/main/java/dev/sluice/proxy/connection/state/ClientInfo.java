@@ -1,0 +1,177 @@
+package dev.sluice.proxy.connection.state;
+
+import dev.sluice.filter.ClientIdentity;
+import dev.sluice.lifecycle.quiesce.ClientTraits;
+import dev.sluice.lifecycle.quiesce.ClientTraits.ThrottleBehavior;
+import dev.sluice.protocol.ApiRegistry;
+import dev.sluice.protocol.RemovedApiVersion;
+import dev.sluice.protocol.RequestHeaderParser;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.socket.SocketChannel;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The identity and capabilities of a client, as learned from its requests. Updated only on the
+ * connection's event loop.
+ */
+public final class ClientInfo {
+
+  private static final List<String> HONORS_THROTTLE = List.of("apache-kafka-java", "kgo", "sarama");
+
+  /** Parts of the software names of librdkafka and its bindings. */
+  private static final List<String> LIBRDKAFKA = List.of("rdkafka", "confluent-kafka");
+
+  /** The Java client reserves the correlation IDs from here on for its SASL login. */
+  private static final int JAVA_MIN_SASL_CORRELATION_ID = Integer.MAX_VALUE - 7;
+
+  /** KafkaJS starts a connection with this version of ApiVersions, or with SaslHandshake v1. */
+  private static final short KAFKAJS_API_VERSIONS_VERSION = 2;
+
+  private volatile String clientId = "";
+  private volatile ClientIdentity identity = ClientIdentity.ANONYMOUS;
+  private volatile List<RemovedApiVersion> removedApiVersions = List.of();
+  private ThrottleBehavior throttleSupport = ThrottleBehavior.UNKNOWN;
+  private volatile boolean shareConsumer;
+  private volatile boolean sentSasl;
+  private boolean librdkafka;
+  private boolean needsReroutingBeforeLogin;
+  private boolean acksZeroProducer;
+  private boolean fetches;
+  private OptionalLong lastCommitAt = OptionalLong.empty();
+
+  /** When the next OffsetCommit request is due if the client keeps its last interval. */
+  private OptionalLong nextCommitAt = OptionalLong.empty();
+
+  /** Thread-safe. */
+  public ClientIdentity identity() {
+    return identity;
+  }
+
+  public void setIdentity(ClientIdentity identity) {
+    this.identity = identity;
+  }
+
+  /** Records the client ID and the capabilities that follow from the client's first request. */
+  public void onFirstRequest(
+      RequestHeaderParser header, String clientId, @Nullable String softwareName) {
+    this.clientId = clientId;
+    this.librdkafka = softwareName != null && LIBRDKAFKA.stream().anyMatch(softwareName::contains);
+    this.throttleSupport = throttleSupport(softwareName);
+    this.needsReroutingBeforeLogin =
+        header.correlationId() < JAVA_MIN_SASL_CORRELATION_ID && !mayBeKafkaJs(header);
+  }
+
+  private static boolean mayBeKafkaJs(RequestHeaderParser firstRequest) {
+    return firstRequest.apiKey() == ApiKeys.API_VERSIONS.id
+        ? firstRequest.apiVersion() == KAFKAJS_API_VERSIONS_VERSION
+        : !firstRequest.isLegacySaslHandshake();
+  }
+
+  boolean isLibrdkafka() {
+    return librdkafka;
+  }
+
+  /**
+   * Returns whether a connection to the wrong broker should be closed before the SASL login
+   * completes, because the client may send records right after it.
+   *
+   * <p>The exceptions are the Java client, which sends ApiVersions before any records, and KafkaJS,
+   * which treats a disconnect during the login as a fatal authentication error.
+   */
+  public boolean needsReroutingBeforeLogin() {
+    return needsReroutingBeforeLogin;
+  }
+
+  /** Returns the client ID, or an empty string if there is none. */
+  public String clientId() {
+    return clientId;
+  }
+
+  public void onRequest(short apiKey) {
+    if (apiKey == ApiKeys.SHARE_FETCH.id || apiKey == ApiKeys.SHARE_ACKNOWLEDGE.id) {
+      shareConsumer = true;
+    } else if (ApiRegistry.isAuthentication(apiKey)) {
+      sentSasl = true;
+    } else if (apiKey == ApiKeys.FETCH.id) {
+      fetches = true;
+    } else if (apiKey == ApiKeys.OFFSET_COMMIT.id) {
+      long now = System.nanoTime();
+      lastCommitAt.ifPresent(last -> nextCommitAt = OptionalLong.of(now + (now - last)));
+      lastCommitAt = OptionalLong.of(now);
+    }
+  }
+
+  /** Records the use of a version, and returns whether it is the first. */
+  public boolean addRemovedApiVersion(RemovedApiVersion removed) {
+    if (removedApiVersions.contains(removed)) {
+      return false;
+    }
+    removedApiVersions = Stream.concat(removedApiVersions.stream(), Stream.of(removed)).toList();
+    return true;
+  }
+
+  /** Thread-safe. */
+  public List<RemovedApiVersion> removedApiVersions() {
+    return removedApiVersions;
+  }
+
+  public void onAcksZeroRequest() {
+    acksZeroProducer = true;
+  }
+
+  public boolean isAcksZeroProducer() {
+    return acksZeroProducer;
+  }
+
+  /**
+   * Returns whether the client has sent a SASL request, which ties it to its upstream connection.
+   * The broker may not have accepted it; see {@link #identity}.
+   */
+  public boolean hasSentSasl() {
+    return sentSasl;
+  }
+
+  /**
+   * Returns whether the broker holds a login or acquired records for its connection. Thread-safe.
+   */
+  public boolean hasBrokerSession() {
+    return sentSasl || shareConsumer;
+  }
+
+  public ClientTraits traits(long roundTripNanos, boolean behindLoadBalancer) {
+    // A commit could queue behind a long poll. Java consumers commit on a separate connection.
+    return new ClientTraits(
+        throttleSupport,
+        roundTripNanos,
+        behindLoadBalancer,
+        acksZeroProducer,
+        fetches ? OptionalLong.empty() : nextCommitAt);
+  }
+
+  /** Returns the kernel's round-trip estimate, or 0 if it is unavailable. */
+  public static long roundTripNanos(SocketChannel channel) {
+    return channel instanceof EpollSocketChannel epoll && epoll.isOpen()
+        ? TimeUnit.MICROSECONDS.toNanos(epoll.tcpInfo().rtt())
+        : 0;
+  }
+
+  /**
+   * Looks up a client's support for client-side throttling (KIP-219).
+   *
+   * @param softwareName the name from the ApiVersions request, or null if there is none
+   */
+  private ThrottleBehavior throttleSupport(@Nullable String softwareName) {
+    if (softwareName == null) {
+      return ThrottleBehavior.UNKNOWN;
+    }
+    if (HONORS_THROTTLE.stream().anyMatch(softwareName::startsWith)) {
+      return ThrottleBehavior.HONORS;
+    }
+    return librdkafka ? ThrottleBehavior.IGNORES : ThrottleBehavior.UNKNOWN;
+  }
+}

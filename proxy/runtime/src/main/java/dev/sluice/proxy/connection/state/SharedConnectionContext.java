@@ -1,0 +1,134 @@
+package dev.sluice.proxy.connection.state;
+
+import dev.sluice.protocol.FrameValidator;
+import dev.sluice.protocol.MalformedFrameException;
+import dev.sluice.protocol.rewrite.ApiVersionsRewriter;
+import dev.sluice.protocol.rewrite.BrokerAddressRewriter;
+import dev.sluice.protocol.rewrite.NodeEndpointsRewriter;
+import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.config.NodeAddressMapping;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.filter.FilterChain;
+import dev.sluice.proxy.memory.MemoryBudget;
+import dev.sluice.proxy.metrics.DisconnectCause;
+import dev.sluice.proxy.metrics.LogRateLimiter;
+import dev.sluice.proxy.metrics.RemovedApiVersionLogger;
+import dev.sluice.proxy.metrics.VirtualClusterMetrics;
+import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.proxy.net.TlsContexts;
+import dev.sluice.proxy.upstream.UpstreamCluster;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings and resources that all connections of one generation share. Immutable: a reload that
+ * keeps a connection open replaces its context as a whole.
+ *
+ * @param generation the generation number
+ * @param memory the virtual cluster's budget, which is the same in every generation
+ * @param logLimiter the virtual cluster's rate limiter for disconnect messages
+ * @param removedApiLogger the same in every generation, so that a reload repeats no message
+ * @param reconnectBarrier the same in every generation, because clients reconnect to the newest
+ */
+public record SharedConnectionContext(
+    int generation,
+    VirtualClusterConfig config,
+    List<NodeAddressMapping> gateways,
+    TlsContexts tlsContexts,
+    FilterChain filters,
+    UpstreamCluster upstream,
+    ProxyContext network,
+    VirtualClusterMetrics metrics,
+    MemoryBudget memory,
+    LogRateLimiter<DisconnectCause> logLimiter,
+    RemovedApiVersionLogger removedApiLogger,
+    ReconnectBarrier reconnectBarrier) {
+
+  public SharedConnectionContext {
+    gateways = List.copyOf(gateways);
+  }
+
+  public String name() {
+    return config.name();
+  }
+
+  public LimitsConfig limits() {
+    return config.limits();
+  }
+
+  public Duration idleTimeout() {
+    return network.config().idleTimeout();
+  }
+
+  /** Returns this generation's gateway with the same name, or null. */
+  public @Nullable NodeAddressMapping matchingGateway(NodeAddressMapping other) {
+    return gateways.stream().filter(gateway -> gateway.hasSameName(other)).findFirst().orElse(null);
+  }
+
+  public boolean hasSameUpstreamSettings(SharedConnectionContext other) {
+    return config.bootstrapServers().equals(other.config.bootstrapServers())
+        && config.upstreamTlsSettings().equals(other.config.upstreamTlsSettings())
+        && tlsContexts.upstreamPrincipal().equals(other.tlsContexts.upstreamPrincipal());
+  }
+
+  /** Returns whether a filter that an earlier generation lacks could reject a SASL login. */
+  public boolean hasNewLoginFilter(SharedConnectionContext earlier) {
+    return !earlier.config.filters().containsAll(filters.interceptingLogins());
+  }
+
+  /**
+   * Returns whether this generation may deny a request that an earlier one has admitted. What a
+   * filter or another listener denies is unknown, so any new one counts.
+   */
+  public boolean mayRestrict(SharedConnectionContext earlier) {
+    var keptFilters = earlier.config.filters().stream().filter(config.filters()::contains);
+    return !keptFilters.toList().equals(config.filters())
+        || !hasSameUpstreamSettings(earlier)
+        || limits().maxFrameSize() < earlier.limits().maxFrameSize()
+        || earlier.gateways.stream().anyMatch(gateway -> matchingGateway(gateway) == null);
+  }
+
+  public NodeEndpointsRewriter newEndpointsRewriter(
+      NodeAddressMapping gateway, ByteBufAllocator allocator) {
+    return new NodeEndpointsRewriter(
+        gateway::advertisedAddress, upstream.addressListener(), allocator);
+  }
+
+  /**
+   * Returns a copy of a response with the gateway's addresses in place of the brokers', or, for
+   * ApiVersions, limited to the versions that the proxy and the filters support.
+   *
+   * @param frame the frame with its length prefix; the caller keeps ownership
+   */
+  public ByteBuf rewriteResponse(
+      NodeAddressMapping gateway,
+      ClientInfo client,
+      short apiKey,
+      short version,
+      ByteBuf frame,
+      LongConsumer decodeMemory)
+      throws MalformedFrameException {
+    var body =
+        frame.slice(
+            frame.readerIndex() + FrameValidator.LENGTH_BYTES,
+            frame.readableBytes() - FrameValidator.LENGTH_BYTES);
+    return apiKey == ApiVersionsRewriter.API_KEY
+        ? ApiVersionsRewriter.rewrite(
+            version,
+            body,
+            key -> filters.filterRequiringDecoding(key).isPresent(),
+            client.isLibrdkafka(),
+            frame.alloc())
+        : newAddressRewriter(gateway, decodeMemory).rewrite(apiKey, version, body, frame.alloc());
+  }
+
+  public BrokerAddressRewriter newAddressRewriter(
+      NodeAddressMapping gateway, LongConsumer decodeMemory) {
+    return new BrokerAddressRewriter(
+        gateway::advertisedAddress, upstream.addressListener(), decodeMemory);
+  }
+}
