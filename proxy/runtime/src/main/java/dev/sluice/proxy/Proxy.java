@@ -62,7 +62,7 @@ public final class Proxy {
 
   private static final Duration EVENT_LOOP_SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
 
-  private final ProxyContext network;
+  private final ProxyContext context;
   private final ListenerRegistries listenerContext;
   private final EventLoopGroup workerGroup;
   private final ControlExecutor controlExecutor;
@@ -91,7 +91,7 @@ public final class Proxy {
     var executors = new ArrayList<EventExecutor>(List.of(controlExecutor));
     workerGroup.forEach(executors::add);
     this.watchdog = new EventLoopWatchdog(executors);
-    this.network =
+    this.context =
         new ProxyContext(
             transport,
             workerGroup,
@@ -110,13 +110,13 @@ public final class Proxy {
     this.clusterManager =
         new VirtualClusterManager(
             config,
-            network,
+            context,
             listenerContext,
             listeners,
             clusterIds,
             inherited.map(TakeOverControl.State::routing),
             this::terminate);
-    this.reloads = new ReloadQueue(clusterManager, network);
+    this.reloads = new ReloadQueue(clusterManager, context);
     this.shutdownDelay = config.shutdown().delay();
     this.takeOver =
         new TakeOverControl(controlExecutor, clusterManager, reloads, listenerContext.sockets());
@@ -307,7 +307,7 @@ public final class Proxy {
       String name, Function<DryRun, CompletionStage<DryRunResult>> operation) {
     return submit(
         name,
-        cluster -> operation.apply(new DryRun(cluster, network)),
+        cluster -> operation.apply(new DryRun(cluster, context)),
         rejection -> new DryRunResult.Rejected(rejection.reason().message()));
   }
 

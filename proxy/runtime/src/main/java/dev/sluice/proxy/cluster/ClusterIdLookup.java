@@ -37,7 +37,7 @@ public final class ClusterIdLookup {
     var transport = Transport.detect();
     var eventLoops = new MultiThreadIoEventLoopGroup(1, transport.ioHandlerFactory());
     var registry = new SimpleMeterRegistry();
-    var network =
+    var proxy =
         new ProxyContext(
             transport,
             eventLoops,
@@ -54,10 +54,10 @@ public final class ClusterIdLookup {
         tls ->
             toStage(
                 new UpstreamCluster(
-                        config, identity, List.of(), tls, Optional.empty(), network, _ -> {})
+                        config, identity, List.of(), tls, Optional.empty(), proxy, _ -> {})
                     .discover(TIMEOUT, Optional.empty()));
-    return TlsContextsFactory.loadAsync(config, network)
-        .thenComposeAsync(discover, network.controlExecutor())
+    return TlsContextsFactory.loadAsync(config, proxy)
+        .thenComposeAsync(discover, proxy.controlExecutor())
         .handle((_, failure) -> failure == null ? identity.clusterId() : Optional.<String>empty())
         .whenComplete((_, _) -> eventLoops.shutdownGracefully(0, 0, TimeUnit.SECONDS));
   }

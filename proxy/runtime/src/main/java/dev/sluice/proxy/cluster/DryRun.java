@@ -25,16 +25,16 @@ import java.util.function.Function;
 public final class DryRun {
 
   private final VirtualCluster cluster;
-  private final ProxyContext network;
+  private final ProxyContext proxy;
 
-  public DryRun(VirtualCluster cluster, ProxyContext network) {
+  public DryRun(VirtualCluster cluster, ProxyContext proxy) {
     this.cluster = cluster;
-    this.network = network;
+    this.proxy = proxy;
   }
 
   /** Predicts a drain that an operator requests. */
   public CompletionStage<DryRunResult> drain() {
-    var update = cluster.lifecycle().handle(cluster.drainRequest(), network.clock().instant());
+    var update = cluster.lifecycle().handle(cluster.drainRequest(), proxy.clock().instant());
     return update.result() instanceof TransitionResult.Rejected rejected
         ? reject(rejected.reason().message())
         : stop(ConnectionImpact.disconnect("the virtual cluster stops"));
@@ -93,9 +93,9 @@ public final class DryRun {
    * servers cannot be resolved or its TLS files cannot be used.
    */
   public static CompletionStage<Optional<DryRunResult>> start(
-      VirtualClusterConfig config, ProxyContext network) {
-    return toStage(UpstreamCluster.resolveBootstrapServers(config, network))
-        .thenCompose(_ -> TlsContextsFactory.loadAsync(config, network))
+      VirtualClusterConfig config, ProxyContext proxy) {
+    return toStage(UpstreamCluster.resolveBootstrapServers(config, proxy))
+        .thenCompose(_ -> TlsContextsFactory.loadAsync(config, proxy))
         .handle(
             (_, failure) ->
                 Optional.ofNullable(failure)
@@ -128,7 +128,7 @@ public final class DryRun {
               var impacts = clients.stream().map(CompletableFuture::resultNow);
               return new DryRunResult.Planned(decision, ImpactPreview.of(impacts, warning));
             },
-            network.controlExecutor());
+            proxy.controlExecutor());
   }
 
   private static ImpactPreview.Client describe(

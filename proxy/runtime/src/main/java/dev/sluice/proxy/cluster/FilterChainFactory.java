@@ -21,7 +21,7 @@ final class FilterChainFactory {
    * @throws InitializationException after closing the filters already created
    */
   static FilterChain create(
-      int generation, VirtualClusterConfig cluster, UpstreamCluster upstream, ProxyContext network)
+      int generation, VirtualClusterConfig cluster, UpstreamCluster upstream, ProxyContext proxy)
       throws InitializationException {
     if (cluster.filters().isEmpty()) {
       return FilterChain.empty();
@@ -30,7 +30,7 @@ final class FilterChainFactory {
     for (var config : cluster.filters()) {
       try {
         var kafkaClient =
-            new DefaultFilterKafkaClient(config, upstream, network.workerGroup().next());
+            new DefaultFilterKafkaClient(config, upstream, proxy.workerGroup().next());
         var context =
             new FilterFactoryContext(config.name(), cluster.name(), generation, kafkaClient);
         entries.add(createEntry(config, context, kafkaClient));
@@ -39,7 +39,7 @@ final class FilterChainFactory {
         throw initializationFailure(config, e);
       }
     }
-    return new FilterChain(entries, cluster.name(), network.config().workerThreads());
+    return new FilterChain(entries, cluster.name(), proxy.config().workerThreads());
   }
 
   private static FilterChain.Entry createEntry(

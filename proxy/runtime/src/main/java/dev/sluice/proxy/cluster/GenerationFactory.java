@@ -70,7 +70,7 @@ final class GenerationFactory {
 
   /** The resources that all generations of a virtual cluster share. */
   record ClusterResources(
-      ProxyContext network,
+      ProxyContext proxy,
       ListenerManager listeners,
       VirtualClusterMetrics metrics,
       MemoryBudget memory,
@@ -87,7 +87,7 @@ final class GenerationFactory {
   private final Optional<Generation> serving;
   private final Optional<RoutingSnapshot> previous;
   private final boolean dryRun;
-  private final ProxyContext network;
+  private final ProxyContext proxy;
   private final ClusterIdentity identity;
   private final Promise<Generation> result;
 
@@ -121,15 +121,15 @@ final class GenerationFactory {
     this.serving = serving;
     this.previous = previous;
     this.dryRun = dryRun;
-    this.network = cluster.network();
+    this.proxy = cluster.proxy();
     this.identity = cluster.clusterIds().open(config);
-    this.result = network.controlExecutor().newPromise();
+    this.result = proxy.controlExecutor().newPromise();
     onFailure(identity::close);
   }
 
   /** Starts the preparation. If it fails, it does so after its ports have closed. */
   Future<Generation> start() {
-    var control = network.controlExecutor();
+    var control = proxy.controlExecutor();
     var timer = control.schedule(this::onTimeout, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     NettyFutures.runBlocking("prepare-" + config.name(), control, this::prepare)
         .addListener(this::finish);
@@ -143,7 +143,7 @@ final class GenerationFactory {
   }
 
   private Generation prepare() throws Exception {
-    await(() -> toStage(UpstreamCluster.resolveBootstrapServers(config, network)));
+    await(() -> toStage(UpstreamCluster.resolveBootstrapServers(config, proxy)));
 
     begin("loading the TLS files");
     var tls = TlsContextsFactory.load(config, serving);
@@ -156,13 +156,13 @@ final class GenerationFactory {
     begin("initializing the filters " + TruncatedListFormat.format(filterNames));
     // Creating a filter may have side effects, such as opening a file.
     var filters =
-        dryRun ? FilterChain.empty() : FilterChainFactory.create(number, config, upstream, network);
+        dryRun ? FilterChain.empty() : FilterChainFactory.create(number, config, upstream, proxy);
     onFailure(filters::close);
     var context = createContext(tls, filters, upstream);
 
     begin("resolving the bind addresses");
     var endpoints =
-        await(() -> toStage(GatewayEndpoints.resolve(gateways, network.controlExecutor())));
+        await(() -> toStage(GatewayEndpoints.resolve(gateways, proxy.controlExecutor())));
     failIfPresent(findReassignedPort(context));
 
     begin("checking the certificates of open connections");
@@ -237,7 +237,7 @@ final class GenerationFactory {
                   checkNotFailed();
                   return start.get();
                 },
-                network.controlExecutor());
+                proxy.controlExecutor());
     onFailure(() -> stage.cancel(false));
     try {
       return stage.get();
@@ -274,7 +274,7 @@ final class GenerationFactory {
             dryRun ? List.of() : gateways, // Discovery would assign and log their ports.
             tls,
             credentials,
-            network,
+            proxy,
             cluster.metrics()::recordLimitReached);
     onFailure(upstream::close);
     return upstream;
@@ -289,7 +289,7 @@ final class GenerationFactory {
         tls,
         filters,
         upstream,
-        network,
+        proxy,
         cluster.metrics(),
         cluster.memory(),
         cluster.logLimiter(),

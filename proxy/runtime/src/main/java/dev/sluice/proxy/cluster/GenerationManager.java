@@ -269,7 +269,7 @@ public final class GenerationManager {
     long nowNanos = System.nanoTime();
     for (var generation : active.values()) {
       generation.connections().stream()
-          .forEach(connection -> connection.checkTimeouts(nowNanos, resources.network().config()));
+          .forEach(connection -> connection.checkTimeouts(nowNanos, resources.proxy().config()));
     }
   }
 

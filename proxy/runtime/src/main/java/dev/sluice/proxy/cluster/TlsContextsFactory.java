@@ -35,11 +35,10 @@ final class TlsContextsFactory {
   private TlsContextsFactory() {}
 
   /** Loads the files on a virtual thread, to check a virtual cluster that is not running. */
-  static CompletableFuture<TlsContexts> loadAsync(
-      VirtualClusterConfig config, ProxyContext network) {
+  static CompletableFuture<TlsContexts> loadAsync(VirtualClusterConfig config, ProxyContext proxy) {
     return toStage(
         NettyFutures.runBlocking(
-            "tls-loader", network.controlExecutor(), () -> load(config, Optional.empty())));
+            "tls-loader", proxy.controlExecutor(), () -> load(config, Optional.empty())));
   }
 
   /**

@@ -82,7 +82,7 @@ public final class VirtualCluster {
       CompletableFuture<VirtualClusterLifecycle> future) {}
 
   private final ProxyConfig proxyConfig;
-  private final ProxyContext network;
+  private final ProxyContext proxy;
   private final LifecycleListener listener;
   private final VirtualClusterMetrics metrics;
   private final MemoryBudget memory;
@@ -119,29 +119,29 @@ public final class VirtualCluster {
       VirtualClusterConfig config,
       VirtualClusterLifecycle initial,
       ProxyConfig proxyConfig,
-      ProxyContext network,
+      ProxyContext proxy,
       ListenerRegistries listenerContext,
       ClusterIdRegistry clusterIds,
       LifecycleListener listener) {
     this.proxyConfig = proxyConfig;
-    this.network = network;
+    this.proxy = proxy;
     this.listener = listener;
     this.metrics =
         new VirtualClusterMetrics(
-            network.meterRegistry(), config.name(), this::connectionCount, this::limits);
-    this.memory = network.memoryManager().register(config.limits().maxMemory());
+            proxy.meterRegistry(), config.name(), this::connectionCount, this::limits);
+    this.memory = proxy.memoryManager().register(config.limits().maxMemory());
     metrics.registerMemory(memory);
     this.logLimiter =
         new LogRateLimiter<>(
-            DisconnectCause.class, network.config().logRateLimitInterval(), System::nanoTime);
-    this.certificateMetrics = new CertificateMetrics(network.meterRegistry(), config.name());
-    this.portMetrics = new BrokerPortMetrics(network.meterRegistry(), config.name());
-    this.healthMonitor = new UpstreamHealthMonitor(config.name(), network);
-    this.listenerManager = new ListenerManager(config.name(), network, listenerContext);
+            DisconnectCause.class, proxy.config().logRateLimitInterval(), System::nanoTime);
+    this.certificateMetrics = new CertificateMetrics(proxy.meterRegistry(), config.name());
+    this.portMetrics = new BrokerPortMetrics(proxy.meterRegistry(), config.name());
+    this.healthMonitor = new UpstreamHealthMonitor(config.name(), proxy);
+    this.listenerManager = new ListenerManager(config.name(), proxy, listenerContext);
     this.generations =
         new GenerationManager(
             new GenerationFactory.ClusterResources(
-                network,
+                proxy,
                 listenerManager,
                 metrics,
                 memory,
@@ -150,8 +150,8 @@ public final class VirtualCluster {
                 new ReconnectBarrier(),
                 new ConnectionLimiter(),
                 clusterIds));
-    this.drainManager = new DrainManager(config.name(), network, metrics);
-    this.timers = new VirtualClusterTimers(network);
+    this.drainManager = new DrainManager(config.name(), proxy, metrics);
+    this.timers = new VirtualClusterTimers(proxy);
     this.latestConfig = config;
     this.snapshot = new Snapshot(initial, config, ConfigHash.of(config, proxyConfig));
   }
@@ -201,7 +201,7 @@ public final class VirtualCluster {
               selected.size() == 1 ? "the connection" : selected.size() + " connections",
               description);
     }
-    return CloseOperation.start(selected, config().drain(), network.controlExecutor());
+    return CloseOperation.start(selected, config().drain(), proxy.controlExecutor());
   }
 
   private LimitsConfig limits() {
@@ -251,7 +251,7 @@ public final class VirtualCluster {
 
   private void maybeLogBackpressure() {
     long count = metrics.limitReachedCount(LimitType.MAX_MEMORY);
-    var now = network.clock().instant();
+    var now = proxy.clock().instant();
     if (count > loggedMemoryWaits && !now.isBefore(nextMemoryWarning)) {
       LOG.atWarn()
           .addKeyValue("virtualCluster", lifecycle().name())
@@ -294,7 +294,7 @@ public final class VirtualCluster {
     }
     startedLater = true;
     latestConfig = config;
-    return apply(lifecycle().restart(setup, barrier, network.clock().instant()), config);
+    return apply(lifecycle().restart(setup, barrier, proxy.clock().instant()), config);
   }
 
   /**
@@ -311,7 +311,7 @@ public final class VirtualCluster {
 
   /** Returns the deadline of a drain that starts now. */
   public Instant drainDeadline() {
-    return network.clock().instant().plus(config().drainTimeout());
+    return proxy.clock().instant().plus(config().drainTimeout());
   }
 
   /**
@@ -348,7 +348,7 @@ public final class VirtualCluster {
   /** Starts to prepare a validated configuration as the next generation. */
   public TransitionResult submit(VirtualClusterConfig config) {
     var accepted = new LifecycleEvent.ConfigurationAccepted(lifecycle().nextGeneration());
-    var update = lifecycle().handle(accepted, network.clock().instant());
+    var update = lifecycle().handle(accepted, proxy.clock().instant());
     if (!(update.result() instanceof TransitionResult.Rejected)) {
       latestConfig = config;
     }
@@ -385,7 +385,7 @@ public final class VirtualCluster {
 
   /** Applies an event to the state machine and executes the resulting actions. */
   public TransitionResult handle(LifecycleEvent event) {
-    return apply(lifecycle().handle(event, network.clock().instant()));
+    return apply(lifecycle().handle(event, proxy.clock().instant()));
   }
 
   private TransitionResult apply(VirtualClusterLifecycle.Update update) {
@@ -397,11 +397,11 @@ public final class VirtualCluster {
       VirtualClusterLifecycle.Update update, VirtualClusterConfig config) {
     var before = lifecycle();
     snapshot = new Snapshot(update.snapshot(), config, ConfigHash.of(config, proxyConfig));
-    network.memoryManager().reconfigure(memory, config.limits().maxMemory());
+    proxy.memoryManager().reconfigure(memory, config.limits().maxMemory());
     listener.onTransition(before, update.snapshot(), update.result());
     if (!waiters.isEmpty()) {
       // Deferred so that a waiter sees the effects of the actions.
-      network.controlExecutor().execute(this::completeWaiters);
+      proxy.controlExecutor().execute(this::completeWaiters);
     }
     update.result().actions().forEach(this::execute);
     return update.result();
@@ -455,7 +455,7 @@ public final class VirtualCluster {
 
   void removeMetrics() {
     metrics.remove();
-    network.memoryManager().deregister(memory);
+    proxy.memoryManager().deregister(memory);
     portMetrics.update(Map.of());
     healthMonitor.stop();
     certificateMetrics.update(Map.of());
@@ -467,9 +467,7 @@ public final class VirtualCluster {
           prepare(generation, attempt);
       // Deferred so that the remaining actions of this transition run first.
       case LifecycleAction.InstallGeneration(int generation) ->
-          network
-              .controlExecutor()
-              .execute(() -> handle(new LifecycleEvent.Prepared(generation, 1)));
+          proxy.controlExecutor().execute(() -> handle(new LifecycleEvent.Prepared(generation, 1)));
       case LifecycleAction.AdmitClients(int generation) -> {
         drainManager.complete();
         admit(generations.get(generation));
@@ -521,7 +519,7 @@ public final class VirtualCluster {
           .setCause(cause)
           .log("Unexpected error while initializing the virtual cluster");
     }
-    var now = network.clock().instant();
+    var now = proxy.clock().instant();
     return new LifecycleEvent.PrepareFailed(
         new InitializationFailure(now, generation, attempt, problem.code(), problem.message()),
         proxyConfig

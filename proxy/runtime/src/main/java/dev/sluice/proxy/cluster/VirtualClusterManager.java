@@ -52,7 +52,7 @@ public final class VirtualClusterManager {
   private static final int MAX_REMOVED_LIFECYCLES = 1_000;
 
   private final ProxyConfig config;
-  private final ProxyContext network;
+  private final ProxyContext proxy;
   private final ListenerRegistries listenerContext;
   private final Runnable onShutdownComplete;
   private final ClusterIdRegistry clusterIds;
@@ -84,7 +84,7 @@ public final class VirtualClusterManager {
    */
   public VirtualClusterManager(
       ProxyConfig config,
-      ProxyContext network,
+      ProxyContext proxy,
       ListenerRegistries listenerContext,
       List<LifecycleListener> initialListeners,
       ClusterIdRegistry clusterIds,
@@ -92,7 +92,7 @@ public final class VirtualClusterManager {
       Runnable onShutdownComplete) {
     this.clusterIds = clusterIds;
     this.config = config;
-    this.network = network;
+    this.proxy = proxy;
     this.listenerContext = listenerContext;
     this.takingOver = inherited.isPresent();
     this.onShutdownComplete = onShutdownComplete;
@@ -166,7 +166,7 @@ public final class VirtualClusterManager {
   }
 
   private VirtualClusterLifecycle.Update newLifecycle(String name, Setup setup) {
-    var now = network.clock().instant();
+    var now = proxy.clock().instant();
     var previous = removedLifecycles.remove(name);
     return previous == null
         ? VirtualClusterLifecycle.start(name, setup, currentBarrier(), now)
@@ -176,7 +176,7 @@ public final class VirtualClusterManager {
   private VirtualCluster createCluster(
       VirtualClusterConfig cluster, VirtualClusterLifecycle initial) {
     return new VirtualCluster(
-        cluster, initial, config, network, listenerContext, clusterIds, this::onTransition);
+        cluster, initial, config, proxy, listenerContext, clusterIds, this::onTransition);
   }
 
   private Barrier currentBarrier() {
@@ -251,7 +251,7 @@ public final class VirtualClusterManager {
     notifyListeners(after.name(), listener -> listener.onTransition(before, after, result));
     if (!after.equals(before)) {
       // Deferred so that the actions of this transition run first.
-      network.controlExecutor().execute(() -> afterTransition(before, after));
+      proxy.controlExecutor().execute(() -> afterTransition(before, after));
     }
   }
 
@@ -331,7 +331,7 @@ public final class VirtualClusterManager {
               "Reporting unready and serving for another {} (shutdown.delay) before shutting down",
               DurationFormat.format(delay));
       var _ =
-          network
+          proxy
               .controlExecutor()
               .schedule(
                   () -> ControlExecutor.runGuarded(this::shutdown),
@@ -363,7 +363,7 @@ public final class VirtualClusterManager {
         .addKeyValue("shutdownTimeout", DurationFormat.format(config.network().shutdownTimeout()))
         .log("Shutting down");
 
-    var hardLimit = network.clock().instant().plus(config.network().shutdownTimeout());
+    var hardLimit = proxy.clock().instant().plus(config.network().shutdownTimeout());
     for (var cluster : clusters.values()) {
       var deadline = Collections.min(List.of(cluster.drainDeadline(), hardLimit));
       cluster.handle(new LifecycleEvent.ShutdownRequested(deadline));

@@ -66,8 +66,8 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
       AcceptedConnection accepted) {
     this.registry = registry;
     this.endpoint = endpoint;
-    id = registry.context().network().connectionIds().getAsLong();
-    connectedAtMs = registry.context().network().clock().millis();
+    id = registry.context().proxy().connectionIds().getAsLong();
+    connectedAtMs = registry.context().proxy().clock().millis();
     state = new ConnectionState(registry.context(), endpoint, accepted, this);
     path = new ForwardingPath(state);
     setup = new ConnectionSetup(path, limiter);

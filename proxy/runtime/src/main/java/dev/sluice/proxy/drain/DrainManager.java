@@ -33,7 +33,7 @@ public final class DrainManager {
   private static final Logger LOG = LoggerFactory.getLogger(DrainManager.class);
 
   private final String virtualCluster;
-  private final ProxyContext network;
+  private final ProxyContext proxy;
   private final VirtualClusterMetrics metrics;
 
   /** Succeeds once all force-closed connections are counted and all reports are published. */
@@ -42,11 +42,11 @@ public final class DrainManager {
   private volatile @Nullable DrainOperation activeDrain;
   private volatile @Nullable DrainReport lastReport;
 
-  public DrainManager(String virtualCluster, ProxyContext network, VirtualClusterMetrics metrics) {
+  public DrainManager(String virtualCluster, ProxyContext proxy, VirtualClusterMetrics metrics) {
     this.virtualCluster = virtualCluster;
-    this.network = network;
+    this.proxy = proxy;
     this.metrics = metrics;
-    this.reportFuture = network.controlExecutor().newSucceededFuture(null);
+    this.reportFuture = proxy.controlExecutor().newSucceededFuture(null);
   }
 
   /** Returns the progress of the active drain, if any. Thread-safe. */
@@ -85,9 +85,9 @@ public final class DrainManager {
     activeDrain =
         new DrainOperation(
             scope,
-            network.clock().instant(),
+            proxy.clock().instant(),
             deadline,
-            network.controlExecutor(),
+            proxy.controlExecutor(),
             onDrained,
             this::logSlowDrain);
   }
@@ -115,7 +115,7 @@ public final class DrainManager {
   public void tightenDeadline(Instant deadline) {
     var drain = activeDrain;
     if (drain != null) {
-      drain.tightenDeadline(network.clock().instant(), deadline);
+      drain.tightenDeadline(proxy.clock().instant(), deadline);
     }
   }
 
@@ -124,7 +124,7 @@ public final class DrainManager {
     var pending = new ArrayList<Future<?>>(List.of(reportFuture));
     registries.forEach(
         registry -> registry.stream().forEach(connection -> pending.add(connection.forceClose())));
-    reportFuture = NettyFutures.allDone(pending, network.controlExecutor());
+    reportFuture = NettyFutures.allDone(pending, proxy.controlExecutor());
   }
 
   /** Completes the active drain, if any, and publishes its report. */
@@ -140,12 +140,12 @@ public final class DrainManager {
     }
     drain.complete();
 
-    var endedAt = network.clock().instant();
-    Promise<Void> published = network.controlExecutor().newPromise();
+    var endedAt = proxy.clock().instant();
+    Promise<Void> published = proxy.controlExecutor().newPromise();
     // Run after the counter updates that are already queued on the control thread.
     reportFuture.addListener(
         _ ->
-            network
+            proxy
                 .controlExecutor()
                 .execute(
                     () -> {
@@ -197,6 +197,6 @@ public final class DrainManager {
 
   /** Returns a future that completes once all reports are published and {@code other} is done. */
   public Future<?> combineWithPendingReports(Future<?> other) {
-    return NettyFutures.allDone(List.of(reportFuture, other), network.controlExecutor());
+    return NettyFutures.allDone(List.of(reportFuture, other), proxy.controlExecutor());
   }
 }

@@ -49,12 +49,12 @@ final class AcceptController extends ChannelDuplexHandler {
    *
    * @param onAccepted called on the server socket's event loop for each accepted connection
    */
-  AcceptController(ServerSocketChannel socket, ProxyContext network, Consumer<Object> onAccepted) {
+  AcceptController(ServerSocketChannel socket, ProxyContext proxy, Consumer<Object> onAccepted) {
     this.socket = socket;
-    this.metrics = network.metrics();
+    this.metrics = proxy.metrics();
     this.logLimiter =
         new LogRateLimiter<>(
-            LogEvent.class, network.config().logRateLimitInterval(), System::nanoTime);
+            LogEvent.class, proxy.config().logRateLimitInterval(), System::nanoTime);
     this.onAccepted = onAccepted;
   }
 

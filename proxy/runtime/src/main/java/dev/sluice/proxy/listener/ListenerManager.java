@@ -55,7 +55,7 @@ public final class ListenerManager {
   }
 
   private final String virtualCluster;
-  private final ProxyContext network;
+  private final ProxyContext proxy;
   private final EventExecutor controlExecutor;
   private final ListenerRegistries registries;
   private final VirtualClusterTimers timers;
@@ -68,13 +68,12 @@ public final class ListenerManager {
   private Future<?> closeFuture;
   private boolean hasRetiredListeners;
 
-  public ListenerManager(
-      String virtualCluster, ProxyContext network, ListenerRegistries registries) {
+  public ListenerManager(String virtualCluster, ProxyContext proxy, ListenerRegistries registries) {
     this.virtualCluster = virtualCluster;
-    this.network = network;
+    this.proxy = proxy;
     this.registries = registries;
-    this.controlExecutor = network.controlExecutor();
-    this.timers = new VirtualClusterTimers(network);
+    this.controlExecutor = proxy.controlExecutor();
+    this.timers = new VirtualClusterTimers(proxy);
     this.closeFuture = controlExecutor.newSucceededFuture(null);
   }
 
@@ -100,7 +99,7 @@ public final class ListenerManager {
   public Future<Set<ListenerKey>> acquire(Collection<GatewayEndpoint> endpoints) {
     var addresses =
         endpoints.stream().map(endpoint -> endpoint.listenerKey().bindAddress()).toList();
-    apply(listenerSet.yieldToOwnGeneration(addresses, network.clock().instant()));
+    apply(listenerSet.yieldToOwnGeneration(addresses, proxy.clock().instant()));
     var yielding =
         List.copyOf(registries.managers()).stream()
             .filter(other -> other.hasRetiredListeners && !other.equals(this))
@@ -185,13 +184,13 @@ public final class ListenerManager {
 
   /** Releases one reference to each listener. */
   public Future<?> release(Collection<ListenerKey> keys) {
-    apply(listenerSet.release(keys, network.clock().instant()));
+    apply(listenerSet.release(keys, proxy.clock().instant()));
     return closeFuture;
   }
 
   /** Closes retired listeners on addresses that another virtual cluster needs. */
   private Future<?> closeRetired(Collection<BindAddress> addresses) {
-    apply(listenerSet.yieldToOtherCluster(addresses, network.clock().instant()));
+    apply(listenerSet.yieldToOtherCluster(addresses, proxy.clock().instant()));
     return closeFuture;
   }
 
@@ -246,7 +245,7 @@ public final class ListenerManager {
   private PortListener bind(GatewayEndpoint endpoint) {
     var listener = new PortListener(endpoint, controlExecutor);
     if (endpoint.sniHosts().isPresent()) {
-      registries.sniPorts().bind(listener, registries.sockets(), network);
+      registries.sniPorts().bind(listener, registries.sockets(), proxy);
       return listener;
     }
     var address = endpoint.localAddress();
@@ -256,7 +255,7 @@ public final class ListenerManager {
         registries
             .sockets()
             .open(
-                network,
+                proxy,
                 address,
                 overlapping.stream().flatMap(other -> other.socket().stream()).toList(),
                 _ -> listener.onAccepted(),
@@ -291,7 +290,7 @@ public final class ListenerManager {
       GatewayEndpoints endpoints, ConnectionAcceptor acceptor, int maxConnectionsPerAddress) {
     target = new Target(endpoints, acceptor, maxConnectionsPerAddress);
     listeners.values().forEach(target::startAccepting);
-    apply(listenerSet.activate(endpoints.gatewayNames(), network.clock().instant()));
+    apply(listenerSet.activate(endpoints.gatewayNames(), proxy.clock().instant()));
   }
 
   /** Queues new connections until the next {@link #admit}. */

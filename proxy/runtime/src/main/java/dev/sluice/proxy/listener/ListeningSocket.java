@@ -26,7 +26,7 @@ final class ListeningSocket {
 
   private static final Logger LOG = LoggerFactory.getLogger(ListeningSocket.class);
 
-  private final ProxyContext network;
+  private final ProxyContext proxy;
   private final Channel channel;
   private final Promise<Void> bindPromise;
   private final Promise<Void> closePromise;
@@ -38,12 +38,12 @@ final class ListeningSocket {
   /** The number of binds in progress that need SO_REUSEPORT on this socket. */
   private int overlappingBinds;
 
-  ListeningSocket(ProxyContext network, ChannelFuture bind) {
-    this.network = network;
+  ListeningSocket(ProxyContext proxy, ChannelFuture bind) {
+    this.proxy = proxy;
     this.channel = bind.channel();
-    this.bindPromise = network.controlExecutor().newPromise();
-    this.closePromise = network.controlExecutor().newPromise();
-    whenDone(bind, network.controlExecutor(), () -> onBindComplete(bind));
+    this.bindPromise = proxy.controlExecutor().newPromise();
+    this.closePromise = proxy.controlExecutor().newPromise();
+    whenDone(bind, proxy.controlExecutor(), () -> onBindComplete(bind));
   }
 
   private void onBindComplete(ChannelFuture bind) {
@@ -70,7 +70,7 @@ final class ListeningSocket {
     overlappingBinds += delta;
     try {
       if (channel.isActive()) {
-        channel.config().setOption(network.transport().reusePortOption(), overlappingBinds > 0);
+        channel.config().setOption(proxy.transport().reusePortOption(), overlappingBinds > 0);
       }
     } catch (ChannelException | UnsupportedOperationException e) {
       // SO_REUSEPORT is unsupported; the other socket's bind will report the error.
@@ -98,11 +98,11 @@ final class ListeningSocket {
   Future<Void> remove(PortListener listener) {
     listeners.remove(listener);
     if (listeners.isEmpty()) {
-      whenDone(channel.close(), network.controlExecutor(), () -> closePromise.trySuccess(null));
+      whenDone(channel.close(), proxy.controlExecutor(), () -> closePromise.trySuccess(null));
       return closePromise;
     }
     updateAccepting();
-    return network.controlExecutor().newSucceededFuture(null);
+    return proxy.controlExecutor().newSucceededFuture(null);
   }
 
   /** Connections that are not accepted wait in the kernel backlog. */

@@ -61,24 +61,24 @@ public final class ListeningSockets {
    *     wildcard. All have SO_REUSEPORT only during the bind.
    */
   ListeningSocket open(
-      ProxyContext network,
+      ProxyContext proxy,
       InetSocketAddress address,
       List<ListeningSocket> overlapping,
       Consumer<Object> onAccepted,
       Consumer<SocketChannel> childInitializer) {
-    var bootstrap = ServerBootstrapFactory.create(network, onAccepted, childInitializer);
+    var bootstrap = ServerBootstrapFactory.create(proxy, onAccepted, childInitializer);
     var descriptor = inherited.remove(key(address));
     if (descriptor != null) {
       bootstrap.channelFactory(() -> new EpollServerSocketChannel(descriptor.intValue()));
-      return track(network, bootstrap.register());
+      return track(proxy, bootstrap.register());
     }
-    bootstrap.channel(network.transport().serverChannelClass());
+    bootstrap.channel(proxy.transport().serverChannelClass());
     if (overlapping.isEmpty()) {
-      return track(network, bootstrap.bind(address));
+      return track(proxy, bootstrap.bind(address));
     }
     overlapping.forEach(other -> other.countOverlappingBinds(1));
-    bootstrap.option(network.transport().reusePortOption(), true);
-    var socket = track(network, bootstrap.bind(address));
+    bootstrap.option(proxy.transport().reusePortOption(), true);
+    var socket = track(proxy, bootstrap.bind(address));
     socket.countOverlappingBinds(1);
     socket
         .bindFuture()
@@ -90,7 +90,7 @@ public final class ListeningSockets {
     return socket;
   }
 
-  private ListeningSocket track(ProxyContext network, ChannelFuture bind) {
+  private ListeningSocket track(ProxyContext proxy, ChannelFuture bind) {
     var channel = bind.channel();
     bind.addListener(
         _ -> {
@@ -99,7 +99,7 @@ public final class ListeningSockets {
             channel.closeFuture().addListener(_ -> open.remove(channel));
           }
         });
-    return new ListeningSocket(network, bind);
+    return new ListeningSocket(proxy, bind);
   }
 
   /** Closes the inherited sockets that no virtual cluster has adopted and returns their ports. */

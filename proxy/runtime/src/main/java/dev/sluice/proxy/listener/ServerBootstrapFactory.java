@@ -27,9 +27,9 @@ final class ServerBootstrapFactory {
    * @param childInitializer called for each connection on its own event loop
    */
   static ServerBootstrap create(
-      ProxyContext network, Consumer<Object> onAccepted, Consumer<SocketChannel> childInitializer) {
+      ProxyContext proxy, Consumer<Object> onAccepted, Consumer<SocketChannel> childInitializer) {
     return new ServerBootstrap()
-        .group(network.workerGroup())
+        .group(proxy.workerGroup())
         .option(ChannelOption.SO_REUSEADDR, true)
         .option(ChannelOption.AUTO_READ, false)
         .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
@@ -40,7 +40,7 @@ final class ServerBootstrapFactory {
             new ChannelInitializer<ServerSocketChannel>() {
               @Override
               protected void initChannel(ServerSocketChannel socket) {
-                socket.pipeline().addLast(new AcceptController(socket, network, onAccepted));
+                socket.pipeline().addLast(new AcceptController(socket, proxy, onAccepted));
               }
             })
         .childHandler(
@@ -48,7 +48,7 @@ final class ServerBootstrapFactory {
               @Override
               protected void initChannel(SocketChannel client) {
                 client.config().setRecvByteBufAllocator(new LimitedRecvByteBufAllocator());
-                SetupMemoryHandler.install(client, network.memoryManager().setupPool());
+                SetupMemoryHandler.install(client, proxy.memoryManager().setupPool());
                 childInitializer.accept(client);
               }
             });

@@ -29,7 +29,7 @@ final class SniPort {
 
   private final InetSocketAddress localAddress;
   private final SniPortRegistry registry;
-  private final ProxyContext network;
+  private final ProxyContext proxy;
   private final ListeningSocket socket;
   private final LogRateLimiter<SniRejectReason> logLimiter;
 
@@ -39,16 +39,15 @@ final class SniPort {
       InetSocketAddress localAddress,
       ListeningSockets sockets,
       SniPortRegistry registry,
-      ProxyContext network) {
+      ProxyContext proxy) {
     this.localAddress = localAddress;
     this.registry = registry;
-    this.network = network;
+    this.proxy = proxy;
     this.logLimiter =
         new LogRateLimiter<>(
-            SniRejectReason.class, network.config().logRateLimitInterval(), System::nanoTime);
+            SniRejectReason.class, proxy.config().logRateLimitInterval(), System::nanoTime);
     var overlapping = registry.overlapping(localAddress).map(SniPort::socket).toList();
-    this.socket =
-        sockets.open(network, localAddress, overlapping, _ -> {}, this::initClientChannel);
+    this.socket = sockets.open(proxy, localAddress, overlapping, _ -> {}, this::initClientChannel);
   }
 
   InetSocketAddress localAddress() {
@@ -76,13 +75,13 @@ final class SniPort {
 
   /** Counts a rejection and returns the result of {@link LogRateLimiter#tryAcquire}. */
   OptionalLong recordRejection(SniRejectReason reason) {
-    network.metrics().recordSniRejection(reason);
+    proxy.metrics().recordSniRejection(reason);
     return logLimiter.tryAcquire(reason);
   }
 
   /** Counts a rejection that is not logged, because the client will retry. */
   void recordClusterUnavailable() {
-    network.metrics().recordSniRejection(SniRejectReason.CLUSTER_UNAVAILABLE);
+    proxy.metrics().recordSniRejection(SniRejectReason.CLUSTER_UNAVAILABLE);
   }
 
   /** Logs the number of suppressed rejection messages. Called on the control thread. */
@@ -104,7 +103,7 @@ final class SniPort {
       DiscardHandler.reject(client);
       return;
     }
-    SniRoutingHandler.install(client, gateways, this, network.config().tlsHandshakeTimeout());
+    SniRoutingHandler.install(client, gateways, this, proxy.config().tlsHandshakeTimeout());
   }
 
   /**

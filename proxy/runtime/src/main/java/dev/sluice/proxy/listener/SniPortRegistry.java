@@ -25,17 +25,17 @@ public final class SniPortRegistry {
   SniPortRegistry() {}
 
   /** Binds a listener with SNI host names to the shared socket, which is opened if necessary. */
-  void bind(PortListener listener, ListeningSockets sockets, ProxyContext network) {
+  void bind(PortListener listener, ListeningSockets sockets, ProxyContext proxy) {
     var address = listener.endpoint().localAddress();
     var existing = ports.get(address);
     if (existing == null) {
-      var port = new SniPort(address, sockets, this, network);
+      var port = new SniPort(address, sockets, this, proxy);
       ports.put(address, port);
       port.socket().closeFuture().addListener(_ -> ports.remove(address, port));
       listener.bind(port.socket());
     } else if (existing.socket().listeners().isEmpty()) {
       // A port stays in use until its close completes.
-      existing.socket().closeFuture().addListener(_ -> bind(listener, sockets, network));
+      existing.socket().closeFuture().addListener(_ -> bind(listener, sockets, proxy));
     } else {
       listener.bind(existing.socket());
     }

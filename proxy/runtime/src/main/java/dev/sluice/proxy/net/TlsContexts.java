@@ -44,13 +44,12 @@ public record TlsContexts(
   }
 
   /** Adds an SSL handler to a client channel if its gateway uses TLS. */
-  public void addSslHandler(
-      SocketChannel client, NodeAddressMapping gateway, ProxyContext network) {
+  public void addSslHandler(SocketChannel client, NodeAddressMapping gateway, ProxyContext proxy) {
     var serverContext = gatewayContexts.get(gateway.name());
     if (serverContext != null) {
-      var handler = serverContext.context().newHandler(client.alloc(), network.tlsExecutor());
+      var handler = serverContext.context().newHandler(client.alloc(), proxy.tlsExecutor());
       VerifiedSession.track(client, handler, serverContext.context());
-      client.pipeline().addLast(configure(handler, network));
+      client.pipeline().addLast(configure(handler, proxy));
     }
   }
 
@@ -58,18 +57,18 @@ public record TlsContexts(
    * Adds an SSL handler to a broker channel if TLS is configured. The endpoint is used for host
    * name verification.
    */
-  public void addSslHandler(SocketChannel broker, Endpoint endpoint, ProxyContext network) {
+  public void addSslHandler(SocketChannel broker, Endpoint endpoint, ProxyContext proxy) {
     if (upstreamContext != null) {
       var handler =
           upstreamContext.newHandler(
-              broker.alloc(), endpoint.host(), endpoint.port(), network.tlsExecutor());
+              broker.alloc(), endpoint.host(), endpoint.port(), proxy.tlsExecutor());
       VerifiedSession.track(broker, handler, upstreamContext);
-      broker.pipeline().addLast(configure(handler, network));
+      broker.pipeline().addLast(configure(handler, proxy));
     }
   }
 
-  private static SslHandler configure(SslHandler handler, ProxyContext network) {
-    handler.setHandshakeTimeoutMillis(network.config().tlsHandshakeTimeout().toMillis());
+  private static SslHandler configure(SslHandler handler, ProxyContext proxy) {
+    handler.setHandshakeTimeoutMillis(proxy.config().tlsHandshakeTimeout().toMillis());
     if (handler.engine() instanceof ReferenceCountedOpenSslEngine) {
       // Encrypts each write into one buffer, instead of copying writes into 16 KiB pieces first.
       handler.setWrapDataSize(0);

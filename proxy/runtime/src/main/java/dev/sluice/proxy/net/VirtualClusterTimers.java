@@ -20,18 +20,18 @@ public final class VirtualClusterTimers {
     RETRY
   }
 
-  private final ProxyContext network;
+  private final ProxyContext proxy;
   private final Map<Type, Future<?>> scheduled = new EnumMap<>(Type.class);
 
-  public VirtualClusterTimers(ProxyContext network) {
-    this.network = network;
+  public VirtualClusterTimers(ProxyContext proxy) {
+    this.proxy = proxy;
   }
 
   /** Schedules a task, replacing any timer of the same type. */
   public void schedule(Type type, Instant deadline, Runnable task) {
     cancel(type);
-    long delayMs = Math.max(0, Duration.between(network.clock().instant(), deadline).toMillis());
-    scheduled.put(type, network.controlExecutor().schedule(task, delayMs, TimeUnit.MILLISECONDS));
+    long delayMs = Math.max(0, Duration.between(proxy.clock().instant(), deadline).toMillis());
+    scheduled.put(type, proxy.controlExecutor().schedule(task, delayMs, TimeUnit.MILLISECONDS));
   }
 
   public void cancel(Type type) {

@@ -222,10 +222,10 @@ final class Reload {
   }
 
   /** Predicts the changes and their impact on clients, without making them. */
-  CompletionStage<ReloadReport> dryRun(ProxyContext network, String configHash) {
+  CompletionStage<ReloadReport> dryRun(ProxyContext proxy, String configHash) {
     var predictions =
         plan.changes().stream()
-            .map(change -> predict(change, network).thenApply(result -> planned(change, result)))
+            .map(change -> predict(change, proxy).thenApply(result -> planned(change, result)))
             .map(CompletionStage::toCompletableFuture)
             .toList();
     return allOf(predictions)
@@ -245,7 +245,7 @@ final class Reload {
   }
 
   private CompletionStage<Optional<DryRunResult>> predict(
-      ClusterChange change, ProxyContext network) {
+      ClusterChange change, ProxyContext proxy) {
     if (change.kind() == Kind.UNCHANGED) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
@@ -258,12 +258,12 @@ final class Reload {
           plan.renamedTo(change)
               .map(name -> ConnectionImpact.reconnect("the virtual cluster is renamed to " + name))
               .orElse(ConnectionImpact.disconnect("the virtual cluster is removed"));
-      return new DryRun(cluster.orElseThrow(), network).stop(impact).thenApply(Optional::of);
+      return new DryRun(cluster.orElseThrow(), proxy).stop(impact).thenApply(Optional::of);
     }
     var config = plan.config(change.name());
     return cluster.isPresent() && cluster.get().state() instanceof Serving
-        ? new DryRun(cluster.get(), network).reconfigure(config).thenApply(Optional::of)
-        : DryRun.start(config, network);
+        ? new DryRun(cluster.get(), proxy).reconfigure(config).thenApply(Optional::of)
+        : DryRun.start(config, proxy);
   }
 
   private ClusterReport planned(ClusterChange change, Optional<DryRunResult> result) {

@@ -20,7 +20,7 @@ public final class ReloadQueue {
       List<VirtualClusterConfig> configs, CompletableFuture<ReloadReport> result) {}
 
   private final VirtualClusterManager clusters;
-  private final ProxyContext network;
+  private final ProxyContext proxy;
   private @Nullable Reload running;
   private @Nullable Request waiting;
   private boolean suspended;
@@ -31,9 +31,9 @@ public final class ReloadQueue {
 
   private String plannedHash = UUID.randomUUID().toString();
 
-  public ReloadQueue(VirtualClusterManager clusters, ProxyContext network) {
+  public ReloadQueue(VirtualClusterManager clusters, ProxyContext proxy) {
     this.clusters = clusters;
-    this.network = network;
+    this.proxy = proxy;
     var _ = clusters.whenShuttingDown().thenRun(this::onShutdown);
   }
 
@@ -76,7 +76,7 @@ public final class ReloadQueue {
       plannedConfigs = configs;
       plannedHash = UUID.randomUUID().toString();
     }
-    return new Reload(clusters, configs).dryRun(network, plannedHash);
+    return new Reload(clusters, configs).dryRun(proxy, plannedHash);
   }
 
   /**

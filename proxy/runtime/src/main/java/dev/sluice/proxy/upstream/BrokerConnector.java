@@ -47,14 +47,14 @@ public final class BrokerConnector {
         protected void initChannel(SocketChannel channel) {}
       };
 
-  private final ProxyContext network;
+  private final ProxyContext proxy;
   private final Consumer<LimitType> onLimitReached;
   private final TlsContexts tlsContexts;
   private volatile @Nullable SslContext requiredTrust;
 
   public BrokerConnector(
-      ProxyContext network, TlsContexts tlsContexts, Consumer<LimitType> onLimitReached) {
-    this.network = network;
+      ProxyContext proxy, TlsContexts tlsContexts, Consumer<LimitType> onLimitReached) {
+    this.proxy = proxy;
     this.tlsContexts = tlsContexts;
     this.onLimitReached = onLimitReached;
   }
@@ -144,10 +144,10 @@ public final class BrokerConnector {
   /** Connects to one address. The error message does not name it. */
   Future<Channel> open(Endpoint endpoint, InetAddress address, EventLoop eventLoop) {
     Promise<Channel> result = eventLoop.newPromise();
-    int timeoutMs = Math.clamp(network.config().connectTimeout().toMillis(), 1, Integer.MAX_VALUE);
+    int timeoutMs = Math.clamp(proxy.config().connectTimeout().toMillis(), 1, Integer.MAX_VALUE);
     new Bootstrap()
         .group(eventLoop)
-        .channel(network.transport().channelClass())
+        .channel(proxy.transport().channelClass())
         .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, timeoutMs)
         .option(ChannelOption.AUTO_READ, false)
         .option(ChannelOption.ALLOW_HALF_CLOSURE, true)
@@ -178,7 +178,7 @@ public final class BrokerConnector {
     if (cause instanceof ConnectTimeoutException) {
       onLimitReached.accept(LimitType.CONNECT_TIMEOUT);
       return new ConnectException(
-          "connection timed out after " + DurationFormat.format(network.config().connectTimeout()));
+          "connection timed out after " + DurationFormat.format(proxy.config().connectTimeout()));
     }
     // The native transport adds the system call and the error number.
     var message = String.valueOf(cause.getMessage());
@@ -188,7 +188,7 @@ public final class BrokerConnector {
 
   private void maybeHandshake(Endpoint endpoint, SocketChannel channel, Promise<Channel> result) {
 
-    tlsContexts.addSslHandler(channel, endpoint, network);
+    tlsContexts.addSslHandler(channel, endpoint, proxy);
     var sslHandler = SocketChannels.sslHandler(channel);
     if (sslHandler == null) {
       result.setSuccess(channel);

@@ -69,7 +69,7 @@ final class BrokerDiscovery {
   private record Response(BrokerRouteVerifier route, ClusterMetadata metadata) {}
 
   private final String virtualCluster;
-  private final ProxyContext network;
+  private final ProxyContext proxy;
   private final BrokerAddressCache brokers;
   private final BrokerProber prober;
   private final BrokerConnector connector;
@@ -107,23 +107,23 @@ final class BrokerDiscovery {
 
   BrokerDiscovery(
       String virtualCluster,
-      ProxyContext network,
+      ProxyContext proxy,
       BrokerAddressCache brokers,
       BrokerProber prober,
       BrokerConnector connector,
       ClusterIdentity identity,
       Optional<DiscoveryCredentials> credentials) {
     this.virtualCluster = virtualCluster;
-    this.network = network;
+    this.proxy = proxy;
     this.brokers = brokers;
     this.prober = prober;
     this.connector = connector;
     this.identity = identity;
     this.usesSasl = credentials.isPresent() && credentials.get().usesSasl();
-    var timeout = network.config().connectTimeout();
+    var timeout = proxy.config().connectTimeout();
     this.saslClient = credentials.map(c -> new SaslBrokerClient(c, timeout)).orElse(null);
     this.filterSaslClient = credentials.map(c -> new SaslBrokerClient(c, timeout)).orElse(null);
-    this.firstDiscovery = network.controlExecutor().newPromise();
+    this.firstDiscovery = proxy.controlExecutor().newPromise();
   }
 
   /**
@@ -139,7 +139,7 @@ final class BrokerDiscovery {
     if (hasRefreshed
         && System.nanoTime() - lastRefreshNanos
             < TimeUnit.SECONDS.toNanos(REFRESH_BACKOFF_SECONDS)) {
-      return network.controlExecutor().newSucceededFuture(null);
+      return proxy.controlExecutor().newSucceededFuture(null);
     }
     return startRefresh();
   }
@@ -168,7 +168,7 @@ final class BrokerDiscovery {
             && !rejected
             && !credentialsRejected()
         ? queueRefresh()
-        : network.controlExecutor().newSucceededFuture(null);
+        : proxy.controlExecutor().newSucceededFuture(null);
   }
 
   /** Makes the next successful attempt ask all bootstrap servers. Thread-safe. */
@@ -185,7 +185,7 @@ final class BrokerDiscovery {
     if (queuedRefresh != null) {
       return queuedRefresh;
     }
-    Promise<Void> queued = network.controlExecutor().newPromise();
+    Promise<Void> queued = proxy.controlExecutor().newPromise();
     queuedRefresh = queued;
     if (pendingRefresh == null) {
       scheduleQueuedRefresh();
@@ -195,7 +195,7 @@ final class BrokerDiscovery {
 
   private synchronized void scheduleQueuedRefresh() {
     long elapsedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - lastRefreshNanos);
-    network
+    proxy
         .controlExecutor()
         .schedule(
             this::startQueuedRefresh,
@@ -212,11 +212,11 @@ final class BrokerDiscovery {
   private synchronized Future<Void> startRefresh() {
     hasRefreshed = true;
     Promise<Void> promise =
-        queuedRefresh == null ? network.controlExecutor().newPromise() : queuedRefresh;
+        queuedRefresh == null ? proxy.controlExecutor().newPromise() : queuedRefresh;
     queuedRefresh = null;
     pendingRefresh = promise;
     promise.addListener(_ -> onRefreshComplete());
-    var eventLoop = network.workerGroup().next();
+    var eventLoop = proxy.workerGroup().next();
     var attempt = prober.connectToBootstrapServer(eventLoop);
     handle(attempt, eventLoop, _ -> discover(attempt, eventLoop))
         .addListener(_ -> promise.trySuccess(null));
@@ -228,7 +228,7 @@ final class BrokerDiscovery {
    * broker logs each attempt as a failed authentication. Thread-safe.
    */
   Future<Void> refreshUnlessRejected() {
-    return rejected ? network.controlExecutor().newSucceededFuture(null) : refresh();
+    return rejected ? proxy.controlExecutor().newSucceededFuture(null) : refresh();
   }
 
   /** Allows another attempt, because a stopping broker also closes the connection. Thread-safe. */
@@ -504,10 +504,10 @@ final class BrokerDiscovery {
       onComplete.run();
       return;
     }
-    var plaintext = new BrokerConnector(network, TlsContexts.PLAINTEXT, _ -> {});
-    var eventLoop = network.workerGroup().next();
+    var plaintext = new BrokerConnector(proxy, TlsContexts.PLAINTEXT, _ -> {});
+    var eventLoop = proxy.workerGroup().next();
     var attempt =
-        new BrokerProber(brokers, identity, plaintext, network).connectToBootstrapServer(eventLoop);
+        new BrokerProber(brokers, identity, plaintext, proxy).connectToBootstrapServer(eventLoop);
     var ping =
         then(
             attempt,

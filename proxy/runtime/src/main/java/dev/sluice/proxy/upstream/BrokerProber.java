@@ -68,12 +68,12 @@ final class BrokerProber {
       BrokerAddressCache brokers,
       ClusterIdentity identity,
       BrokerConnector connector,
-      ProxyContext network) {
+      ProxyContext proxy) {
     this.identity = identity;
     this.brokers = brokers;
     this.connector = connector;
-    this.connectTimeout = network.config().connectTimeout();
-    this.probeLoop = network.workerGroup().next();
+    this.connectTimeout = proxy.config().connectTimeout();
+    this.probeLoop = proxy.workerGroup().next();
     this.bootstrapServers =
         brokers.bootstrapServers().stream().distinct().map(Server::new).toList();
   }

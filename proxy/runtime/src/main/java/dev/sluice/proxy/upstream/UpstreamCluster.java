@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 /** The Kafka cluster behind one generation. Discovers its brokers and opens connections to them. */
 public final class UpstreamCluster {
 
-  private final ProxyContext network;
+  private final ProxyContext proxy;
   private final List<Endpoint> bootstrapServers;
   private final BrokerAddressCache brokers;
   private final BrokerDiscovery discovery;
@@ -55,17 +55,17 @@ public final class UpstreamCluster {
       List<NodeAddressMapping> gateways,
       TlsContexts tlsContexts,
       Optional<DiscoveryCredentials> credentials,
-      ProxyContext network,
+      ProxyContext proxy,
       Consumer<LimitType> onLimitReached) {
-    this.network = network;
+    this.proxy = proxy;
     this.bootstrapServers = config.bootstrapServers();
     this.brokers = new BrokerAddressCache(config.name(), config.bootstrapServers(), gateways);
-    this.connector = new BrokerConnector(network, tlsContexts, onLimitReached);
+    this.connector = new BrokerConnector(proxy, tlsContexts, onLimitReached);
     this.identity = identity;
-    this.prober = new BrokerProber(brokers, identity, connector, network);
+    this.prober = new BrokerProber(brokers, identity, connector, proxy);
     this.discovery =
         new BrokerDiscovery(
-            config.name(), network, brokers, prober, connector, identity, credentials);
+            config.name(), proxy, brokers, prober, connector, identity, credentials);
   }
 
   /**
@@ -73,12 +73,12 @@ public final class UpstreamCluster {
    * cluster.
    */
   public static Future<Void> resolveBootstrapServers(
-      VirtualClusterConfig config, ProxyContext network) {
-    Promise<Void> promise = network.controlExecutor().newPromise();
+      VirtualClusterConfig config, ProxyContext proxy) {
+    Promise<Void> promise = proxy.controlExecutor().newPromise();
     var servers = config.bootstrapServers();
     var unresolved = new ArrayList<Endpoint>();
     for (var server : servers) {
-      HostResolver.resolve(server.host(), network.controlExecutor())
+      HostResolver.resolve(server.host(), proxy.controlExecutor())
           .addListener(
               lookup -> {
                 if (lookup.isSuccess()) {
@@ -114,7 +114,7 @@ public final class UpstreamCluster {
     if (previous.map(routing -> routing.isTargetChanged(identity.config())).orElse(true)) {
       discovery.compareServers();
     }
-    var executor = network.controlExecutor();
+    var executor = proxy.controlExecutor();
     Promise<Void> promise = executor.newPromise();
     Runnable complete = () -> promise.trySuccess(null);
     onTimeout(promise, executor, timeout, complete);
@@ -297,7 +297,7 @@ public final class UpstreamCluster {
 
   /** Probes a broker and passes the error, if any, to the callback on the control thread. */
   void probe(Endpoint endpoint, Consumer<Optional<String>> callback) {
-    prober.probe(endpoint, network.controlExecutor(), callback);
+    prober.probe(endpoint, proxy.controlExecutor(), callback);
   }
 
   public BrokerAddressCache brokers() {

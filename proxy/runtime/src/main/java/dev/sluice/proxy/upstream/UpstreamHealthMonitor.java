@@ -28,7 +28,7 @@ public final class UpstreamHealthMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(UpstreamHealthMonitor.class);
 
   private final String virtualCluster;
-  private final ProxyContext network;
+  private final ProxyContext proxy;
   private final BrokerHealthMetrics metrics;
   private final Set<Endpoint> probing = new HashSet<>();
   private final Map<Endpoint, Long> lastProbeNanos = new HashMap<>();
@@ -37,10 +37,10 @@ public final class UpstreamHealthMonitor {
   private @Nullable UpstreamCluster upstream;
   private volatile UpstreamHealth health = UpstreamHealth.NOT_MONITORED;
 
-  public UpstreamHealthMonitor(String virtualCluster, ProxyContext network) {
+  public UpstreamHealthMonitor(String virtualCluster, ProxyContext proxy) {
     this.virtualCluster = virtualCluster;
-    this.network = network;
-    this.metrics = new BrokerHealthMetrics(network.meterRegistry(), virtualCluster);
+    this.proxy = proxy;
+    this.metrics = new BrokerHealthMetrics(proxy.meterRegistry(), virtualCluster);
   }
 
   public UpstreamHealth health() {
@@ -83,7 +83,7 @@ public final class UpstreamHealthMonitor {
     }
     current.refreshBrokers();
     for (int nodeId :
-        tracker.updateBrokers(current.brokers().liveBrokers(), network.clock().instant())) {
+        tracker.updateBrokers(current.brokers().liveBrokers(), proxy.clock().instant())) {
       LOG.atInfo()
           .addKeyValue("virtualCluster", virtualCluster)
           .log("Broker {} is no longer in the cluster's metadata; stopped monitoring it", nodeId);
@@ -108,7 +108,7 @@ public final class UpstreamHealthMonitor {
       return;
     }
     lastProbeNanos.put(address, System.nanoTime());
-    if (tracker.onProbeComplete(address, error, network.clock().instant())) {
+    if (tracker.onProbeComplete(address, error, proxy.clock().instant())) {
       logChange(address, error);
       if (error.isEmpty()) {
         source.retryAnonymousDiscovery();

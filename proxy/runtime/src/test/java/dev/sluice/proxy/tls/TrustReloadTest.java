@@ -423,7 +423,7 @@ class TrustReloadTest {
           proxy, withUpstream(upstream, root.root().toPem() + root.crl(server)), SwitchMode.DRAIN);
 
       var attempt =
-          draining.upstream().connect(OptionalInt.empty(), draining.network().workerGroup().next());
+          draining.upstream().connect(OptionalInt.empty(), draining.proxy().workerGroup().next());
       assertThat(attempt.await().cause()).hasMessageContaining("is revoked");
     }
   }

@@ -72,12 +72,12 @@ public final class ConnectionSetup implements SetupStages {
                 untrusted ? DisconnectCause.UNTRUSTED : DisconnectCause.BAD_REQUEST, reason);
           });
     }
-    context.tlsContexts().addSslHandler(channel, endpoint.gateway(), context.network());
+    context.tlsContexts().addSslHandler(channel, endpoint.gateway(), context.proxy());
     state.setSetup(this);
     path.addClientHandlers();
     var sslHandler = SocketChannels.sslHandler(channel);
     if (sslHandler != null) {
-      path.timeouts().onTlsHandshakeStarted(context.network().config().tlsHandshakeTimeout());
+      path.timeouts().onTlsHandshakeStarted(context.proxy().config().tlsHandshakeTimeout());
       sslHandler
           .handshakeFuture()
           .addListener(

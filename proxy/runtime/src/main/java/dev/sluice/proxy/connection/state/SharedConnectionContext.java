@@ -41,7 +41,7 @@ public record SharedConnectionContext(
     TlsContexts tlsContexts,
     FilterChain filters,
     UpstreamCluster upstream,
-    ProxyContext network,
+    ProxyContext proxy,
     VirtualClusterMetrics metrics,
     MemoryBudget memory,
     LogRateLimiter<DisconnectCause> logLimiter,
@@ -61,7 +61,7 @@ public record SharedConnectionContext(
   }
 
   public Duration idleTimeout() {
-    return network.config().idleTimeout();
+    return proxy.config().idleTimeout();
   }
 
   /** Returns this generation's gateway with the same name, or null. */
