@@ -247,6 +247,7 @@ public final class CloseStateMachine {
     // A client that was half-closed only just before the deadline has not held up the drain.
     return state instanceof HalfClosed(long since)
         ? connection.unwrittenAcksZero() > 0
+            || !connection.atFrameBoundary()
             || connection.now() - since >= connection.client().halfCloseNanos()
         : !connection.isIdle();
   }

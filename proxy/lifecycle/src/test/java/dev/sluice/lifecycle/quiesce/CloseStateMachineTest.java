@@ -23,6 +23,7 @@ class CloseStateMachineTest {
 
   private ThrottleBehavior behavior = ThrottleBehavior.HONORS;
   private int inFlight;
+  private boolean atFrameBoundary = true;
   private long written;
   private long brokerBusyUntil;
   private Optional<WaitingRequest> waiting = Optional.empty();
@@ -137,6 +138,34 @@ class CloseStateMachineTest {
     assertThat(advance(new HalfClosed(ms(9_000)), 10_000).state()).isEqualTo(new Closed(true));
   }
 
+  @Test
+  void shouldCountHalfClosedClientAsForcedIfRequestIsStillBuffered() {
+    atFrameBoundary = false;
+    assertThat(advance(new HalfClosed(ms(9_900)), 10_000).state()).isEqualTo(new Closed(true));
+  }
+
+  @Test
+  void shouldHandleOverflowOfNanoTime() {
+    long now = Long.MAX_VALUE - ms(20);
+    var connection =
+        new ConnectionSnapshot(
+            now,
+            DrainDeadline.after(now, Duration.ofSeconds(10)),
+            traits(0),
+            0,
+            0,
+            0,
+            waiting,
+            now,
+            true,
+            now,
+            false);
+    var state = new Throttled(now, false);
+
+    assertThat(CloseStateMachine.advance(state, connection))
+        .isEqualTo(new Step<>(state, false, now + ms(50)));
+  }
+
   private Step<CloseState> advance(CloseState state, long nowMs) {
     return CloseStateMachine.advance(state, at(nowMs));
   }
@@ -151,7 +180,7 @@ class CloseStateMachineTest {
         written,
         waiting,
         brokerBusyUntil,
-        true,
+        atFrameBoundary,
         0,
         false);
   }

@@ -311,12 +311,14 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
 
   @Override
   public void onEnded(boolean forced) {
-    end(
-        DrainCounts.ofClosed(
-            forced, path.closer().inFlightCount() + path.broker().failedAcksZero()));
+    end(forced, path.inFlight().size());
   }
 
-  private void end(DrainCounts counts) {
+  private void end(boolean forced, int unanswered) {
+    var broker = path.broker();
+    var counts =
+        DrainCounts.ofClosed(
+            forced, unanswered + broker.pendingAcksZero() + broker.failedAcksZero());
     if (outcome.complete(counts)) {
       registry.count(counts);
     }
@@ -327,11 +329,8 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
     if (state.interceptor() instanceof ConnectionQuiescer quiescer) {
       quiescer.stop();
     }
-    if (cause == DisconnectCause.CLIENT_CLOSED) {
-      end(DrainCounts.ofClosed(false, 0)); // The client has given up its requests by itself.
-    } else {
-      onEnded(false);
-    }
+    // A client that disconnects has given up its responses by itself.
+    end(false, cause == DisconnectCause.CLIENT_CLOSED ? 0 : path.inFlight().size());
     setup.releasePermit();
     registry.onClosed(this, cause);
   }

@@ -96,9 +96,12 @@ public final class DrainOperation
     controlExecutor.execute(this::maybeNotifyDrained);
   }
 
-  /** Starts to switch a connection, and returns false if it must be closed instead. */
+  /** Starts to switch a connection, and returns false if this drain must close it instead. */
   private boolean trySwitch(ClientConnection connection) {
-    if (connection.isClosing() || !connection.decide(scope.successor()).keepsConnection()) {
+    if (connection.isClosing()) {
+      return scope.outlivesDeadline(); // Then it may take its time.
+    }
+    if (!connection.decide(scope.successor()).keepsConnection()) {
       return false;
     }
     connection.switchTo(

@@ -234,6 +234,36 @@ class InPlaceSwitchTest {
     }
   }
 
+  /** The client's requests are still in the kernel, where the proxy cannot count them. */
+  @Test
+  void shouldNotTakeClientForIdleWhileOldBrokerReadsAcksZeroRequests() throws Exception {
+    var mayRead = new CountDownLatch(1);
+    try (var oldBroker =
+            new StubBroker(
+                peer -> {
+                  peer.write(KafkaFrames.echoResponse(peer.readFrame()));
+                  mayRead.await();
+                });
+        var newBroker = new StubBroker(StubBroker::echo);
+        var proxy = ProxyFixture.serving(oldBroker);
+        var client = proxy.connect()) {
+      assertRoundTrip(client, 1);
+      client.write(KafkaFrames.produce(2, 0, 1_000));
+      await().until(() -> proxy.metricValue("sluice.request.bytes"), bytes -> bytes > 1_000);
+      switchTo(proxy, newBroker);
+      var connection = proxy.onlyConnection();
+      client.write(KafkaFrames.produce(3, 0, 1_000));
+
+      connection.forceClose().sync();
+
+      // Only a very slow machine lets the wait for the old broker expire and reads the request.
+      boolean read = connection.info().requestBytes() > 2_000;
+      assertThat(ProxyOperations.awaitResult(connection.outcome()).forceClosed() == 1 || read)
+          .isTrue();
+      mayRead.countDown();
+    }
+  }
+
   private static void writeAcksZeroRequests(TestSocket client, int count) {
     try {
       for (int i = 0; i < count; i++) {

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import ch.qos.logback.classic.Level;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.lifecycle.quiesce.DrainCounts;
+import dev.sluice.lifecycle.quiesce.DrainDeadline;
 import dev.sluice.lifecycle.quiesce.QuiesceLimits;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
@@ -154,6 +155,22 @@ class CloseOperationTest {
 
       assertRespondedAndClosed(client);
       ProxyOperations.awaitReloadComplete(proxy);
+    }
+  }
+
+  @Test
+  void shouldNotHurryClosingConnectionForReloadThatRestrictsNothing() throws Exception {
+    var options = ProxyFixture.Options.DEFAULT.withDrainTimeout(Duration.ZERO);
+    try (var broker = new StubBroker(this::echoWithDelay);
+        var proxy = ProxyFixture.serving(broker, options);
+        var client = proxy.connect()) {
+      sendDelayedRequest(proxy, client);
+      proxy.onlyConnection().closeGracefully(DrainDeadline.never(System.nanoTime()));
+
+      ProxyOperations.switchTo(proxy, proxy.status().config(), SwitchMode.IN_PLACE);
+      ProxyOperations.awaitReloadComplete(proxy);
+
+      assertRespondedAndClosed(client);
     }
   }
 

@@ -149,6 +149,25 @@ class DrainQuiesceTest {
     }
   }
 
+  @Test
+  void shouldCountRequestAsLostIfBrokerDisconnects() throws Exception {
+    var mayClose = new CountDownLatch(1);
+    try (var broker = new StubBroker(_ -> mayClose.await());
+        var proxy = ProxyFixture.serving(broker);
+        var client = proxy.connect()) {
+      client.write(KafkaFrames.heartbeat(1));
+      await().until(broker::connectionCount, count -> count == 1);
+      ProxyOperations.awaitResult(proxy.proxy().drain(ProxyFixture.NAME));
+
+      mayClose.countDown();
+
+      assertThat(client.readToEnd()).isEmpty();
+      client.disconnect();
+      assertThat(ProxyOperations.awaitDrainReport(proxy).counts())
+          .isEqualTo(DrainCounts.ofClosed(false, 1));
+    }
+  }
+
   private record DrainResult(HeartbeatResponseData data, DrainCounts counts) {}
 
   /** The broker responds after the drain has started. */

@@ -267,13 +267,15 @@ public final class BrokerConnection {
     } else if (newChannel != null) {
       inFlight.abandonBrokerResponses();
       reads.detachBroker();
-      if (previous != null && sentAcksZero) {
+      boolean hasBacklog = sentAcksZero;
+      attach(newChannel);
+      if (previous != null && hasBacklog) {
+        onFirstAcksZero(); // A reconnect must wait for the backlog too.
         // The broker may not have read them yet, and requests on the new channel must not overtake
         // them.
         // It closes the old channel once it has processed everything that precedes the EOF.
         pauseUntil(previous.channel().closeFuture());
       }
-      attach(newChannel);
       if (previous != null) {
         closeReplaced(previous);
       }
@@ -318,10 +320,9 @@ public final class BrokerConnection {
   /** Counts an {@code acks=0} request as in flight until it is written. */
   void onAcksZeroRead() {
     if (!sentAcksZero) {
-      limitSocketBuffers();
+      onFirstAcksZero();
     }
     pendingAcksZero++;
-    sentAcksZero = true;
     clientInfo.onAcksZeroRequest();
   }
 
@@ -330,7 +331,8 @@ public final class BrokerConnection {
    * to many megabytes. A broker may need longer for such a backlog than the {@link
    * ReconnectBarrier} can wait.
    */
-  private void limitSocketBuffers() {
+  private void onFirstAcksZero() {
+    sentAcksZero = true;
     if (state.clientChannel().isActive()) {
       state.clientChannel().config().setReceiveBufferSize(ACKS_ZERO_SOCKET_BUFFER_BYTES);
     }

@@ -163,9 +163,10 @@ public final class ForwardingPath {
     }
   }
 
-  /** Returns whether no request is partly read or waits to be started. */
+  /** Returns whether no request is partly read, or may be waiting to start. */
   public boolean isAtFrameBoundary() {
-    return requestHandler.isAtFrameBoundary();
+    // During a wait for the broker, requests can sit unread in the kernel.
+    return requestHandler.isAtFrameBoundary() && !broker.isConnecting();
   }
 
   /**
