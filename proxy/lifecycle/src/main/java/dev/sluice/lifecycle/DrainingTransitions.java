@@ -47,7 +47,7 @@ final class DrainingTransitions {
   static TransitionResult handle(Draining state, LifecycleEvent event) {
     return switch (event) {
       case Quiesced(int generation) when generation == state.generation() ->
-          completeDrain(state, reason(Code.QUIESCED, "Drain completed."), List.of());
+          completeDrain(state, reason(Code.DRAINED, "Drain completed."), List.of());
       case DeadlinePassed(Instant deadline) when !deadline.isBefore(state.deadline()) ->
           completeDrain(
               state,

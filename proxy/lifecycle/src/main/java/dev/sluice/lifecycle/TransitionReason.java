@@ -35,7 +35,7 @@ public record TransitionReason(Code code, String message) {
     REMOVED,
     SHUTDOWN,
     DEADLINE_TIGHTENED,
-    QUIESCED,
+    DRAINED,
     DEADLINE_PASSED,
     OUTDATED,
     NO_CHANGE,

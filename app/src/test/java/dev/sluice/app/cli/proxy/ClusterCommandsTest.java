@@ -242,7 +242,7 @@ class ClusterCommandsTest {
     responses.add(withDrainReport("stopped"));
 
     assertThat(run("drain", "-o", "json")).isEqualTo(ExitStatus.FAILURE);
-    assertThat(out.toString()).startsWith("{").contains("\"forced\" : 1");
+    assertThat(out.toString()).startsWith("{").contains("\"forceClosed\" : 1");
   }
 
   @Test

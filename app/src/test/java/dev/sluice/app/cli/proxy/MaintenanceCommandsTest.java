@@ -112,7 +112,7 @@ class MaintenanceCommandsTest {
 
     assertThat(run("restart orders")).isEqualTo(ExitStatus.SUCCESS);
 
-    assertThat(output.toString()).contains("1 waiting").doesNotContain("forced");
+    assertThat(output.toString()).contains("1 kept, 0 closed, 0 force-closed");
     assertThat(status().connections()).isEqualTo(1);
   }
 

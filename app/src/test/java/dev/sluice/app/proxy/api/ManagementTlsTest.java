@@ -341,7 +341,7 @@ class ManagementTlsTest {
         .isEqualTo(ExitStatus.SUCCESS);
     assertThat(out.toString())
         .contains(
-            "orders, gateway tls: TLSv1.3, TLSv1.2; client certificate required; server certificate CN=first for 127.0.0.1, localhost, valid until "
+            "orders, gateway tls: TLSv1.3, TLSv1.2; client certificate required; server certificate CN=first for localhost, 127.0.0.1, valid until "
                 + notAfter);
     assertThat(runCommand("status", "orders", "--ca", writeCaFile(rootCa), "-o", "json"))
         .isEqualTo(ExitStatus.SUCCESS);

@@ -49,7 +49,7 @@ class ConfigHashTest {
   /** Fails if the input depends on the JVM run, as an identity hash code does. */
   @Test
   void shouldBeEqualInEveryProcess() {
-    assertThat(hash(CONFIG)).isEqualTo(181_747_584_376_722L);
+    assertThat(hash(CONFIG)).isEqualTo(121_532_603_675_026L);
   }
 
   @ParameterizedTest

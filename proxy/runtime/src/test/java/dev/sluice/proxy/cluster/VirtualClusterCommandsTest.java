@@ -85,7 +85,7 @@ class VirtualClusterCommandsTest {
           .isInstanceOf(TransitionResult.Updated.class);
       proxy.awaitServing("two");
       var previous = proxy.proxy().virtualCluster("two").orElseThrow().lifecycle().previous();
-      assertThat(previous.orElseThrow().reason().code()).isEqualTo(TransitionReason.Code.QUIESCED);
+      assertThat(previous.orElseThrow().reason().code()).isEqualTo(TransitionReason.Code.DRAINED);
       try (var client = TestSocket.connect(config.gateways().getFirst().bootstrapAddress())) {
         client.write(KafkaFrames.heartbeat(1));
         assertThat(client.readFrame())

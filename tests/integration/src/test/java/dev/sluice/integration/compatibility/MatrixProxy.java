@@ -101,7 +101,7 @@ final class MatrixProxy implements AutoCloseable {
     var status = awaitStatus(cell, "/lastDrain/kept", "0");
     var report = status.path("lastDrain");
     assertThat(report.path("closed").asInt()).as("drained connections").isPositive();
-    assertThat(status.at("/reason/code").asText()).as("drain %s", report).isEqualTo("quiesced");
+    assertThat(status.at("/reason/code").asText()).as("drain %s", report).isEqualTo("drained");
     assertThat(report.required("forceClosed").asInt()).as("force-closed in %s", report).isZero();
     send("POST", path(cell) + "/start");
     awaitState(cell, "serving");

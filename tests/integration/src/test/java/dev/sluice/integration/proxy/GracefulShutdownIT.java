@@ -89,8 +89,8 @@ class GracefulShutdownIT {
     assertThat(shutdownLines(proxy, "Drained"))
         .filteredOn(line -> line.contains("long-drain"))
         .singleElement(STRING)
-        .contains("QUIESCED=")
-        .doesNotContain("FORCED=");
+        .containsPattern(" closed=\"[1-9]")
+        .contains("forceClosed=\"0\"");
   }
 
   private static List<String> shutdownLines(SluiceProcess proxy, String text) {
