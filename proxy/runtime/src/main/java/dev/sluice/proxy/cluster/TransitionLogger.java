@@ -33,7 +33,6 @@ final class TransitionLogger implements LifecycleListener {
               .addKeyValue("from", before.state().kind().label())
               .addKeyValue("to", transitioned.state().kind().label())
               .addKeyValue("generation", after.generation())
-              .addKeyValue("code", transitioned.reason().code().label())
               .log("{}", describeTransition(before, after));
       case TransitionResult.Updated updated ->
           (updated.reason().code() == TransitionReason.Code.PREPARE_FAILED_NEXT_GENERATION
@@ -41,13 +40,11 @@ final class TransitionLogger implements LifecycleListener {
                   : LOG.atInfo())
               .addKeyValue("virtualCluster", after.name())
               .addKeyValue("state", after.state().kind().label())
-              .addKeyValue("code", updated.reason().code().label())
               .log("Virtual cluster {}: {}", after.name(), updated.reason().message());
       case TransitionResult.Rejected rejected ->
           LOG.atWarn()
               .addKeyValue("virtualCluster", after.name())
               .addKeyValue("state", after.state().kind().label())
-              .addKeyValue("code", rejected.reason().code().label())
               .log(
                   "Virtual cluster {} rejected an operation: {}",
                   after.name(),

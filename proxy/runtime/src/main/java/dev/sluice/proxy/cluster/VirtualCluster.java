@@ -575,7 +575,7 @@ public final class VirtualCluster {
     drainManager.start(
         new DrainOperation.Scope(
             generations.connectionsUpTo(quiesce.generation()),
-            new Successor.None(ConnectionImpact.disconnect("the virtual cluster stops")),
+            new Successor.None(ConnectionImpact.disconnect(lifecycle().reason().message())),
             null),
         quiesce.deadline(),
         () -> handle(new LifecycleEvent.Quiesced(quiesce.generation())));

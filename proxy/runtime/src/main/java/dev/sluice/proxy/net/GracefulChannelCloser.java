@@ -31,6 +31,7 @@ public final class GracefulChannelCloser {
   private long flushedNanos;
   private boolean closing;
   private boolean inputClosed;
+  private Duration linger = Duration.ofSeconds(LINGER_SECONDS);
 
   /**
    * Creates a closer for a channel.
@@ -72,6 +73,11 @@ public final class GracefulChannelCloser {
           channel); // The handshake can never complete, so the flush would hang.
     }
     maybeClose();
+  }
+
+  /** Changes how long {@link #close} waits for the peer's EOF. */
+  public void setLinger(Duration linger) {
+    this.linger = linger;
   }
 
   /** Like {@link #close}, with a stall timeout of {@value #LINGER_SECONDS} seconds. */
@@ -149,7 +155,7 @@ public final class GracefulChannelCloser {
     if (inputClosed) {
       channel.close();
     } else {
-      scheduleWhileOpen(TimeUnit.SECONDS.toMillis(LINGER_SECONDS), channel::close);
+      scheduleWhileOpen(linger.toMillis(), channel::close);
     }
   }
 

@@ -256,10 +256,7 @@ class InPlaceSwitchTest {
 
       connection.forceClose().sync();
 
-      // Only a very slow machine lets the wait for the old broker expire and reads the request.
-      boolean read = connection.info().requestBytes() > 2_000;
-      assertThat(ProxyOperations.awaitResult(connection.outcome()).forceClosed() == 1 || read)
-          .isTrue();
+      assertThat(ProxyOperations.awaitResult(connection.outcome()).forceClosed()).isOne();
       mayRead.countDown();
     }
   }

@@ -42,6 +42,9 @@ public final class BrokerConnection {
   /** Larger than the default socket buffers of Kafka's brokers and producers. */
   private static final int ACKS_ZERO_SOCKET_BUFFER_BYTES = 256 * 1024;
 
+  /** By then, Kafka has fenced a stalled broker, and its clients have given up on it. */
+  private static final Duration MAX_BACKLOG_WAIT = Duration.ofSeconds(30);
+
   private record BrokerChannel(
       SocketChannel channel,
       FilterOriginatedRequestHandler filterRequests,
@@ -271,9 +274,9 @@ public final class BrokerConnection {
       attach(newChannel);
       if (previous != null && hasBacklog) {
         onFirstAcksZero(); // A reconnect must wait for the backlog too.
-        // The broker may not have read them yet, and requests on the new channel must not overtake
-        // them.
+        // Requests on the new channel must not overtake those that the broker has not read.
         // It closes the old channel once it has processed everything that precedes the EOF.
+        previous.closer().setLinger(MAX_BACKLOG_WAIT);
         pauseUntil(previous.channel().closeFuture());
       }
       if (previous != null) {

@@ -258,7 +258,8 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
 
   /**
    * Returns whether another frame may start. While reads are stopped, only fully received frames
-   * start, so that none is left partly forwarded.
+   * start, so that none is left partly read. The interceptor then discards all but {@code acks=0}
+   * requests.
    */
   private boolean canStartFrame(ByteBuf in, int index) {
     if (state.isClosing() || filters.isFilteringRequest() || state.interceptor().defersRequests()) {
