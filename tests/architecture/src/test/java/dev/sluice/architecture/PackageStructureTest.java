@@ -85,7 +85,7 @@ class PackageStructureTest {
                 "ForwardingPath",
                 "ConnectionCloser",
                 "RequestHandler ResponseHandler",
-                "RequestFrameReader ResponseFrameReader ",
+                "RequestFrameReader ResponseFrameReader",
                 "ResponseWriter",
                 "ConnectionFilters",
                 "BrokerConnection",

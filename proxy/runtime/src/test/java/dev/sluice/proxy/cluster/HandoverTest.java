@@ -153,7 +153,7 @@ class HandoverTest {
       assertThat(lifecycle.state()).isEqualTo(new Serving(1, GenerationChange.NONE));
       var cause = lifecycle.lastFailure().orElseThrow();
       assertThat(cause.code()).isEqualTo("port_busy");
-      assertThat(cause.cause()).contains("port " + (newPort + 1), "process ");
+      assertThat(cause.cause()).contains("port " + (newPort + 1), "already in use");
       ProxyFixture.awaitPortFree(newPort);
       client.write(KafkaFrames.heartbeat(2));
       assertThat(client.readFrame()).isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(2)));

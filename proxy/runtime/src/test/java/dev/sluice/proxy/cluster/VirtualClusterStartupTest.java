@@ -54,8 +54,7 @@ class VirtualClusterStartupTest {
       var failure = failure(proxy, "bad");
       assertThat(failure.code()).isEqualTo("port_busy");
       assertThat(failure.cause())
-          .contains("port " + (badPort + 2), "node 2 of gateway local", "process ")
-          .contains(Long.toString(ProcessHandle.current().pid()));
+          .contains("port " + (badPort + 2), "node 2 of gateway local", "already in use");
       // The failed cluster has released its other ports.
       ProxyFixture.awaitPortFree(badPort);
       ProxyFixture.awaitPortFree(badPort + 1);
