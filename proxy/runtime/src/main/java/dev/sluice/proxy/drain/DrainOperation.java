@@ -225,8 +225,8 @@ public final class DrainOperation
   @Override
   public void onConnectionRemoved(ClientConnection connection) {
     controlExecutor.execute(
-        () -> { // A connection that has only moved to a newer generation may still have to be
-          // closed.
+        () -> {
+          // A connection that has only moved to a newer generation may still have to be closed.
           if (connection.outcome().toCompletableFuture().isDone()) {
             onConnectionClosed(connection);
           }
