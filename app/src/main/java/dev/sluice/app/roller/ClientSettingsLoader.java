@@ -3,7 +3,7 @@ package dev.sluice.app.roller;
 import dev.sluice.app.roller.config.KafkaClientConfig;
 import dev.sluice.proxy.tls.OAuthAllowLists;
 import dev.sluice.proxy.tls.TlsMaterialException;
-import dev.sluice.roller.cluster.ClientSettings;
+import dev.sluice.roller.cluster.client.ClientSettings;
 import java.io.IOException;
 import java.util.Locale;
 import java.util.Optional;

@@ -5,7 +5,7 @@ import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
 import dev.sluice.kubernetes.KubernetesRollContext;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.roller.Placeholders;
-import dev.sluice.roller.cluster.AdminClients;
+import dev.sluice.roller.cluster.client.AdminClients;
 import dev.sluice.roller.session.RollEnvironment;
 import dev.sluice.roller.session.RollSession;
 import dev.sluice.roller.session.SessionConfig;

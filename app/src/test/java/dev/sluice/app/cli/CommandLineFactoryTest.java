@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
-import dev.sluice.localcluster.IssuedCertificate;
-import dev.sluice.localcluster.TestCertificateAuthority;
-import dev.sluice.roller.JournalCodec;
+import dev.sluice.localcluster.tls.IssuedCertificate;
+import dev.sluice.localcluster.tls.TestCertificateAuthority;
 import dev.sluice.roller.JournalEntry;
+import dev.sluice.roller.store.JournalCodec;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

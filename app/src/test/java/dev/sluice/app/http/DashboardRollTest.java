@@ -26,7 +26,7 @@ import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollActionExecutor.ActionResult;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollOutcome;
-import dev.sluice.roller.RollStatusTracker;
+import dev.sluice.roller.status.RollStatusTracker;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;

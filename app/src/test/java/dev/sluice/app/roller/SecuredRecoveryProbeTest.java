@@ -9,7 +9,7 @@ import com.sun.net.httpserver.HttpsServer;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.roller.config.RollConfig.RecoveryConfig;
 import dev.sluice.app.roller.config.RollConfigLoader;
-import dev.sluice.localcluster.TestCertificateAuthority;
+import dev.sluice.localcluster.tls.TestCertificateAuthority;
 import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.roller.LogRecoveryProbe;

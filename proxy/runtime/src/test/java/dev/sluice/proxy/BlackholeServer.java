@@ -1,6 +1,6 @@
 package dev.sluice.proxy;
 
-import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,7 +1,7 @@
 package dev.sluice.proxy;
 
-import dev.sluice.localcluster.IssuedCertificate;
-import dev.sluice.localcluster.TestCertificateAuthority;
+import dev.sluice.localcluster.tls.IssuedCertificate;
+import dev.sluice.localcluster.tls.TestCertificateAuthority;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.tls.AllowDenyList;
 import dev.sluice.proxy.tls.FileReference;

@@ -1,6 +1,6 @@
 package dev.sluice.proxy;
 
-import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MetadataProbeCodec;
 import io.netty.buffer.ByteBuf;

@@ -19,7 +19,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** One line of a roll's journal. {@link JournalCodec} stores the components under their names. */
+/** One line of a roll's journal. {@code JournalCodec} stores the components under their names. */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
 @JsonSubTypes({
   @JsonSubTypes.Type(value = JournalEntry.Request.class, name = "request"),

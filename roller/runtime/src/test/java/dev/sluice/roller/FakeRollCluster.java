@@ -35,7 +35,7 @@ import org.apache.kafka.common.TopicPartition;
 /**
  * Simulates three combined nodes that take time to restart. Each observation advances the clock.
  */
-final class FakeRollCluster implements ClusterStateSource, RollActionExecutor {
+public final class FakeRollCluster implements ClusterStateSource, RollActionExecutor {
 
   private static final Duration OBSERVATION_TIME = Duration.ofSeconds(5);
   private static final Duration RESTART_TIME = Duration.ofSeconds(12);
@@ -62,7 +62,7 @@ final class FakeRollCluster implements ClusterStateSource, RollActionExecutor {
   int ignoredElections;
   private int partitionLeader = 1;
 
-  FakeRollCluster() {
+  public FakeRollCluster() {
     for (int id = 1; id <= NODE_COUNT; id++) {
       startTimes.put(id, now.minus(Duration.ofHours(1)));
     }

@@ -25,6 +25,7 @@ import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.Reassignments;
 import dev.sluice.planner.snapshot.ServerInfo;
 import dev.sluice.planner.snapshot.StartupConfig;
+import dev.sluice.roller.store.JournalCodec;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;

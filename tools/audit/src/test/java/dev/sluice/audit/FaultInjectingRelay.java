@@ -1,6 +1,6 @@
 package dev.sluice.audit;
 
-import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.ports.FreePorts;
 import java.io.Closeable;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;

@@ -1,5 +1,10 @@
 package dev.sluice.localcluster;
 
+import dev.sluice.localcluster.config.LocalClusterConfig;
+import dev.sluice.localcluster.config.LocalNodeConfig;
+import dev.sluice.localcluster.config.ProcessRole;
+import dev.sluice.localcluster.ports.ClusterPorts;
+import dev.sluice.localcluster.ports.PortAllocator;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

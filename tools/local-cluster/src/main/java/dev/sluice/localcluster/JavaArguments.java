@@ -1,5 +1,8 @@
 package dev.sluice.localcluster;
 
+import dev.sluice.localcluster.config.KafkaClasspath;
+import dev.sluice.localcluster.config.LocalClusterConfig;
+import dev.sluice.localcluster.config.LocalNodeConfig;
 import java.io.File;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
@@ -24,7 +27,7 @@ public final class JavaArguments {
   private JavaArguments() {}
 
   /** Returns the launcher of the current JVM. */
-  static String javaExecutable() {
+  public static String javaExecutable() {
     return Path.of(System.getProperty("java.home"), "bin", "java").toString();
   }
 

@@ -1,5 +1,8 @@
 package dev.sluice.localcluster;
 
+import dev.sluice.localcluster.config.LocalClusterConfig;
+import dev.sluice.localcluster.config.ProcessRole;
+import dev.sluice.localcluster.ports.PortAllocator;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

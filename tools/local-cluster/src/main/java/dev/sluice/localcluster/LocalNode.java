@@ -1,5 +1,7 @@
 package dev.sluice.localcluster;
 
+import dev.sluice.localcluster.config.KafkaClasspath;
+import dev.sluice.localcluster.config.ProcessRole;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,5 +1,9 @@
 package dev.sluice.localcluster;
 
+import dev.sluice.localcluster.config.LocalClusterConfig;
+import dev.sluice.localcluster.config.LocalNodeConfig;
+import dev.sluice.localcluster.config.ProcessRole;
+import dev.sluice.localcluster.ports.ClusterPorts;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,6 @@
 package dev.sluice.localcluster;
 
+import dev.sluice.localcluster.ports.ListenerProbe;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,6 +3,10 @@ package dev.sluice.localcluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.sluice.localcluster.config.KafkaClasspath;
+import dev.sluice.localcluster.config.LocalClusterConfig;
+import dev.sluice.localcluster.config.ProcessRole;
+import dev.sluice.localcluster.ports.PortAllocator;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;

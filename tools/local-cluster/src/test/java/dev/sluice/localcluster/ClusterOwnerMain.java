@@ -1,5 +1,7 @@
 package dev.sluice.localcluster;
 
+import dev.sluice.localcluster.config.LocalClusterConfig;
+import dev.sluice.localcluster.ports.PortAllocator;
 import java.nio.file.Files;
 import java.time.Duration;
 

@@ -3,6 +3,13 @@ package dev.sluice.localcluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.sluice.localcluster.config.KafkaClasspath;
+import dev.sluice.localcluster.config.LocalClusterConfig;
+import dev.sluice.localcluster.config.LocalNodeConfig;
+import dev.sluice.localcluster.config.ProcessRole;
+import dev.sluice.localcluster.ports.ClusterPorts;
+import dev.sluice.localcluster.ports.FreePorts;
+import dev.sluice.localcluster.ports.PortAllocator;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.HashSet;

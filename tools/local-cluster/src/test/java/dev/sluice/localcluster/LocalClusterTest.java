@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.localcluster.config.LocalClusterConfig;
+import dev.sluice.localcluster.config.LocalNodeConfig;
+import dev.sluice.localcluster.config.ProcessRole;
+import dev.sluice.localcluster.ports.ListenerProbe;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.attribute.PosixFilePermissions;

@@ -7,7 +7,7 @@ import dev.sluice.app.http.Json;
 import dev.sluice.app.roller.api.RollJson;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollOutcome;
-import dev.sluice.roller.RollStatusTracker;
+import dev.sluice.roller.status.RollStatusTracker;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Optional;

@@ -17,7 +17,7 @@ import dev.sluice.kubernetes.RollController;
 import dev.sluice.kubernetes.RollControllerHealth;
 import dev.sluice.roller.CompositeRollListener;
 import dev.sluice.roller.RollListener;
-import dev.sluice.roller.RollStatusTracker;
+import dev.sluice.roller.status.RollStatusTracker;
 import io.javalin.util.JavalinException;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;

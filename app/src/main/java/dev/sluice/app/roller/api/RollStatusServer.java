@@ -7,7 +7,7 @@ import dev.sluice.app.http.ManagementAuthorizer;
 import dev.sluice.app.http.Probes;
 import dev.sluice.app.http.ProblemException;
 import dev.sluice.kubernetes.RollControllerHealth;
-import dev.sluice.roller.RollStatusTracker;
+import dev.sluice.roller.status.RollStatusTracker;
 import io.javalin.Javalin;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;

@@ -10,7 +10,7 @@ import dev.sluice.app.HttpFlood.Attack;
 import dev.sluice.app.http.Json;
 import dev.sluice.kubernetes.EvictionReviewer.Decision;
 import dev.sluice.kubernetes.EvictionReviewer.Request;
-import dev.sluice.localcluster.TestCertificateAuthority;
+import dev.sluice.localcluster.tls.TestCertificateAuthority;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

@@ -30,7 +30,7 @@ import dev.sluice.proxy.metrics.MetricDefinition;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollActionExecutor.ActionResult;
 import dev.sluice.roller.RollOutcome;
-import dev.sluice.roller.RollStatusTracker;
+import dev.sluice.roller.status.RollStatusTracker;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;

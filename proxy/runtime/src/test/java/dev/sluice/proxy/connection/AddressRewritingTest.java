@@ -3,7 +3,7 @@ package dev.sluice.proxy.connection;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;

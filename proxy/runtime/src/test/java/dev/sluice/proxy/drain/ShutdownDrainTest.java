@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Kind;
-import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;

@@ -12,7 +12,7 @@ import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.ResponseFilterResult;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState;
-import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.protocol.DecodedRequest;
 import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.proxy.ConfigOverrides;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.localcluster.IssuedCertificate;
-import dev.sluice.localcluster.TestCertificateAuthority;
+import dev.sluice.localcluster.tls.IssuedCertificate;
+import dev.sluice.localcluster.tls.TestCertificateAuthority;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyTlsFixture;
 import dev.sluice.proxy.tls.TrustConfig.ClientAuth;

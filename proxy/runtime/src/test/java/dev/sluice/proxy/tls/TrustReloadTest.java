@@ -6,9 +6,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
-import dev.sluice.localcluster.FreePorts;
-import dev.sluice.localcluster.IssuedCertificate;
-import dev.sluice.localcluster.TestCertificateAuthority;
+import dev.sluice.localcluster.ports.FreePorts;
+import dev.sluice.localcluster.tls.IssuedCertificate;
+import dev.sluice.localcluster.tls.TestCertificateAuthority;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.ConfigOverrides;

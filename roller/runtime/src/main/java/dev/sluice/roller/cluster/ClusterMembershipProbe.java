@@ -1,6 +1,7 @@
 package dev.sluice.roller.cluster;
 
 import dev.sluice.roller.RollNode;
+import dev.sluice.roller.cluster.client.AdminClients;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

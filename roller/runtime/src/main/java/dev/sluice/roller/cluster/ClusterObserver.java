@@ -1,7 +1,7 @@
 package dev.sluice.roller.cluster;
 
-import static dev.sluice.roller.cluster.MissingAclCollector.ALTER;
-import static dev.sluice.roller.cluster.MissingAclCollector.DESCRIBE;
+import static dev.sluice.roller.cluster.client.MissingAclCollector.ALTER;
+import static dev.sluice.roller.cluster.client.MissingAclCollector.DESCRIBE;
 
 import dev.sluice.planner.Planner;
 import dev.sluice.planner.config.ConfigDiff;
@@ -29,6 +29,12 @@ import dev.sluice.roller.Observation;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollRequest;
+import dev.sluice.roller.cluster.client.AdminClients;
+import dev.sluice.roller.cluster.client.MissingAclCollector;
+import dev.sluice.roller.cluster.client.ParallelProbeRunner;
+import dev.sluice.roller.cluster.client.PermanentErrorDetector;
+import dev.sluice.roller.cluster.partition.PartitionProbe;
+import dev.sluice.roller.cluster.partition.ReplicationProbe;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

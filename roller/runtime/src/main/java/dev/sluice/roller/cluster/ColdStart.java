@@ -13,6 +13,8 @@ import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.StepExecutor;
+import dev.sluice.roller.cluster.client.ParallelProbeRunner;
+import dev.sluice.roller.cluster.client.PermanentErrorDetector;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;

@@ -4,6 +4,7 @@ import dev.sluice.planner.config.ConfigKeyCatalog;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.config.CurrentConfigEntry;
+import dev.sluice.roller.cluster.client.AdminClients;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -2,6 +2,9 @@ package dev.sluice.roller.cluster;
 
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.MetadataVersionUpgrade.NodeLevels;
+import dev.sluice.roller.cluster.client.AdminClients;
+import dev.sluice.roller.cluster.client.MetadataVersion;
+import dev.sluice.roller.cluster.client.ParallelProbeRunner;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,5 +1,6 @@
 package dev.sluice.roller.cluster;
 
+import dev.sluice.roller.cluster.client.MetadataVersion;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;

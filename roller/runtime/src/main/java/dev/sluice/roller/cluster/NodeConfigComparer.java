@@ -13,6 +13,7 @@ import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.StartupConfig;
 import dev.sluice.roller.RollNode;
+import dev.sluice.roller.cluster.client.ParallelProbeRunner;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;

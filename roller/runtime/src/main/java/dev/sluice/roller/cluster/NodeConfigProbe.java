@@ -2,6 +2,7 @@ package dev.sluice.roller.cluster;
 
 import dev.sluice.planner.config.CurrentConfigEntry;
 import dev.sluice.planner.config.CurrentConfigEntry.Source;
+import dev.sluice.roller.cluster.client.AdminClients;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.sluice.roller.cluster;
 import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.RollNode;
-import dev.sluice.roller.cluster.ParallelProbeRunner.PendingProbe;
+import dev.sluice.roller.cluster.client.ParallelProbeRunner.PendingProbe;
 import java.util.Optional;
 
 /**

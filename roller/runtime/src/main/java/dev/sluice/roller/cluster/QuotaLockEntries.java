@@ -1,5 +1,7 @@
 package dev.sluice.roller.cluster;
 
+import dev.sluice.roller.cluster.client.AdminClients;
+import dev.sluice.roller.cluster.client.ParallelProbeRunner;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

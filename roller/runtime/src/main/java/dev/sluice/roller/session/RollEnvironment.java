@@ -1,9 +1,9 @@
 package dev.sluice.roller.session;
 
 import dev.sluice.roller.RollStore;
-import dev.sluice.roller.cluster.AdminClients;
 import dev.sluice.roller.cluster.ColdStart;
 import dev.sluice.roller.cluster.RollRunner;
+import dev.sluice.roller.cluster.client.AdminClients;
 import java.io.IOException;
 import java.util.function.IntPredicate;
 

@@ -1,10 +1,10 @@
 package dev.sluice.roller.session;
 
 import dev.sluice.roller.RollNode;
-import dev.sluice.roller.cluster.AdminClients;
 import dev.sluice.roller.cluster.DiscoveredNodes;
 import dev.sluice.roller.cluster.NodeDiscovery;
-import dev.sluice.roller.cluster.NodeInventory;
+import dev.sluice.roller.cluster.client.AdminClients;
+import dev.sluice.roller.cluster.client.NodeInventory;
 import dev.sluice.roller.platform.CommandPlatform;
 import java.io.IOException;
 import java.util.List;

@@ -1,10 +1,10 @@
 package dev.sluice.roller.session;
 
 import dev.sluice.roller.JournalEntry;
-import dev.sluice.roller.cluster.AdminClients;
 import dev.sluice.roller.cluster.MetadataVersionProbe;
-import dev.sluice.roller.cluster.NodeInventory;
 import dev.sluice.roller.cluster.RollRunner;
+import dev.sluice.roller.cluster.client.AdminClients;
+import dev.sluice.roller.cluster.client.NodeInventory;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;

@@ -16,6 +16,8 @@ import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.roller.LogRecoveryProbe;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
+import dev.sluice.roller.cluster.client.AdminClients;
+import dev.sluice.roller.cluster.partition.SyntheticClusterServer;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

@@ -10,6 +10,8 @@ import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.roller.LogRecoveryProbe;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollRequest;
+import dev.sluice.roller.cluster.client.AdminClients;
+import dev.sluice.roller.cluster.partition.SyntheticClusterServer;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;

@@ -11,6 +11,7 @@ import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
+import dev.sluice.roller.cluster.client.AdminClients;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.roller.RollNode;
+import dev.sluice.roller.cluster.client.NodeInventory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

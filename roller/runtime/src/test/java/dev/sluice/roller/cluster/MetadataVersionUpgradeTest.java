@@ -3,6 +3,7 @@ package dev.sluice.roller.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.roller.cluster.MetadataVersionUpgrade.NodeLevels;
+import dev.sluice.roller.cluster.client.MetadataVersion;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

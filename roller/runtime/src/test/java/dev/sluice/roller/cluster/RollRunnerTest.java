@@ -4,14 +4,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.NodeRole;
-import dev.sluice.roller.FileRollStore;
 import dev.sluice.roller.JournalEntry;
 import dev.sluice.roller.LogRecoveryProbe;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollLoopConfig;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollOptions;
+import dev.sluice.roller.cluster.client.AdminClients;
+import dev.sluice.roller.cluster.partition.SyntheticClusterServer;
 import dev.sluice.roller.platform.ReadOnlyPlatform;
+import dev.sluice.roller.store.FileRollStore;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;

@@ -5,10 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.integration.abuse.AbuseTestHarness.VirtualCluster;
 import dev.sluice.integration.fixture.SharedClusterExtension;
-import dev.sluice.localcluster.FreePorts;
 import dev.sluice.localcluster.LocalCluster;
-import dev.sluice.localcluster.LocalClusterConfig;
-import dev.sluice.localcluster.TestCertificateAuthority;
+import dev.sluice.localcluster.config.LocalClusterConfig;
+import dev.sluice.localcluster.ports.FreePorts;
+import dev.sluice.localcluster.tls.TestCertificateAuthority;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumSet;

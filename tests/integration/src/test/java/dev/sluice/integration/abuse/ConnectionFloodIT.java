@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.sun.management.UnixOperatingSystemMXBean;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.kubernetes.HelmChart;
-import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.HostileInputs;
 import dev.sluice.proxy.KafkaFrames;

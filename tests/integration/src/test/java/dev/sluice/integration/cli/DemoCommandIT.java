@@ -3,7 +3,7 @@ package dev.sluice.integration.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.integration.fixture.SluiceProcess;
-import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.ports.FreePorts;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

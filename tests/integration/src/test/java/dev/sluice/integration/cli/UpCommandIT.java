@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.SluiceProcess;
-import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.ports.FreePorts;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.net.URI;

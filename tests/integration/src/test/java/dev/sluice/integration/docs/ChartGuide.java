@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.integration.fixture.KafkaServerImage;
 import dev.sluice.integration.fixture.PodImages;
 import dev.sluice.kubernetes.cluster.TestKubernetes;
-import dev.sluice.localcluster.TestCertificateAuthority;
+import dev.sluice.localcluster.tls.TestCertificateAuthority;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

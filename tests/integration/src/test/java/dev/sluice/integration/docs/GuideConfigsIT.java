@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.app.guide.MarkdownCodeBlock;
 import dev.sluice.integration.fixture.Subprocess;
-import dev.sluice.localcluster.FreePorts;
 import dev.sluice.localcluster.LocalCluster;
-import dev.sluice.localcluster.LocalClusterConfig;
+import dev.sluice.localcluster.config.LocalClusterConfig;
+import dev.sluice.localcluster.ports.FreePorts;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

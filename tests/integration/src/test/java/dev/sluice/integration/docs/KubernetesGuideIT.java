@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.integration.fixture.PodRollTestHarness;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.kubernetes.cluster.RequiresKubernetes;
-import dev.sluice.localcluster.LocalClusterConfig;
+import dev.sluice.localcluster.config.LocalClusterConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

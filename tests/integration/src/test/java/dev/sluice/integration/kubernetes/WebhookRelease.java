@@ -2,7 +2,7 @@ package dev.sluice.integration.kubernetes;
 
 import dev.sluice.integration.fixture.PodImages;
 import dev.sluice.kubernetes.cluster.TestKubernetes;
-import dev.sluice.localcluster.TestCertificateAuthority;
+import dev.sluice.localcluster.tls.TestCertificateAuthority;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

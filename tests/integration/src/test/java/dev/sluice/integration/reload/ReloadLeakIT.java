@@ -9,7 +9,7 @@ import dev.sluice.integration.fixture.DeliveryAudits;
 import dev.sluice.integration.fixture.ReloadTestHarness;
 import dev.sluice.integration.fixture.SharedClusterExtension;
 import dev.sluice.localcluster.LocalCluster;
-import dev.sluice.localcluster.LocalClusterConfig;
+import dev.sluice.localcluster.config.LocalClusterConfig;
 import dev.sluice.proxy.cluster.RestartMode;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

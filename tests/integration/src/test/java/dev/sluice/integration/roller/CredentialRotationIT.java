@@ -9,7 +9,7 @@ import dev.sluice.integration.fixture.SecuredCluster;
 import dev.sluice.integration.fixture.SecuredRoller;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.LocalCluster;
-import dev.sluice.localcluster.TestCertificateAuthority;
+import dev.sluice.localcluster.tls.TestCertificateAuthority;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;

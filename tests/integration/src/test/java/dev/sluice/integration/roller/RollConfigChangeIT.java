@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.localcluster.CommandPlatformConfig;
-import dev.sluice.localcluster.LocalClusterConfig;
+import dev.sluice.localcluster.config.LocalClusterConfig;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

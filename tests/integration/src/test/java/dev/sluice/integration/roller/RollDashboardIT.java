@@ -7,7 +7,7 @@ import dev.sluice.app.HeadlessBrowser;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SluiceProcess;
-import dev.sluice.localcluster.LocalClusterConfig;
+import dev.sluice.localcluster.config.LocalClusterConfig;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

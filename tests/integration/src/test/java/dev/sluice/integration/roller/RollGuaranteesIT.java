@@ -12,8 +12,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.integration.fixture.MinIsrMonitor;
-import dev.sluice.localcluster.FreePorts;
-import dev.sluice.localcluster.LocalClusterConfig;
+import dev.sluice.localcluster.config.LocalClusterConfig;
+import dev.sluice.localcluster.ports.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

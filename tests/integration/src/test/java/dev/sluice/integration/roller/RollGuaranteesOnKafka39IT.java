@@ -13,7 +13,7 @@ import dev.sluice.integration.fixture.MinIsrMonitor;
 import dev.sluice.integration.fixture.Subprocess;
 import dev.sluice.integration.roller.WatchedCluster.Roller;
 import dev.sluice.localcluster.LocalCluster;
-import dev.sluice.localcluster.LocalClusterConfig;
+import dev.sluice.localcluster.config.LocalClusterConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

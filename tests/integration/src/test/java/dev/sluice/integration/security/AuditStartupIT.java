@@ -10,7 +10,7 @@ import dev.sluice.audit.config.ClientSelection;
 import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.SecuredCluster;
 import dev.sluice.integration.fixture.SharedSecuredClusters;
-import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.ports.FreePorts;
 import java.util.ArrayList;
 import java.util.HashMap;
 import org.junit.jupiter.api.Tag;

@@ -10,7 +10,7 @@ import dev.sluice.integration.fixture.DeliveryAudits;
 import dev.sluice.integration.fixture.PrivateHostsFile;
 import dev.sluice.integration.fixture.Subprocess;
 import dev.sluice.integration.fixture.TlsProxyConfigs;
-import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.SluiceProcess;
-import dev.sluice.localcluster.FreePorts;
-import dev.sluice.localcluster.IssuedCertificate;
+import dev.sluice.localcluster.ports.FreePorts;
+import dev.sluice.localcluster.tls.IssuedCertificate;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;

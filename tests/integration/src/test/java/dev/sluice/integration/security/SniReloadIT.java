@@ -19,7 +19,7 @@ import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.ReloadFixtures;
 import dev.sluice.integration.fixture.TlsProxyConfigs;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
-import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.ReloadSteps;
 import dev.sluice.proxy.config.LimitsConfig;

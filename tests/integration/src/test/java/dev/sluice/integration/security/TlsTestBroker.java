@@ -4,10 +4,10 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
-import dev.sluice.localcluster.IssuedCertificate;
 import dev.sluice.localcluster.LocalCluster;
-import dev.sluice.localcluster.LocalClusterConfig;
-import dev.sluice.localcluster.TestCertificateAuthority;
+import dev.sluice.localcluster.config.LocalClusterConfig;
+import dev.sluice.localcluster.tls.IssuedCertificate;
+import dev.sluice.localcluster.tls.TestCertificateAuthority;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.tls.AllowDenyList;
 import dev.sluice.proxy.tls.FileReference;

@@ -1,7 +1,7 @@
 package dev.sluice.bench.process;
 
-import dev.sluice.localcluster.IssuedCertificate;
-import dev.sluice.localcluster.TestCertificateAuthority;
+import dev.sluice.localcluster.tls.IssuedCertificate;
+import dev.sluice.localcluster.tls.TestCertificateAuthority;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

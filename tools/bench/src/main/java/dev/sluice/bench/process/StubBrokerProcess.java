@@ -3,7 +3,7 @@ package dev.sluice.bench.process;
 import dev.sluice.bench.model.BackendType;
 import dev.sluice.bench.model.ProxyVariant;
 import dev.sluice.bench.stub.StubBrokerMain;
-import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.ports.FreePorts;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

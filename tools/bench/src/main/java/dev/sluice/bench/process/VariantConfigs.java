@@ -2,7 +2,7 @@ package dev.sluice.bench.process;
 
 import dev.sluice.bench.model.BenchSettings;
 import dev.sluice.bench.model.Workload;
-import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.ports.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

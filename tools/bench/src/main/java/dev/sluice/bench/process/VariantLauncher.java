@@ -4,7 +4,7 @@ import dev.sluice.bench.model.ProxyVariant;
 import dev.sluice.bench.model.VariantBackendPair;
 import dev.sluice.bench.model.Workload;
 import dev.sluice.bench.stub.RelayMain;
-import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.ports.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

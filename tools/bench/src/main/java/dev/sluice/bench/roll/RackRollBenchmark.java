@@ -3,7 +3,7 @@ package dev.sluice.bench.roll;
 import dev.sluice.bench.report.MachineInfo;
 import dev.sluice.localcluster.CommandPlatformConfig;
 import dev.sluice.localcluster.LocalCluster;
-import dev.sluice.localcluster.LocalClusterConfig;
+import dev.sluice.localcluster.config.LocalClusterConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

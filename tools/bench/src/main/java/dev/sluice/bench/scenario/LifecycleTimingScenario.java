@@ -11,7 +11,7 @@ import dev.sluice.bench.process.BenchProxyProcess;
 import dev.sluice.bench.process.RunningVariant;
 import dev.sluice.bench.process.VariantBinaries;
 import dev.sluice.bench.process.VariantLauncher;
-import dev.sluice.localcluster.FreePorts;
+import dev.sluice.localcluster.ports.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

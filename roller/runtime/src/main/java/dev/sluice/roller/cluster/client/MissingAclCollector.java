@@ -1,0 +1,61 @@
+package dev.sluice.roller.cluster.client;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
+
+/** Collects the ACLs that denied requests would have needed. Thread-safe. */
+public final class MissingAclCollector {
+
+  public static final String ALTER = "Alter";
+  public static final String ALTER_CONFIGS = "AlterConfigs";
+  public static final String DESCRIBE = "Describe";
+  public static final String DESCRIBE_CONFIGS = "DescribeConfigs";
+
+  private static final int MAX_NAMED_TOPICS = 5;
+
+  private final Set<String> clusterOperations = new TreeSet<>();
+  private final Map<String, List<String>> topicsByOperation = new TreeMap<>();
+
+  /** Wraps a request that needs an operation on the cluster resource. */
+  public <T> Callable<T> requiring(String operation, Callable<T> request) {
+    return () -> {
+      try {
+        return request.call();
+      } catch (ExecutionException e) {
+        onClusterRequestFailed(operation, e);
+        throw e;
+      }
+    };
+  }
+
+  public synchronized void onClusterRequestFailed(String operation, Exception failure) {
+    if (failure.getCause() instanceof ClusterAuthorizationException) {
+      clusterOperations.add(operation);
+    }
+  }
+
+  public synchronized void onTopicDenied(String operation, String topic) {
+    List<String> topics = topicsByOperation.computeIfAbsent(operation, _ -> new ArrayList<>());
+    if (topics.size() <= MAX_NAMED_TOPICS) {
+      topics.add(topics.size() < MAX_NAMED_TOPICS ? topic : "and others");
+    }
+  }
+
+  /** Returns the ACLs collected since the last call, named as in {@code kafka-acls.sh}. */
+  public synchronized List<String> drain() {
+    List<String> acls = new ArrayList<>();
+    clusterOperations.forEach(operation -> acls.add(operation + " on Cluster"));
+    topicsByOperation.forEach(
+        (operation, topics) -> acls.add(operation + " on Topic " + String.join(", ", topics)));
+    clusterOperations.clear();
+    topicsByOperation.clear();
+    return acls;
+  }
+}

@@ -1,0 +1,160 @@
+package dev.sluice.roller.status;
+
+import dev.sluice.planner.model.BlockReason;
+import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.RollPlan;
+import dev.sluice.planner.model.RollStage;
+import dev.sluice.planner.model.RollState;
+import dev.sluice.planner.model.WaitReason;
+import dev.sluice.roller.status.RollReport.Batch;
+import dev.sluice.roller.status.RollReport.NodeAction;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * The rest of a roll, timed by the batches that have completed so far.
+ *
+ * <p>A batch is expected to take the mean time of the completed ones. Brokers and dedicated
+ * controllers are measured separately, because a controller has no partitions to catch up on and
+ * says little about a broker. Waits, such as for a blocked node or a hook, are not predicted.
+ *
+ * @param batchInProgress whether the last batch of the report is still running
+ * @param steps the batches that have not started
+ * @param blocked the nodes that require an action but are in no batch
+ * @param timeLeft empty if nothing remains, the roll has halted, or no comparable batch has
+ *     completed yet
+ */
+public record RollForecast(
+    boolean batchInProgress,
+    List<RollPlan.Step> steps,
+    List<BlockedNode> blocked,
+    Optional<Duration> timeLeft) {
+
+  public RollForecast {
+    steps = List.copyOf(steps);
+    blocked = List.copyOf(blocked);
+  }
+
+  /** Computes the forecast at the time of the decision. This is a pure function. */
+  public static RollForecast of(RollDecision decision, RollReport report, RollPlan plan) {
+    var times = new BatchTimes(decision.nodes(), report.batches());
+    var current = currentBatch(decision, report);
+    // The plan may predate the start of the current batch.
+    var scheduled = new HashSet<>(current.map(RollForecast::nodeIds).orElse(List.of()));
+    if (decision instanceof RollDecision.Wait(_, _, WaitReason.RestartInProgress(var nodes))) {
+      nodes.forEach(node -> scheduled.add(node.nodeId()));
+    }
+    var parts = new ArrayList<Optional<Duration>>();
+    current
+        .filter(batch -> batch.stage() != RollStage.RECONFIGURE)
+        .ifPresent(
+            batch -> {
+              var elapsed = Duration.between(batch.startedAt(), decision.time());
+              parts.add(times.perBatch(nodeIds(batch)).map(mean -> remainder(mean, elapsed)));
+            });
+
+    var steps = new ArrayList<RollPlan.Step>();
+    for (var step : plan.steps()) {
+      var targets = new TreeMap<>(step.targets());
+      targets.keySet().removeAll(scheduled);
+      if (!targets.isEmpty()) {
+        parts.add(
+            step.stage() == RollStage.RECONFIGURE
+                ? Optional.of(Duration.ZERO)
+                : times.perBatch(targets.keySet()));
+        steps.add(new RollPlan.Step(step.stage(), targets, step.conflicts(), step.outages()));
+      }
+    }
+    steps.forEach(step -> scheduled.addAll(step.targets().keySet()));
+
+    var blocked =
+        plan.blocked().stream().filter(node -> !scheduled.contains(node.nodeId())).toList();
+    blocked.stream()
+        .filter(node -> !(node.reason() instanceof BlockReason.Skipped))
+        .map(BlockedNode::nodeId)
+        .distinct()
+        .forEach(nodeId -> parts.add(times.perNode(nodeId)));
+    return new RollForecast(
+        current.isPresent(),
+        steps,
+        blocked,
+        decision instanceof RollDecision.Halt ? Optional.empty() : sum(parts));
+  }
+
+  private static Optional<Batch> currentBatch(RollDecision decision, RollReport report) {
+    if (report.batches().isEmpty()
+        || !(RollState.of(decision) instanceof RollState.Rolling(var rollingIds))) {
+      return Optional.empty();
+    }
+    var last = report.batches().getLast();
+    boolean running =
+        decision instanceof RollDecision.Execute
+            ? last.startedAt().equals(decision.time())
+            : !Collections.disjoint(rollingIds, nodeIds(last));
+    return running ? Optional.of(last) : Optional.empty();
+  }
+
+  private static List<Integer> nodeIds(Batch batch) {
+    return batch.actions().stream().map(NodeAction::nodeId).toList();
+  }
+
+  private static Duration remainder(Duration expected, Duration elapsed) {
+    return elapsed.compareTo(expected) < 0 ? expected.minus(elapsed) : Duration.ZERO;
+  }
+
+  /** Returns the sum, or empty if there are no parts or one of them is unknown. */
+  private static Optional<Duration> sum(List<Optional<Duration>> parts) {
+    return parts.stream().allMatch(Optional::isPresent)
+        ? parts.stream().flatMap(Optional::stream).reduce(Duration::plus)
+        : Optional.empty();
+  }
+
+  /** The durations of the completed restart batches. */
+  private static final class BatchTimes {
+
+    private final Set<Integer> controllerIds;
+    private final List<Batch> completed;
+
+    BatchTimes(List<NodeAssessment> nodes, List<Batch> batches) {
+      controllerIds =
+          nodes.stream()
+              .filter(node -> !node.isBroker())
+              .map(NodeAssessment::nodeId)
+              .collect(Collectors.toSet());
+      completed = batches.stream().filter(batch -> batch.duration().isPresent()).toList();
+    }
+
+    Optional<Duration> perBatch(Collection<Integer> nodeIds) {
+      var samples = comparableTo(nodeIds);
+      return total(samples).map(total -> total.dividedBy(samples.size()));
+    }
+
+    /** A blocked node has no batch yet, so it is assumed to join one of the usual size. */
+    Optional<Duration> perNode(int nodeId) {
+      var samples = comparableTo(List.of(nodeId));
+      int nodeCount = samples.stream().mapToInt(batch -> batch.actions().size()).sum();
+      return total(samples).map(total -> total.dividedBy(nodeCount));
+    }
+
+    private List<Batch> comparableTo(Collection<Integer> nodeIds) {
+      boolean controllers = controllerIds.containsAll(nodeIds);
+      return completed.stream()
+          .filter(batch -> controllerIds.containsAll(nodeIds(batch)) == controllers)
+          .toList();
+    }
+
+    private static Optional<Duration> total(List<Batch> batches) {
+      return sum(batches.stream().map(Batch::duration).toList());
+    }
+  }
+}

@@ -1,0 +1,65 @@
+package dev.sluice.roller.status;
+
+import dev.sluice.planner.model.Outage;
+import dev.sluice.planner.model.RollStage;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * A summary of a roll so far.
+ *
+ * @param batches the batches in execution order
+ * @param waitTimes the time spent waiting, by reason
+ * @param underMinIsr partitions observed below min ISR whose replication factor exceeds min ISR
+ * @param maxObservationTime the duration of the slowest observation
+ */
+public record RollReport(
+    Instant startedAt,
+    Instant updatedAt,
+    List<Batch> batches,
+    Map<String, Duration> waitTimes,
+    List<String> underMinIsr,
+    Duration maxObservationTime) {
+
+  public RollReport {
+    batches = List.copyOf(batches);
+    underMinIsr = List.copyOf(underMinIsr);
+  }
+
+  /**
+   * Actions that were executed together.
+   *
+   * @param actions the actions, ordered by node ID
+   */
+  public record Batch(
+      Instant startedAt, RollStage stage, List<NodeAction> actions, List<Outage> outages) {
+    public Batch {
+      actions = List.copyOf(actions);
+      outages = List.copyOf(outages);
+    }
+
+    /** Returns the time until all nodes were ready again, or empty if one of them has none. */
+    public Optional<Duration> duration() {
+      return actions.stream().allMatch(action -> action.duration().isPresent())
+          ? actions.stream().flatMap(action -> action.duration().stream()).max(Duration::compareTo)
+          : Optional.empty();
+    }
+  }
+
+  /**
+   * An action on one node.
+   *
+   * @param duration the time until the node was ready again; empty until then, and for config
+   *     updates
+   * @param failure the error from the platform or Kafka, if any
+   */
+  public record NodeAction(
+      int nodeId, String description, Optional<Duration> duration, Optional<String> failure) {}
+
+  public Duration duration() {
+    return Duration.between(startedAt, updatedAt);
+  }
+}

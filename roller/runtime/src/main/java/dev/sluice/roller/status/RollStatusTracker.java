@@ -1,0 +1,268 @@
+package dev.sluice.roller.status;
+
+import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.NodeAssessment.RestartStatus;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.RollPlan;
+import dev.sluice.planner.model.WaitReason;
+import dev.sluice.roller.Observation;
+import dev.sluice.roller.RollActionExecutor;
+import dev.sluice.roller.RollListener;
+import dev.sluice.roller.RollNode;
+import dev.sluice.roller.RollOutcome;
+import dev.sluice.roller.status.RollReport.Batch;
+import dev.sluice.roller.status.RollReport.NodeAction;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the progress and current status of a roll.
+ *
+ * <p>Updated on the roll thread. {@link #status} may be called from any thread.
+ */
+public final class RollStatusTracker implements RollListener {
+
+  private static final int MAX_BATCHES = 10_000;
+
+  private static final int MAX_WAIT_REASONS = 50;
+  private static final int MAX_UNDER_MIN_ISR = 20;
+
+  private final List<Batch> batches = new ArrayList<>();
+  private final Map<Integer, Instant> pendingSince = new LinkedHashMap<>();
+  private final Map<String, Duration> waitTimes = new LinkedHashMap<>();
+  private final Set<String> underMinIsr = new LinkedHashSet<>();
+  private List<RollNode> clusterNodes = List.of();
+  private @Nullable Instant startedAt;
+  private @Nullable Instant lastDecisionAt;
+  private String waitReason = "";
+  private Supplier<Optional<RollPlan>> planSupplier = Optional::empty;
+  private Duration maxObservationTime = Duration.ZERO;
+  private volatile @Nullable Status status;
+
+  /**
+   * The current status of a roll.
+   *
+   * @param decision the latest decision
+   * @param nodes the hosts and racks of the nodes
+   * @param outcome present once the roll has ended
+   * @param planSupplier the plan for the rest of the roll, computed on first use
+   */
+  public record Status(
+      RollDecision decision,
+      List<RollNode> nodes,
+      RollReport report,
+      Optional<RollOutcome> outcome,
+      Supplier<Optional<RollPlan>> planSupplier) {
+
+    /** Returns the forecast for the rest of the roll, or empty once it has ended. */
+    public Optional<RollForecast> forecast() {
+      return outcome.isPresent()
+          ? Optional.empty()
+          : planSupplier.get().map(plan -> RollForecast.of(decision, report, plan));
+    }
+  }
+
+  /** Computes the plan on first use and caches it. */
+  private static final class LazyPlan implements Supplier<Optional<RollPlan>> {
+
+    private final Supplier<RollPlan> planSupplier;
+    private @Nullable RollPlan plan;
+
+    private LazyPlan(Supplier<RollPlan> planSupplier) {
+      this.planSupplier = planSupplier;
+    }
+
+    @Override
+    public synchronized Optional<RollPlan> get() {
+      plan = plan == null ? planSupplier.get() : plan;
+      return Optional.of(plan);
+    }
+  }
+
+  /** Returns the current status, or empty before the first decision. */
+  public Optional<Status> status() {
+    return Optional.ofNullable(status);
+  }
+
+  @Override
+  public void onObservation(Duration duration) {
+    maxObservationTime = duration.compareTo(maxObservationTime) > 0 ? duration : maxObservationTime;
+  }
+
+  @Override
+  public void onPlan(Supplier<RollPlan> supplier) {
+    planSupplier = new LazyPlan(supplier);
+  }
+
+  @Override
+  public void onDecision(Observation observation, RollDecision decision) {
+    Instant now = decision.time();
+    Status last = status;
+    if (last != null
+        && last.decision() instanceof RollDecision.Done
+        && !(decision instanceof RollDecision.Done)) {
+      forgetPreviousRoll();
+    }
+    startedAt = startedAt == null ? now : startedAt;
+    clusterNodes = observation.nodes();
+    recordWaitTime(now);
+    observation
+        .snapshot()
+        .partitions()
+        .toOptional()
+        .ifPresent(
+            table ->
+                table.forEach(
+                    partition -> {
+                      if (partition.hasSpareReplica()
+                          && partition.isUnderMinIsr()
+                          && underMinIsr.size() < MAX_UNDER_MIN_ISR) {
+                        underMinIsr.add(partition.name());
+                      }
+                    }));
+    for (NodeAssessment node : decision.nodes()) {
+      if (node.restartStatus() == RestartStatus.COMPLETED) {
+        onNodeReturned(node.nodeId(), now);
+      }
+    }
+    waitReason = decision instanceof RollDecision.Wait hold ? describe(hold.reason()) : "";
+    publish(decision, Optional.empty());
+  }
+
+  @Override
+  public void onBatchDropped(RollDecision.Execute batch, List<BlockedNode> blockedNodes) {
+    waitReason = "batch postponed by the final safety check: " + blockedNodes.getFirst().message();
+  }
+
+  @Override
+  public void onBatchStarted(RollDecision.Execute batch) {
+    List<NodeAction> actions = new ArrayList<>();
+    batch
+        .targets()
+        .forEach(
+            (id, action) -> {
+              actions.add(new NodeAction(id, action.message(), Optional.empty(), Optional.empty()));
+              pendingSince.put(id, batch.time());
+            });
+    if (batches.size() < MAX_BATCHES) {
+      batches.add(new Batch(batch.time(), batch.stage(), actions, batch.outages()));
+    }
+    publish(batch, Optional.empty());
+  }
+
+  @Override
+  public void onBatchExecuted(
+      RollDecision.Execute batch, List<RollActionExecutor.ActionResult> results) {
+    for (RollActionExecutor.ActionResult result : results) {
+      result
+          .failure()
+          .ifPresent(
+              reason ->
+                  updateLastAction(
+                      result.nodeId(),
+                      action ->
+                          new NodeAction(
+                              action.nodeId(),
+                              action.description(),
+                              action.duration(),
+                              Optional.of(reason))));
+    }
+    publish(batch, Optional.empty());
+  }
+
+  @Override
+  public void onRollEnded(RollOutcome outcome) {
+    Status last = status;
+    if (last != null) {
+      publish(last.decision(), Optional.of(outcome));
+    }
+  }
+
+  /** One tracker sees all the rolls of {@code sluice roll serve}. */
+  private void forgetPreviousRoll() {
+    startedAt = null;
+    batches.clear();
+    pendingSince.clear();
+    waitTimes.clear();
+    underMinIsr.clear();
+  }
+
+  private void onNodeReturned(int nodeId, Instant now) {
+    Instant actionTime = pendingSince.remove(nodeId);
+    if (actionTime != null) {
+      Duration duration = Duration.between(actionTime, now);
+      updateLastAction(
+          nodeId,
+          action ->
+              new NodeAction(
+                  action.nodeId(), action.description(), Optional.of(duration), action.failure()));
+    }
+  }
+
+  private void updateLastAction(int nodeId, java.util.function.UnaryOperator<NodeAction> update) {
+    for (int i = batches.size() - 1; i >= 0; i--) {
+      Batch batch = batches.get(i);
+      if (batch.actions().stream().anyMatch(action -> action.nodeId() == nodeId)) {
+        List<NodeAction> updated =
+            batch.actions().stream()
+                .map(action -> action.nodeId() == nodeId ? update.apply(action) : action)
+                .toList();
+        batches.set(i, new Batch(batch.startedAt(), batch.stage(), updated, batch.outages()));
+        return;
+      }
+    }
+  }
+
+  private void recordWaitTime(Instant now) {
+    if (lastDecisionAt != null
+        && !waitReason.isEmpty()
+        && (waitTimes.containsKey(waitReason) || waitTimes.size() < MAX_WAIT_REASONS)) {
+      waitTimes.merge(waitReason, Duration.between(lastDecisionAt, now), Duration::plus);
+    }
+    lastDecisionAt = now;
+  }
+
+  /**
+   * Describes a wait reason without details that change between observations, so that it can serve
+   * as a key.
+   */
+  private static String describe(WaitReason reason) {
+    return switch (reason) {
+      case WaitReason.RestartInProgress(List<NodeAssessment> nodes) ->
+          "restart of "
+              + String.join(", ", nodes.stream().map(node -> "node " + node.nodeId()).toList());
+      case WaitReason.AllBlocked(List<BlockedNode> blocked) ->
+          blocked.stream()
+              .findFirst()
+              .map(BlockedNode::message)
+              .orElse("all remaining actions are blocked");
+      case WaitReason.MaintenanceInProgress _ -> reason.message();
+      case WaitReason.ClusterDegraded _ -> "the cluster is less healthy than before the roll";
+      case WaitReason.OutOfWindow _ -> "no maintenance window is open";
+      case WaitReason.ConcurrentRoll(String description) -> description;
+    };
+  }
+
+  private void publish(RollDecision decision, Optional<RollOutcome> outcome) {
+    Instant start = startedAt == null ? decision.time() : startedAt;
+    var report =
+        new RollReport(
+            start,
+            decision.time(),
+            batches,
+            new LinkedHashMap<>(waitTimes),
+            List.copyOf(underMinIsr),
+            maxObservationTime);
+    status = new Status(decision, clusterNodes, report, outcome, planSupplier);
+  }
+}

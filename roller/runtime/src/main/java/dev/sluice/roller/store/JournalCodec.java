@@ -1,0 +1,106 @@
+package dev.sluice.roller.store;
+
+import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.PropertyAccessor;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
+import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
+import dev.sluice.planner.history.ManagedConfigs;
+import dev.sluice.planner.model.RestartReason;
+import dev.sluice.roller.JournalEntry;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Optional;
+
+/** Converts journal entries and managed configs to and from single lines of JSON. Thread-safe. */
+public final class JournalCodec {
+  /** The name of the file or ConfigMap entry that holds the managed configs. */
+  public static final String MANAGED_CONFIGS_FILE = "managed-configs.json";
+
+  private static final ObjectMapper MAPPER =
+      new ObjectMapper()
+          .registerModule(new Jdk8Module())
+          .registerModule(
+              new SimpleModule()
+                  .addSerializer(Instant.class, ToStringSerializer.instance)
+                  .addDeserializer(Instant.class, new InstantDeserializer()))
+          .addMixIn(RestartReason.class, RestartReasonTypes.class)
+          .setVisibility(PropertyAccessor.IS_GETTER, Visibility.NONE)
+          .setDefaultPropertyInclusion(Include.NON_ABSENT)
+          .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
+          .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+          .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+
+  private JournalCodec() {}
+
+  public static String encode(JournalEntry entry) {
+    return toJson(entry).toString();
+  }
+
+  public static String encode(ManagedConfigs configs) {
+    return MAPPER.valueToTree(configs).toString();
+  }
+
+  public static JsonNode toJson(JournalEntry entry) {
+    return MAPPER.valueToTree(entry);
+  }
+
+  public static JournalEntry decode(String line) throws IOException {
+    return read(line, JournalEntry.class);
+  }
+
+  public static ManagedConfigs decodeManagedConfigs(String json) throws IOException {
+    try {
+      return read(json, ManagedConfigs.class);
+    } catch (IOException e) {
+      throw new IOException(
+          "Cannot parse "
+              + MANAGED_CONFIGS_FILE
+              + " next to the roll journal. Delete it to treat all dynamic configs as set by the operator.",
+          e);
+    }
+  }
+
+  private static <T> T read(String json, Class<T> type) throws IOException {
+    try {
+      return Optional.ofNullable(MAPPER.readValue(json, type))
+          .orElseThrow(() -> new IOException("the value is null"));
+    } catch (JsonProcessingException e) {
+      throw new IOException(e.getOriginalMessage(), e);
+    }
+  }
+
+  /** Keeps Jackson out of the planner. */
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
+  @JsonSubTypes({
+    @JsonSubTypes.Type(value = RestartReason.RevisionChanged.class, name = "revision_changed"),
+    @JsonSubTypes.Type(
+        value = RestartReason.StaticConfigChanged.class,
+        name = "static_config_changed"),
+    @JsonSubTypes.Type(
+        value = RestartReason.ReconfigurationFailed.class,
+        name = "reconfiguration_failed"),
+    @JsonSubTypes.Type(value = RestartReason.Requested.class, name = "requested"),
+    @JsonSubTypes.Type(value = RestartReason.NotServing.class, name = "not_serving"),
+    @JsonSubTypes.Type(value = RestartReason.Repair.class, name = "repair")
+  })
+  private interface RestartReasonTypes {}
+
+  private static final class InstantDeserializer extends JsonDeserializer<Instant> {
+    @Override
+    public Instant deserialize(JsonParser parser, DeserializationContext context)
+        throws IOException {
+      return Instant.parse(parser.getText());
+    }
+  }
+}

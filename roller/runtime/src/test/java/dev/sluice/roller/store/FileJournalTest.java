@@ -1,0 +1,251 @@
+package dev.sluice.roller.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.sluice.planner.config.ManagedConfig;
+import dev.sluice.planner.config.NodeConfigFingerprint;
+import dev.sluice.planner.history.ClusterHealth;
+import dev.sluice.planner.history.HaltSnapshot;
+import dev.sluice.planner.history.HealthHistory;
+import dev.sluice.planner.history.ManagedConfigs;
+import dev.sluice.planner.history.NodeHistory;
+import dev.sluice.planner.history.NodeMaintenance;
+import dev.sluice.planner.history.RestartProgress;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.Incident;
+import dev.sluice.planner.model.MaintenanceStep;
+import dev.sluice.planner.model.PartitionSet;
+import dev.sluice.planner.model.RestartReason;
+import dev.sluice.planner.model.RollStage;
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.PlatformStatus.RestartTrigger;
+import dev.sluice.roller.FakeRollCluster;
+import dev.sluice.roller.JournalEntry;
+import dev.sluice.roller.RollListener;
+import dev.sluice.roller.RollLoop;
+import dev.sluice.roller.RollLoopConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class FileJournalTest {
+
+  private static final Instant NOW = Instant.parse("2026-01-01T00:00:00.123456789Z");
+
+  private static final JournalEntry.Request REQUEST =
+      new JournalEntry.Request(NOW, Optional.of("a test"), Set.of(3), Map.of());
+  private static final NodeHistory.Restart RESTART =
+      new NodeHistory.Restart(
+          NOW,
+          Optional.of(NOW.minusSeconds(1)),
+          List.of(
+              new RestartReason.RevisionChanged("a", "b"),
+              new RestartReason.StaticConfigChanged(List.of("x", "y")),
+              new RestartReason.ReconfigurationFailed(List.of("z")),
+              new RestartReason.Requested(RestartTrigger.CERTIFICATE, "ca", NOW),
+              new RestartReason.NotServing("silent"),
+              new RestartReason.Repair()),
+          true);
+  private static final NodeHistory NODE =
+      new NodeHistory(
+          Optional.of(RESTART),
+          Optional.of(NOW),
+          new TreeMap<>(Map.of("repair", 2)),
+          Optional.of(RESTART),
+          3,
+          Optional.of(NOW),
+          Optional.of(new RestartProgress(2, Long.MAX_VALUE, NOW)),
+          Optional.of(NOW));
+  private static final ClusterHealth BASELINE =
+      new ClusterHealth(
+          Set.of(1, 2),
+          Set.of(3),
+          Map.of(2, 7),
+          PartitionSet.EMPTY,
+          new PartitionSet(Set.of("orders-0"), 2_000));
+  private static final List<Incident> INCIDENTS =
+      List.of(new Incident(Incident.Type.OFFLINE, List.of(1), "orders-0 went offline"));
+
+  @TempDir private Path dir;
+
+  private Path file() {
+    return dir.resolve("journal.jsonl");
+  }
+
+  @Test
+  void shouldKeepManagedConfigsAcrossRolls() throws Exception {
+    var configs =
+        new ManagedConfigs(
+            Map.of(3, Set.of(new ManagedConfig("num.io.threads", "16"))),
+            Map.of(
+                3,
+                new NodeConfigFingerprint(
+                    Instant.ofEpochSecond(5, 7), Map.of("super.users", "digest"))));
+    try (var journal = FileJournal.open(file())) {
+      journal.saveManagedConfigs(configs);
+    }
+    try (var journal = FileJournal.open(file())) {
+      journal.append(REQUEST);
+      assertThat(journal.managedConfigs()).isEqualTo(configs);
+    }
+  }
+
+  @Test
+  void shouldRejectCorruptManagedConfigs() throws IOException {
+    Files.writeString(dir.resolve(JournalCodec.MANAGED_CONFIGS_FILE), "{}");
+
+    assertThatThrownBy(() -> FileJournal.open(file()))
+        .hasMessageContaining("Cannot parse managed-configs.json");
+  }
+
+  @Test
+  void shouldRoundTripEveryTypeOfEntry() throws IOException {
+    var step =
+        new NodeMaintenance(
+            1,
+            List.of(MaintenanceStep.values()),
+            NodeMaintenance.Status.RUNNING,
+            NOW,
+            Optional.of(RESTART),
+            "started");
+    var halt =
+        new HaltSnapshot(Optional.of(1), Optional.of(NOW), true, new TreeMap<>(Map.of(1, "a")));
+    List<JournalEntry> entries =
+        List.of(
+            REQUEST,
+            new JournalEntry.Request(NOW, Optional.empty(), Set.of(), Map.of(1, NODE)),
+            new JournalEntry.Batch(NOW, RollStage.BROKER, Map.of(1, "restart"), List.of("min-isr")),
+            JournalEntry.Step.of(step),
+            new JournalEntry.Failure(NOW, 1, "two\nlines"),
+            new JournalEntry.Checkpoint(
+                NOW,
+                Map.of(1, NODE, 2, NodeHistory.EMPTY),
+                Optional.of(NOW),
+                Optional.of(BASELINE),
+                INCIDENTS),
+            new JournalEntry.Outcome(NOW, "halted", "a test"),
+            new JournalEntry.Halt(NOW, halt));
+    try (var journal = FileJournal.open(file())) {
+      entries.forEach(journal::append);
+    }
+
+    assertThat(readEntries()).isEqualTo(entries);
+    assertThat(JournalEntry.class.getPermittedSubclasses())
+        .allMatch(type -> entries.stream().anyMatch(type::isInstance));
+    assertThat(RestartReason.class.getPermittedSubclasses())
+        .allMatch(type -> RESTART.reasons().stream().anyMatch(type::isInstance));
+    assertThat(Files.readAllLines(file())).allMatch(line -> line.contains("\"time\":\"" + NOW));
+  }
+
+  @Test
+  void shouldRebuildHistoryFromCheckpointsOfChanges() throws IOException {
+    var first =
+        RollHistory.EMPTY
+            .withNodes(Map.of(1, NODE, 2, NODE, 3, NODE), Optional.of(NOW))
+            .withHealth(new HealthHistory(Optional.of(BASELINE), Optional.empty(), INCIDENTS));
+    var second = first.withoutNodes(Set.of(2, 3));
+    try (var journal = FileJournal.open(file())) {
+      journal.append(REQUEST);
+      journal.checkpoint(first, NOW);
+      journal.checkpoint(second, NOW);
+      journal.checkpoint(second, NOW);
+    }
+
+    assertThat(readEntries())
+        .hasSize(3)
+        .last()
+        .isEqualTo(
+            new JournalEntry.Checkpoint(
+                NOW,
+                Map.of(2, NodeHistory.EMPTY, 3, NodeHistory.EMPTY),
+                Optional.of(NOW),
+                Optional.empty(),
+                INCIDENTS));
+    try (var journal = FileJournal.open(file())) {
+      assertThat(journal.unfinishedRoll().orElseThrow().history())
+          .isEqualTo(second.withNodes(Map.of(1, NODE.withoutProgress()), Optional.of(NOW)));
+    }
+  }
+
+  @Test
+  void shouldSkipPartialLastLineAndTruncateItOnOpen() throws IOException {
+    Files.writeString(file(), JournalCodec.encode(REQUEST) + "\n{\"type\":\"outcome\",\"res");
+    assertThat(readEntries()).containsExactly(REQUEST);
+
+    try (var journal = FileJournal.open(file())) {
+      assertThat(journal.unfinishedRoll()).isPresent();
+      journal.append(REQUEST);
+    }
+    assertThat(readEntries()).containsExactly(REQUEST, REQUEST);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "",
+        "null",
+        "{'type':",
+        "{'type':'unknown','time':'2026-01-01T00:00:00Z'}",
+        "{'type':'failure','time':'yesterday','nodeId':1,'message':''}",
+        "{'type':'failure','time':'2026-01-01T00:00:00Z','nodeId':1}",
+        "{'type':'failure','time':'2026-01-01T00:00:00Z','message':''}",
+        "{'type':'failure','time':'2026-01-01T00:00:00Z','nodeId':1,'message':''}{}"
+      })
+  void shouldRejectCorruptLine(String line) throws IOException {
+    String valid = JournalCodec.encode(REQUEST) + "\n";
+    Files.writeString(file(), valid + line.replace('\'', '"') + "\n");
+    assertThatThrownBy(() -> FileJournal.open(file()).close())
+        .isInstanceOf(IOException.class)
+        .hasMessageContaining("move the file away");
+
+    Files.writeString(file(), valid, StandardOpenOption.APPEND);
+    assertThatThrownBy(this::readEntries).hasMessageContaining("move the file away");
+  }
+
+  private List<JournalEntry> readEntries() throws IOException {
+    var entries = new ArrayList<JournalEntry>();
+    FileJournal.readEntries(file(), entries::add);
+    return entries;
+  }
+
+  @Test
+  void shouldResumeStoppedRollButNotFinishedRoll() throws Exception {
+    var cluster = new FakeRollCluster();
+    try (var journal = FileJournal.open(file())) {
+      journal.append(JournalEntry.Request.of(cluster.request, RollHistory.EMPTY));
+      var loop =
+          new RollLoop(cluster, cluster, journal, new RollListener() {}, RollLoopConfig.DEFAULT);
+      loop.stopAfterBatch("a test");
+      loop.run(RollHistory.EMPTY, RollPolicy.DEFAULT);
+      assertThat(journal.unfinishedRoll().orElseThrow().request()).isEqualTo(cluster.request);
+    }
+    try (var journal = FileJournal.open(file())) {
+      var loop =
+          new RollLoop(
+              cluster,
+              cluster,
+              journal,
+              new RollListener() {},
+              new RollLoopConfig(Duration.ZERO, Optional.empty()));
+      loop.run(journal.unfinishedRoll().orElseThrow().history(), RollPolicy.DEFAULT);
+      assertThat(journal.unfinishedRoll()).isEmpty();
+    }
+    try (var journal = FileJournal.open(file())) {
+      assertThat(journal.unfinishedRoll()).isEmpty();
+    }
+  }
+}

@@ -1,0 +1,5 @@
+/** Issues certificates for local clusters and tests. */
+@NullMarked
+package dev.sluice.localcluster.tls;
+
+import org.jspecify.annotations.NullMarked;
