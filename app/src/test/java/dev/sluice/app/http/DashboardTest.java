@@ -13,12 +13,14 @@ import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Serve;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.Proxy;
+import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.ProxyConfig;
+import dev.sluice.proxy.config.RedactedSource;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
@@ -246,9 +248,14 @@ class DashboardTest {
             "localhost");
     return new VirtualClusterConfig(
         name,
-        Duration.ofSeconds(1),
+        DrainConfig.ofTimeout(Duration.ofSeconds(1)),
         List.of(new Endpoint("127.0.0.1", 1)),
         List.of(gateway),
-        LimitsConfig.DEFAULT);
+        LimitsConfig.DEFAULT,
+        List.of(),
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        RedactedSource.NONE);
   }
 }

@@ -16,7 +16,7 @@ public final class ConfigOverrides {
 
   public static VirtualClusterConfig withFilters(
       VirtualClusterConfig config, List<FilterConfig> filters) {
-    return new VirtualClusterConfig(
+    return VirtualClusterConfigs.create(
         config.name(),
         config.drain(),
         config.bootstrapServers(),
@@ -28,7 +28,7 @@ public final class ConfigOverrides {
 
   public static VirtualClusterConfig withGateways(
       VirtualClusterConfig config, List<GatewayConfig> gateways) {
-    return new VirtualClusterConfig(
+    return VirtualClusterConfigs.create(
         config.name(),
         config.drain(),
         config.bootstrapServers(),
@@ -39,7 +39,7 @@ public final class ConfigOverrides {
   }
 
   public static VirtualClusterConfig withLimits(VirtualClusterConfig config, LimitsConfig limits) {
-    return new VirtualClusterConfig(
+    return VirtualClusterConfigs.create(
         config.name(),
         config.drain(),
         config.bootstrapServers(),
@@ -53,7 +53,7 @@ public final class ConfigOverrides {
       VirtualClusterConfig config,
       List<Endpoint> bootstrapServers,
       Optional<TlsConfig> upstreamTls) {
-    return new VirtualClusterConfig(
+    return VirtualClusterConfigs.create(
         config.name(),
         config.drain(),
         bootstrapServers,

@@ -209,7 +209,7 @@ public final class ProxyFixture implements AutoCloseable {
             TestLimits.NETWORK,
             VirtualClusterFailurePolicy.DEFAULT,
             List.of(
-                new VirtualClusterConfig(
+                VirtualClusterConfigs.create(
                     cluster.name(),
                     drain,
                     cluster.bootstrapServers(),
@@ -231,7 +231,7 @@ public final class ProxyFixture implements AutoCloseable {
       int firstPort,
       LimitsConfig limits,
       Duration drainTimeout) {
-    return new VirtualClusterConfig(
+    return VirtualClusterConfigs.create(
         name,
         drainTimeout,
         bootstrapServers,

@@ -43,7 +43,7 @@ public final class FakeRollCluster implements ClusterStateSource, RollActionExec
 
   final List<String> actions = new ArrayList<>();
   final SortedMap<Integer, Instant> startTimes = new TreeMap<>();
-  final RollRequest request;
+  public final RollRequest request;
   Instant now = Instant.parse("2026-01-01T00:00:00Z");
   Optional<Integer> failingNode = Optional.empty();
 

@@ -328,7 +328,11 @@ class ManagementServerTest {
             orders.bootstrapServers(),
             orders.gateways(),
             orders.limits(),
-            List.of(filter));
+            List.of(filter),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            RedactedSource.NONE);
     proxy.reload(List.of(filtered)).toCompletableFuture().get(60, TimeUnit.SECONDS);
 
     var response = post("/api/v1/virtual-clusters/orders/restart");
@@ -589,10 +593,15 @@ class ManagementServerTest {
             "localhost");
     return new VirtualClusterConfig(
         name,
-        Duration.ofSeconds(1),
+        DrainConfig.ofTimeout(Duration.ofSeconds(1)),
         List.of(new Endpoint("127.0.0.1", 1)),
         List.of(gateway),
-        LimitsConfig.DEFAULT);
+        LimitsConfig.DEFAULT,
+        List.of(),
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        RedactedSource.NONE);
   }
 
   private HttpResponse<String> get(String path) throws Exception {

@@ -18,6 +18,7 @@ import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.config.RedactedSource;
 import dev.sluice.proxy.config.ShutdownConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.io.IOException;
@@ -80,7 +81,12 @@ class ProxyConfigLoaderTest {
                         new GatewayConfig.NodeRouting.ByPort(
                             9193, List.of(), 64, 9193, Optional.empty()),
                         "localhost")),
-                LimitsConfig.DEFAULT));
+                LimitsConfig.DEFAULT,
+                List.of(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                RedactedSource.NONE));
   }
 
   @Test
@@ -175,7 +181,12 @@ class ProxyConfigLoaderTest {
                         new NodeRouting.ByPort(
                             9300, List.of(new NodeIdRange("a", 0, 1), new NodeIdRange("b", 5, 5))),
                         "broker-$(nodeId).kafka.example")),
-                new LimitsConfig(65_536, 7, 3, 2, OptionalLong.of(4L << 30))));
+                new LimitsConfig(65_536, 7, 3, 2, OptionalLong.of(4L << 30)),
+                List.of(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                RedactedSource.NONE));
   }
 
   @Test

@@ -34,59 +34,6 @@ public record VirtualClusterConfig(
     Optional<String> clusterId,
     RedactedSource source) {
 
-  /** Creates a configuration without discovery credentials. */
-  public VirtualClusterConfig(
-      String name,
-      DrainConfig drain,
-      List<Endpoint> bootstrapServers,
-      List<GatewayConfig> gateways,
-      LimitsConfig limits,
-      List<FilterConfig> filters,
-      Optional<TlsConfig> upstreamTls) {
-    this(
-        name,
-        drain,
-        bootstrapServers,
-        gateways,
-        limits,
-        filters,
-        upstreamTls,
-        Optional.empty(),
-        Optional.empty(),
-        RedactedSource.NONE);
-  }
-
-  /** Creates a configuration with a plaintext upstream. */
-  public VirtualClusterConfig(
-      String name,
-      DrainConfig drain,
-      List<Endpoint> bootstrapServers,
-      List<GatewayConfig> gateways,
-      LimitsConfig limits,
-      List<FilterConfig> filters) {
-    this(name, drain, bootstrapServers, gateways, limits, filters, Optional.empty());
-  }
-
-  /** Creates a configuration with a plaintext upstream and no filters. */
-  public VirtualClusterConfig(
-      String name,
-      DrainConfig drain,
-      List<Endpoint> bootstrapServers,
-      List<GatewayConfig> gateways,
-      LimitsConfig limits) {
-    this(name, drain, bootstrapServers, gateways, limits, List.of());
-  }
-
-  /** Creates a configuration with a plaintext upstream, no filters and default drain pacing. */
-  public VirtualClusterConfig(
-      String name,
-      Duration drainTimeout,
-      List<Endpoint> bootstrapServers,
-      List<GatewayConfig> gateways,
-      LimitsConfig limits) {
-    this(name, DrainConfig.ofTimeout(drainTimeout), bootstrapServers, gateways, limits, List.of());
-  }
-
   public VirtualClusterConfig {
     bootstrapServers = List.copyOf(bootstrapServers);
     gateways = List.copyOf(gateways);

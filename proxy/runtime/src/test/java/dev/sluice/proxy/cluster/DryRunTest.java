@@ -14,6 +14,7 @@ import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.VirtualClusterConfigs;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.quiesce.ConnectionImpact;
@@ -217,7 +218,7 @@ class DryRunTest {
   }
 
   private VirtualClusterConfig copy(String name, List<GatewayConfig> gateways) {
-    return new VirtualClusterConfig(
+    return VirtualClusterConfigs.create(
         name, Duration.ofSeconds(77), config.bootstrapServers(), gateways, config.limits());
   }
 

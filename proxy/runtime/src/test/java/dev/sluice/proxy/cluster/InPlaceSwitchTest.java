@@ -10,6 +10,7 @@ import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.VirtualClusterConfigs;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ConnectionChannels;
@@ -337,7 +338,7 @@ class InPlaceSwitchTest {
       var config = proxy.status().config();
       ProxyOperations.switchTo(
           proxy,
-          new VirtualClusterConfig(
+          VirtualClusterConfigs.create(
               config.name(),
               config.drain(),
               config.bootstrapServers(),
@@ -406,7 +407,7 @@ class InPlaceSwitchTest {
 
   static VirtualClusterConfig configWithUpstream(ProxyFixture proxy, Endpoint broker) {
     var config = proxy.status().config();
-    return new VirtualClusterConfig(
+    return VirtualClusterConfigs.create(
         config.name(), config.drain(), List.of(broker), config.gateways(), config.limits());
   }
 

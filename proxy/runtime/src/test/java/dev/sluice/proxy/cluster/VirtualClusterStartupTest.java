@@ -19,6 +19,7 @@ import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.VirtualClusterConfigs;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.io.IOException;
@@ -227,7 +228,7 @@ class VirtualClusterStartupTest {
     int port = FreePorts.allocateRange(3);
     return start(
         SERVE_REMAINING,
-        new VirtualClusterConfig(
+        VirtualClusterConfigs.create(
             "one",
             Duration.ofSeconds(1),
             List.of(UNREACHABLE),

@@ -11,6 +11,7 @@ import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.VirtualClusterConfigs;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
@@ -163,7 +164,7 @@ class PortReassignmentTest {
             new NodeRouting.ByPort(
                 port + 1, List.of(new NodeIdRange("all", 1, ProxyFixture.NODES))),
             LOOPBACK);
-    return new VirtualClusterConfig(
+    return VirtualClusterConfigs.create(
         name, TestLimits.NEVER, List.of(broker.endpoint()), List.of(gateway), LimitsConfig.DEFAULT);
   }
 

@@ -13,6 +13,7 @@ import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.VirtualClusterConfigs;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
@@ -195,7 +196,7 @@ class RetiredListenerTest {
             endpoint(port),
             new NodeRouting.ByPort(port + 1, List.of(new NodeIdRange("all", 1, nodes))),
             "127.0.0.1");
-    return new VirtualClusterConfig(
+    return VirtualClusterConfigs.create(
         name,
         template.drain(),
         template.bootstrapServers(),

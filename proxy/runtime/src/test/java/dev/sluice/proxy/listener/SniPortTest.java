@@ -19,6 +19,7 @@ import dev.sluice.proxy.ProxyTlsFixture;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.VirtualClusterConfigs;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
@@ -219,7 +220,7 @@ class SniPortTest {
         var proxy = start(cluster(ONE, broker))) {
       var config = proxy.status().config();
       var renamed =
-          new VirtualClusterConfig(
+          VirtualClusterConfigs.create(
               TWO, config.drain(), config.bootstrapServers(), config.gateways(), config.limits());
       reload(proxy, renamed);
       try (var client = new TestSocket(tls.connect(address, "one.example"))) {

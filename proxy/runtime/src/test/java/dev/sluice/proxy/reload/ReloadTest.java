@@ -13,6 +13,7 @@ import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestLimits;
+import dev.sluice.proxy.VirtualClusterConfigs;
 import dev.sluice.proxy.cluster.ConfigSection;
 import dev.sluice.proxy.cluster.RestartMode;
 import dev.sluice.proxy.config.VirtualClusterConfig;
@@ -120,7 +121,7 @@ class ReloadTest {
     try (var proxy = startProxy()) {
       var config = proxy.status().config();
       var renamed =
-          new VirtualClusterConfig(
+          VirtualClusterConfigs.create(
               "uno",
               config.drainTimeout(),
               config.bootstrapServers(),
@@ -201,7 +202,7 @@ class ReloadTest {
   }
 
   private static VirtualClusterConfig withDrainTimeout(VirtualClusterConfig config, int seconds) {
-    return new VirtualClusterConfig(
+    return VirtualClusterConfigs.create(
         config.name(),
         Duration.ofSeconds(seconds),
         config.bootstrapServers(),

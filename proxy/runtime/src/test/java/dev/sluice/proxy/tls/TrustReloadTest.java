@@ -19,6 +19,7 @@ import dev.sluice.proxy.ProxyTlsFixture;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.VirtualClusterConfigs;
 import dev.sluice.proxy.cluster.DryRunResult;
 import dev.sluice.proxy.cluster.RestartMode;
 import dev.sluice.proxy.config.GatewayConfig;
@@ -573,7 +574,7 @@ class TrustReloadTest {
   }
 
   private VirtualClusterConfig cluster(GatewayConfig gateway) {
-    return new VirtualClusterConfig(
+    return VirtualClusterConfigs.create(
         ProxyFixture.NAME,
         TestLimits.NEVER,
         List.of(broker.endpoint()),

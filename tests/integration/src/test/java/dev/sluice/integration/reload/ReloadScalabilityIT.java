@@ -11,6 +11,7 @@ import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.VirtualClusterConfigs;
 import dev.sluice.proxy.cluster.LifecycleListener;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
@@ -89,7 +90,7 @@ class ReloadScalabilityIT {
             new Endpoint("127.0.0.1", port),
             new NodeRouting.ByPort(port + 1, List.of(new NodeIdRange("one", 1, 1))),
             "127.0.0.1");
-    return new VirtualClusterConfig(
+    return VirtualClusterConfigs.create(
         name,
         Duration.ofSeconds(5),
         template.bootstrapServers(),

@@ -9,10 +9,13 @@ import dev.sluice.lifecycle.quiesce.DrainCounts;
 import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.ProxyConfig;
+import dev.sluice.proxy.config.RedactedSource;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 
 /** Demo step that reloads the {@code orders} virtual cluster through the management API. */
 final class DemoReload {
@@ -77,7 +80,16 @@ final class DemoReload {
 
   private static VirtualClusterConfig withChanges(VirtualClusterConfig cluster) {
     return new VirtualClusterConfig(
-        cluster.name(), DRAIN, cluster.bootstrapServers(), cluster.gateways(), LIMITS);
+        cluster.name(),
+        DRAIN,
+        cluster.bootstrapServers(),
+        cluster.gateways(),
+        LIMITS,
+        List.of(),
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        RedactedSource.NONE);
   }
 
   private static VirtualClusterConfig clusterConfig(ProxyServerConfig config) {

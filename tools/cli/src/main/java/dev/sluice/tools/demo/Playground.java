@@ -15,6 +15,7 @@ import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.ProxyConfig;
+import dev.sluice.proxy.config.RedactedSource;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.util.Arrays;
 import java.util.List;
@@ -120,7 +121,12 @@ public record Playground(int basePort, int managementPort) {
         DrainConfig.DEFAULT,
         servers,
         List.of(gateway),
-        LimitsConfig.DEFAULT);
+        LimitsConfig.DEFAULT,
+        List.of(),
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        RedactedSource.NONE);
   }
 
   private int bootstrapPort(int clusterIndex) {

@@ -22,7 +22,7 @@ public record ClusterPorts(
     this(brokerPorts, controllerPorts, Map.of());
   }
 
-  ClusterPorts {
+  public ClusterPorts {
     extraListenerPorts = Map.copyOf(extraListenerPorts);
     brokerPorts = Map.copyOf(brokerPorts);
     controllerPorts = Map.copyOf(controllerPorts);

@@ -44,7 +44,7 @@ public final class NodeConnection {
   }
 
   /** The requests to send over one connection. */
-  interface Exchange<T> {
+  public interface Exchange<T> {
     T run(NodeConnection connection) throws IOException;
   }
 
@@ -96,8 +96,8 @@ public final class NodeConnection {
     }
   }
 
-  public <R extends AbstractResponse> R send(AbstractRequest.Builder<?> request, Class<R> responseType)
-      throws IOException {
+  public <R extends AbstractResponse> R send(
+      AbstractRequest.Builder<?> request, Class<R> responseType) throws IOException {
     return responseType.cast(
         NetworkClientUtils.sendAndReceive(
                 client,

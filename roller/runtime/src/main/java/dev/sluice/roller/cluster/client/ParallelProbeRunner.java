@@ -45,7 +45,8 @@ public final class ParallelProbeRunner implements AutoCloseable {
    *
    * @param timeout the timeout of one observation
    */
-  public ParallelProbeRunner(Clock clock, Duration timeout, PermanentErrorDetector permanentErrors) {
+  public ParallelProbeRunner(
+      Clock clock, Duration timeout, PermanentErrorDetector permanentErrors) {
     this.permanentErrors = permanentErrors;
     this.clock = clock;
     this.timeout = timeout;

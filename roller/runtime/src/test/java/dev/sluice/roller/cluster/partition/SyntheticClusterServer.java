@@ -65,31 +65,31 @@ public final class SyntheticClusterServer implements AutoCloseable {
   public static final int CONTROLLER_ID = 101;
 
   /** Topics without the Describe permission. */
-  final Set<String> hiddenTopics = ConcurrentHashMap.newKeySet();
+  public final Set<String> hiddenTopics = ConcurrentHashMap.newKeySet();
 
   /** Topics without the DescribeConfigs permission. */
-  final Set<String> hiddenConfigs = ConcurrentHashMap.newKeySet();
+  public final Set<String> hiddenConfigs = ConcurrentHashMap.newKeySet();
 
   /** Topics that stay listed although the broker that describes them does not know them yet. */
-  final Set<String> unpropagatedTopics = ConcurrentHashMap.newKeySet();
+  public final Set<String> unpropagatedTopics = ConcurrentHashMap.newKeySet();
 
   /** Top-level errors of the APIs that need a cluster permission. */
-  final Map<ApiKeys, Errors> errors = new ConcurrentHashMap<>();
+  public final Map<ApiKeys, Errors> errors = new ConcurrentHashMap<>();
 
   /** Whether to omit the API versions that Kafka 3.9 lacks. */
-  volatile boolean kafka39;
+  public volatile boolean kafka39;
 
   /** The active controller in DescribeCluster responses; -1 during an election. */
-  volatile int activeController;
+  public volatile int activeController;
 
   /** The value for topics that have none of their own. */
   volatile int defaultMinIsr = 2;
 
   final Map<String, Integer> minIsrByTopic = new ConcurrentHashMap<>();
-  final Set<String> offlineLogDirs = ConcurrentHashMap.newKeySet();
+  public final Set<String> offlineLogDirs = ConcurrentHashMap.newKeySet();
 
   /** Brokers that last caught up with the metadata log a minute ago. */
-  final Set<Integer> laggingBrokers = ConcurrentHashMap.newKeySet();
+  public final Set<Integer> laggingBrokers = ConcurrentHashMap.newKeySet();
 
   /** The offsets of every partition. */
   volatile ReplicationProbe.Offsets offsets = new ReplicationProbe.Offsets(0, 0);
