@@ -38,6 +38,7 @@ final class SecuredProxyProcess implements AutoCloseable {
   private final List<String> brokers;
 
   private String upstream;
+  private String clusterIdSetting = "";
   private int maxConnections = 1000;
   private boolean filtered;
   private boolean nodePortsMoved;
@@ -64,9 +65,11 @@ final class SecuredProxyProcess implements AutoCloseable {
       case LIMITS -> maxConnections++;
       case FILTERS -> filtered = !filtered;
       case NODE_PORTS -> nodePortsMoved = !nodePortsMoved;
-      // Aliases, so that the proxy cannot recognize them as brokers of the same cluster.
-      case BOOTSTRAP_SERVERS_REPLACED ->
-          upstream = String.join(",", brokers.reversed()).replace("127.0.0.1", "localhost");
+      // Aliases, which the proxy accepts without a login only if the cluster ID is pinned.
+      case BOOTSTRAP_SERVERS_REPLACED -> {
+        upstream = String.join(",", brokers.reversed()).replace("127.0.0.1", "localhost");
+        clusterIdSetting = "clusterId: '" + cluster.kafka().clusterId() + "'";
+      }
     }
     writeConfig();
     var plan = commandAsJson("reload", "--dry-run").at("/virtualClusters/0");
@@ -139,6 +142,7 @@ final class SecuredProxyProcess implements AutoCloseable {
           - name: orders
             targetCluster:
               bootstrapServers: "%s"
+              %s
               tls: { trust: { storeFile: '%s' } }
             drainTimeout: 60s
             limits: { maxConnections: %d }
@@ -154,6 +158,7 @@ final class SecuredProxyProcess implements AutoCloseable {
             .formatted(
                 managementPort,
                 upstream,
+                clusterIdSetting,
                 cluster.caCertificate(),
                 maxConnections,
                 filtered ? "audit" : "",
