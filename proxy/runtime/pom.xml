@@ -218,6 +218,7 @@
                 <include>dev/sluice/proxy/ReloadSteps*.class</include>
                 <include>dev/sluice/proxy/StubBroker*.class</include>
                 <include>dev/sluice/proxy/TestSocket*.class</include>
+                <include>dev/sluice/proxy/VirtualClusterConfigs.class</include>
               </includes>
             </configuration>
           </execution>
