@@ -14,17 +14,23 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Runs documented commands in a shell that has the distribution on its path.
  *
  * <p>A test must replace each documented port with a free one, or the command is rejected.
+ *
+ * <p>With {@code -Dgenerate=true}, the output that a page shows for a command is replaced with the
+ * actual output, in which the replacements are undone. To add an example, write any line below it.
  *
  * @param dir the working directory
  * @param environment additional environment variables
@@ -102,7 +108,23 @@ record GuideShell(
     if (example.expectedOutput().isEmpty() && !ALLOWED_TO_FAIL.contains(example.command())) {
       assertThat(output).as("%s: %s", page, example.command()).endsWith(EXIT_STATUS_PREFIX + "0\n");
     }
-    var normalizedLines = output.lines().map(GuidePage::normalize).toList();
+    verifyOutput(page, example, output.replaceFirst(EXIT_STATUS_PREFIX + "\\d+\n\\z", ""));
+  }
+
+  /** Compares the output of a command with the page, or writes it to the page if generating. */
+  void verifyOutput(String page, CommandExample example, String output) throws IOException {
+    assertThat(output)
+        .as("%s: %s", page, example.command())
+        .doesNotContain("Unknown option", "not found", "\tat ");
+    var restored = undoReplacements(output).stripTrailing();
+    if (Boolean.getBoolean("generate")
+        && example.location().isPresent()
+        && !example.expectedOutput().isEmpty()) {
+      example.location().get().rewrite(restored.lines().map(String::stripTrailing).toList());
+      return;
+    }
+    var normalizedLines =
+        Stream.concat(output.lines(), restored.lines()).map(GuidePage::normalize).toList();
     for (var line : example.expectedOutput()) {
       if (!OPTIONAL_LINE.matcher(line).matches()) {
         assertThat(normalizedLines)
@@ -110,9 +132,6 @@ record GuideShell(
             .contains(GuidePage.normalize(line));
       }
     }
-    assertThat(output)
-        .as("%s: %s", page, example.command())
-        .doesNotContain("Unknown option", "not found", "\tat ");
   }
 
   /** Asserts that a command succeeds, and returns its output. */
@@ -167,18 +186,45 @@ record GuideShell(
     return builder.start();
   }
 
-  /** Replaces in one pass, and prefers the longest match. */
   String applyReplacements(String text) {
-    var originals =
+    var replaced = replace(text, replacements, "");
+    assertThat(replaced).as("uses a documented port").doesNotContainPattern(DOCUMENTED_PORT);
+    return replaced;
+  }
+
+  /**
+   * Restores the documented addresses and names, and makes paths relative. A value that precedes
+   * another column is padded to its former width, so that tables stay aligned.
+   */
+  private String undoReplacements(String output) {
+    var originals = new HashMap<String, String>();
+    new TreeMap<>(replacements).forEach((original, actual) -> originals.put(actual, original));
+    originals.remove("");
+    originals.putIfAbsent(dir + "/", "");
+    return replace(output, originals, " {2,}(?=\\S)");
+  }
+
+  /**
+   * Replaces in one pass, and prefers the longest match.
+   *
+   * @param padding a pattern for the spaces after a match that absorb a change of its length
+   */
+  private static String replace(String text, Map<String, String> replacements, String padding) {
+    var keys =
         replacements.keySet().stream()
             .sorted(Comparator.comparingInt(String::length).reversed())
             .map(Pattern::quote)
             .collect(Collectors.joining("|"));
-    var replaced =
-        Pattern.compile(originals)
-            .matcher(text)
-            .replaceAll(match -> Matcher.quoteReplacement(replacements.get(match.group())));
-    assertThat(replaced).as("uses a documented port").doesNotContainPattern(DOCUMENTED_PORT);
-    return replaced;
+    return Pattern.compile("(" + keys + ")((?:" + padding + ")?)")
+        .matcher(text)
+        .replaceAll(
+            match -> {
+              var value = Objects.requireNonNull(replacements.get(match.group(1)));
+              int spaces =
+                  match.group(2).isEmpty()
+                      ? 0
+                      : Math.max(1, match.group().length() - value.length());
+              return Matcher.quoteReplacement(value + " ".repeat(spaces));
+            });
   }
 }
