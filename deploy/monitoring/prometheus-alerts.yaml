@@ -1,5 +1,5 @@
 # Prometheus alerting rules: `rule_files: [ prometheus-alerts.yaml ]`.
-# `runbook` refers to a section of docs/troubleshooting.md. A test checks the metric names and labels.
+# `runbook` refers to a section of the documentation. A test checks the metric names and labels.
 groups:
   - name: sluice-proxy
     rules:
@@ -10,14 +10,14 @@ groups:
         annotations:
           summary: "Virtual cluster {{ $labels.virtual_cluster }} has failed and is not serving clients"
           description: "Run `sluice status {{ $labels.virtual_cluster }}` to see the cause."
-          runbook: docs/troubleshooting.md#a-virtual-cluster-has-failed
+          runbook: docs/proxy/troubleshooting.md#a-virtual-cluster-has-failed
 
       - alert: SluiceVirtualClusterFailingRepeatedly
         expr: sum by (instance, virtual_cluster) (increase(sluice_virtual_cluster_transitions_total{to="failed"}[30m])) > 3
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.virtual_cluster }} has failed {{ $value | humanize }} times in 30 minutes"
-          runbook: docs/troubleshooting.md#a-virtual-cluster-has-failed
+          runbook: docs/proxy/troubleshooting.md#a-virtual-cluster-has-failed
 
       - alert: SluiceVirtualClusterInitializing
         expr: sluice_virtual_cluster_state{state="initializing"} == 1
@@ -25,7 +25,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.virtual_cluster }} has been initializing for 2 minutes"
-          runbook: docs/troubleshooting.md#a-virtual-cluster-stays-initializing
+          runbook: docs/proxy/troubleshooting.md#the-proxy-is-not-ready
 
       - alert: SluiceVirtualClusterDraining
         expr: sluice_virtual_cluster_state{state="draining"} == 1
@@ -33,7 +33,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.virtual_cluster }} has been draining for 10 minutes"
-          runbook: docs/troubleshooting.md#a-drain-is-slow
+          runbook: docs/proxy/troubleshooting.md#a-drain-is-slow-or-force-closes-connections
 
       - alert: SluiceUnavailable
         expr: sluice_proxy_state{state="unavailable"} == 1
@@ -41,7 +41,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "No virtual cluster on {{ $labels.instance }} is serving"
-          runbook: docs/troubleshooting.md#the-proxy-is-not-ready
+          runbook: docs/proxy/troubleshooting.md#the-proxy-is-not-ready
 
       - alert: SluiceDown
         # The metrics disappear when the proxy exits, for example after a failure with `serve: none`.
@@ -51,21 +51,21 @@ groups:
         annotations:
           summary: "Proxy {{ $labels.instance }} is down or unreachable"
           description: "Check the end of the proxy log. By default, the proxy exits when any virtual cluster fails. Set proxy.onVirtualClusterFailure.serve to remaining to keep serving the others."
-          runbook: docs/troubleshooting.md#the-proxy-exits-or-does-not-start
+          runbook: docs/proxy/troubleshooting.md#the-proxy-exits-or-does-not-start
 
       - alert: SluiceDrainForceClosedConnections
         expr: sum by (instance, virtual_cluster) (increase(sluice_drain_connections_total{outcome="force_closed"}[15m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "A drain of {{ $labels.virtual_cluster }} force-closed connections with requests in flight"
-          runbook: docs/troubleshooting.md#a-drain-force-closed-connections
+          runbook: docs/proxy/troubleshooting.md#a-drain-is-slow-or-force-closes-connections
 
       - alert: SluiceDrainLostRequests
         expr: sum by (instance, virtual_cluster) (increase(sluice_drain_lost_requests_total[15m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "A drain of {{ $labels.virtual_cluster }} closed connections before all responses were delivered"
-          runbook: docs/troubleshooting.md#a-drain-force-closed-connections
+          runbook: docs/proxy/troubleshooting.md#a-drain-is-slow-or-force-closes-connections
 
       - alert: SluiceCertificateExpiring
         expr: sluice_gateway_certificate_expiration_timestamp_seconds - time() < 7 * 86400
@@ -73,28 +73,28 @@ groups:
         annotations:
           summary: "The TLS certificate of {{ $labels.virtual_cluster }} on gateway {{ $labels.gateway }} expires within a week"
           description: "Run `sluice status {{ $labels.virtual_cluster }}` to see the expiration time. Replace the certificate files; no restart is needed."
-          runbook: docs/troubleshooting.md#a-certificate-is-about-to-expire
+          runbook: docs/proxy/troubleshooting.md#a-certificate-is-about-to-expire
 
       - alert: SluiceManagementCertificateExpiring
         expr: sluice_management_certificate_expiration_timestamp_seconds - time() < 7 * 86400
         labels: { severity: warning }
         annotations:
           summary: "The management API certificate of {{ $labels.instance }} expires within a week"
-          runbook: docs/troubleshooting.md#a-certificate-is-about-to-expire
+          runbook: docs/proxy/troubleshooting.md#a-certificate-is-about-to-expire
 
       - alert: SluiceLogLinesDropped
         expr: increase(sluice_log_dropped_lines_total[15m]) > 0
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} dropped log lines, which may include audit records"
-          runbook: docs/troubleshooting.md#log-lines-are-dropped
+          runbook: docs/proxy/troubleshooting.md#log-lines-are-dropped
 
       - alert: SluiceReloadFailing
         expr: sum by (instance, outcome) (increase(sluice_reloads_total{outcome=~"partially_applied|failed|invalid|restart_required|confirmation_required"}[15m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "A reload of {{ $labels.instance }} was not fully applied (outcome: {{ $labels.outcome }})"
-          runbook: docs/troubleshooting.md#a-configuration-change-is-not-applied
+          runbook: docs/proxy/troubleshooting.md#a-configuration-change-is-not-applied
 
       - alert: SluiceInstancesDiffer
         # The instances of one job are one deployment. `for` must be longer than a rollout.
@@ -108,7 +108,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The instances of {{ $labels.job }} differ in the configuration or broker ports of {{ $labels.virtual_cluster }}"
-          runbook: docs/troubleshooting.md#instances-differ
+          runbook: docs/proxy/troubleshooting.md#instances-differ
 
       - alert: SluiceBrokerUnreachable
         expr: sluice_upstream_broker_reachable == 0
@@ -117,7 +117,7 @@ groups:
         annotations:
           summary: "Broker {{ $labels.address }} of {{ $labels.virtual_cluster }} does not respond to the proxy"
           description: "Run `sluice status {{ $labels.virtual_cluster }}` to see the error."
-          runbook: docs/troubleshooting.md#a-broker-is-unreachable
+          runbook: docs/proxy/troubleshooting.md#a-broker-is-unreachable
 
       - alert: SluiceAllBrokersUnreachable
         expr: max by (instance, virtual_cluster) (sluice_upstream_broker_reachable) == 0
@@ -126,7 +126,7 @@ groups:
         annotations:
           summary: "No broker of {{ $labels.virtual_cluster }} responds to the proxy"
           description: "Run `sluice status {{ $labels.virtual_cluster }}` to see the errors."
-          runbook: docs/troubleshooting.md#a-broker-is-unreachable
+          runbook: docs/proxy/troubleshooting.md#a-broker-is-unreachable
 
       - alert: SluiceKafkaUnreachable
         expr: sum by (instance, virtual_cluster) (rate(sluice_disconnects_total{cause="upstream_unreachable"}[5m])) > 0
@@ -134,14 +134,14 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Clients of {{ $labels.virtual_cluster }} are being disconnected because the proxy cannot reach the brokers"
-          runbook: docs/troubleshooting.md#clients-are-disconnected
+          runbook: docs/proxy/troubleshooting.md#clients-are-disconnected
 
       - alert: SluiceWrongKafkaCluster
         expr: sum by (instance, virtual_cluster) (increase(sluice_disconnects_total{cause="wrong_cluster"}[10m])) > 0
         labels: { severity: critical }
         annotations:
           summary: "The proxy has kept clients of {{ $labels.virtual_cluster }} away from a Kafka cluster that they must not use"
-          runbook: docs/troubleshooting.md#a-broker-belongs-to-another-cluster
+          runbook: docs/proxy/troubleshooting.md#a-broker-belongs-to-another-cluster
 
       - alert: SluiceTooManyConnections
         expr: sum by (instance, virtual_cluster) (rate(sluice_disconnects_total{cause="too_many_connections"}[5m])) > 0
@@ -149,7 +149,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.virtual_cluster }} has reached a connection limit and is rejecting clients"
-          runbook: docs/troubleshooting.md#clients-are-disconnected
+          runbook: docs/proxy/troubleshooting.md#clients-are-disconnected
 
       - alert: SluiceConnectionsNearLimit
         expr: sluice_client_connections / ignoring(limit) sluice_limit{limit="maxConnections"} > 0.9
@@ -157,14 +157,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.virtual_cluster }} is at {{ $value | humanizePercentage }} of its limits.maxConnections"
-          runbook: docs/troubleshooting.md#clients-are-disconnected
+          runbook: docs/proxy/troubleshooting.md#clients-are-disconnected
 
       - alert: SluiceCannotAccept
         expr: increase(sluice_accept_pauses_total[5m]) > 0
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} could not accept connections because it ran out of file descriptors or memory"
-          runbook: docs/troubleshooting.md#new-connections-hang
+          runbook: docs/proxy/troubleshooting.md#new-connections-hang
 
       - alert: SluiceBufferMemoryExhausted
         # Ignores pooled memory, which is retained for reuse and stays near the limit after a peak.
@@ -173,14 +173,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is closing connections because it ran out of buffer memory"
           description: "A virtual cluster far exceeded limits.maxMemory, or the JVM ran out of memory. Raise -Xmx in JAVA_OPTS, or lower limits.maxConnections."
-          runbook: docs/troubleshooting.md#clients-are-disconnected
+          runbook: docs/proxy/troubleshooting.md#clients-are-disconnected
 
       - alert: SluiceFailureWebhookNotDelivered
         expr: sum by (instance, outcome) (increase(sluice_failure_webhooks_total{outcome=~"failed|dropped"}[15m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "A webhook notification about a failed virtual cluster was not delivered"
-          runbook: docs/troubleshooting.md#a-failure-webhook-is-not-delivered
+          runbook: docs/proxy/troubleshooting.md#a-virtual-cluster-has-failed
 
   - name: sluice-roll
     rules:
@@ -189,7 +189,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "A Kafka rolling restart has halted because it is not safe to continue"
-          runbook: docs/troubleshooting.md#a-roll-has-halted
+          runbook: docs/roller/troubleshooting.md#a-roll-has-halted
 
       - alert: SluiceRollWaiting
         expr: sluice_roll_state{state="waiting"} == 1
@@ -197,7 +197,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "A Kafka rolling restart has been waiting for 30 minutes"
-          runbook: docs/troubleshooting.md#a-roll-is-waiting
+          runbook: docs/roller/troubleshooting.md#a-roll-is-waiting
 
       - alert: SluiceRollBlockedByPartitions
         expr: sluice_roll_blocked_partitions > 0
@@ -205,7 +205,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} partitions have blocked the rolling restart for 30 minutes"
-          runbook: docs/troubleshooting.md#a-roll-is-waiting
+          runbook: docs/roller/troubleshooting.md#a-roll-is-waiting
 
       - alert: SluiceRollNodeNotReady
         expr: sluice_roll_node_state{state=~"not_running|not_ready"} == 1
@@ -213,4 +213,4 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Kafka node {{ $labels.node_id }} has been {{ $labels.state }} for 10 minutes"
-          runbook: docs/troubleshooting.md#a-roll-has-halted
+          runbook: docs/roller/troubleshooting.md#a-roll-has-halted

@@ -16,7 +16,7 @@ tests:
             exp_annotations:
               summary: "Virtual cluster orders has failed and is not serving clients"
               description: "Run `sluice status orders` to see the cause."
-              runbook: docs/troubleshooting.md#a-virtual-cluster-has-failed
+              runbook: docs/proxy/troubleshooting.md#a-virtual-cluster-has-failed
 
   - name: a virtual cluster fails repeatedly
     interval: 5m
@@ -30,7 +30,7 @@ tests:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: orders }
             exp_annotations:
               summary: "orders has failed 6 times in 30 minutes"
-              runbook: docs/troubleshooting.md#a-virtual-cluster-has-failed
+              runbook: docs/proxy/troubleshooting.md#a-virtual-cluster-has-failed
 
   - name: virtual clusters are stuck initializing and draining
     interval: 1m
@@ -45,7 +45,7 @@ tests:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: orders, state: initializing }
             exp_annotations:
               summary: "orders has been initializing for 2 minutes"
-              runbook: docs/troubleshooting.md#a-virtual-cluster-stays-initializing
+              runbook: docs/proxy/troubleshooting.md#the-proxy-is-not-ready
       - { alertname: SluiceVirtualClusterDraining, eval_time: 9m, exp_alerts: [] }
       - alertname: SluiceVirtualClusterDraining
         eval_time: 10m
@@ -53,7 +53,7 @@ tests:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: payments, state: draining }
             exp_annotations:
               summary: "payments has been draining for 10 minutes"
-              runbook: docs/troubleshooting.md#a-drain-is-slow
+              runbook: docs/proxy/troubleshooting.md#a-drain-is-slow-or-force-closes-connections
 
   - name: instances differ for longer than a rollout
     interval: 1m
@@ -84,15 +84,15 @@ tests:
           - exp_labels: { severity: warning, job: east, virtual_cluster: stale }
             exp_annotations:
               summary: "The instances of east differ in the configuration or broker ports of stale"
-              runbook: docs/troubleshooting.md#instances-differ
+              runbook: docs/proxy/troubleshooting.md#instances-differ
           - exp_labels: { severity: warning, job: east, virtual_cluster: missing }
             exp_annotations:
               summary: "The instances of east differ in the configuration or broker ports of missing"
-              runbook: docs/troubleshooting.md#instances-differ
+              runbook: docs/proxy/troubleshooting.md#instances-differ
           - exp_labels: { severity: warning, job: east, virtual_cluster: ports }
             exp_annotations:
               summary: "The instances of east differ in the configuration or broker ports of ports"
-              runbook: docs/troubleshooting.md#instances-differ
+              runbook: docs/proxy/troubleshooting.md#instances-differ
 
   - name: one broker stays unreachable while another restarts
     interval: 1m
@@ -110,7 +110,7 @@ tests:
             exp_annotations:
               summary: "Broker kafka-1:9092 of orders does not respond to the proxy"
               description: "Run `sluice status orders` to see the error."
-              runbook: docs/troubleshooting.md#a-broker-is-unreachable
+              runbook: docs/proxy/troubleshooting.md#a-broker-is-unreachable
 
   - name: no bootstrap server of one virtual cluster responds
     interval: 1m
@@ -127,7 +127,7 @@ tests:
             exp_annotations:
               summary: "No broker of orders responds to the proxy"
               description: "Run `sluice status orders` to see the errors."
-              runbook: docs/troubleshooting.md#a-broker-is-unreachable
+              runbook: docs/proxy/troubleshooting.md#a-broker-is-unreachable
 
   - name: no virtual cluster is serving
     interval: 1m
@@ -141,7 +141,7 @@ tests:
           - exp_labels: { severity: critical, instance: "a:9190", state: unavailable }
             exp_annotations:
               summary: "No virtual cluster on a:9190 is serving"
-              runbook: docs/troubleshooting.md#the-proxy-is-not-ready
+              runbook: docs/proxy/troubleshooting.md#the-proxy-is-not-ready
 
   # The metrics disappear with the proxy. A target that was never a proxy must not fire the alert.
   - name: a proxy and an unrelated target go down
@@ -161,7 +161,7 @@ tests:
             exp_annotations:
               summary: "Proxy a:9190 is down or unreachable"
               description: "Check the end of the proxy log. By default, the proxy exits when any virtual cluster fails. Set proxy.onVirtualClusterFailure.serve to remaining to keep serving the others."
-              runbook: docs/troubleshooting.md#the-proxy-exits-or-does-not-start
+              runbook: docs/proxy/troubleshooting.md#the-proxy-exits-or-does-not-start
 
   - name: buffer memory is exhausted on one proxy and only pooled on another
     interval: 1m
@@ -179,7 +179,7 @@ tests:
             exp_annotations:
               summary: "a:9190 is closing connections because it ran out of buffer memory"
               description: "A virtual cluster far exceeded limits.maxMemory, or the JVM ran out of memory. Raise -Xmx in JAVA_OPTS, or lower limits.maxConnections."
-              runbook: docs/troubleshooting.md#clients-are-disconnected
+              runbook: docs/proxy/troubleshooting.md#clients-are-disconnected
       - { alertname: SluiceBufferMemoryExhausted, eval_time: 25m, exp_alerts: [] }
 
   - name: alerts for a forced drain resolve after 15 minutes
@@ -197,14 +197,14 @@ tests:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: orders }
             exp_annotations:
               summary: "A drain of orders force-closed connections with requests in flight"
-              runbook: docs/troubleshooting.md#a-drain-force-closed-connections
+              runbook: docs/proxy/troubleshooting.md#a-drain-is-slow-or-force-closes-connections
       - alertname: SluiceDrainLostRequests
         eval_time: 6m
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: orders }
             exp_annotations:
               summary: "A drain of orders closed connections before all responses were delivered"
-              runbook: docs/troubleshooting.md#a-drain-force-closed-connections
+              runbook: docs/proxy/troubleshooting.md#a-drain-is-slow-or-force-closes-connections
       - { alertname: SluiceDrainForceClosedConnections, eval_time: 30m, exp_alerts: [] }
       - { alertname: SluiceDrainLostRequests, eval_time: 30m, exp_alerts: [] }
 
@@ -221,7 +221,7 @@ tests:
           - exp_labels: { severity: warning, instance: "a:9190", outcome: invalid }
             exp_annotations:
               summary: "A reload of a:9190 was not fully applied (outcome: invalid)"
-              runbook: docs/troubleshooting.md#a-configuration-change-is-not-applied
+              runbook: docs/proxy/troubleshooting.md#a-configuration-change-is-not-applied
 
   - name: unreachable brokers and too many connections
     interval: 1m
@@ -238,7 +238,7 @@ tests:
           - exp_labels: { severity: critical, instance: "a:9190", virtual_cluster: orders }
             exp_annotations:
               summary: "The proxy has kept clients of orders away from a Kafka cluster that they must not use"
-              runbook: docs/troubleshooting.md#a-broker-belongs-to-another-cluster
+              runbook: docs/proxy/troubleshooting.md#a-broker-belongs-to-another-cluster
       - { alertname: SluiceKafkaUnreachable, eval_time: 4m, exp_alerts: [] }
       - alertname: SluiceKafkaUnreachable
         eval_time: 10m
@@ -246,14 +246,14 @@ tests:
           - exp_labels: { severity: critical, instance: "a:9190", virtual_cluster: orders }
             exp_annotations:
               summary: "Clients of orders are being disconnected because the proxy cannot reach the brokers"
-              runbook: docs/troubleshooting.md#clients-are-disconnected
+              runbook: docs/proxy/troubleshooting.md#clients-are-disconnected
       - alertname: SluiceTooManyConnections
         eval_time: 10m
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: payments }
             exp_annotations:
               summary: "payments has reached a connection limit and is rejecting clients"
-              runbook: docs/troubleshooting.md#clients-are-disconnected
+              runbook: docs/proxy/troubleshooting.md#clients-are-disconnected
 
   - name: connections approach the virtual cluster's limit
     interval: 1m
@@ -269,7 +269,7 @@ tests:
           - exp_labels: { severity: warning, instance: "a:9190", virtual_cluster: orders }
             exp_annotations:
               summary: "orders is at 95% of its limits.maxConnections"
-              runbook: docs/troubleshooting.md#clients-are-disconnected
+              runbook: docs/proxy/troubleshooting.md#clients-are-disconnected
 
   - name: file descriptor exhaustion and a lost notification
     interval: 1m
@@ -284,7 +284,7 @@ tests:
           - exp_labels: { severity: critical, instance: "a:9190" }
             exp_annotations:
               summary: "a:9190 could not accept connections because it ran out of file descriptors or memory"
-              runbook: docs/troubleshooting.md#new-connections-hang
+              runbook: docs/proxy/troubleshooting.md#new-connections-hang
       - { alertname: SluiceCannotAccept, eval_time: 9m, exp_alerts: [] }
       - alertname: SluiceFailureWebhookNotDelivered
         eval_time: 2m
@@ -292,7 +292,7 @@ tests:
           - exp_labels: { severity: warning, instance: "a:9190", outcome: failed }
             exp_annotations:
               summary: "A webhook notification about a failed virtual cluster was not delivered"
-              runbook: docs/troubleshooting.md#a-failure-webhook-is-not-delivered
+              runbook: docs/proxy/troubleshooting.md#a-virtual-cluster-has-failed
 
   # The test clock starts at the epoch, and the certificate expires 8 days later.
   - name: certificates expire in less than a week
@@ -309,14 +309,14 @@ tests:
             exp_annotations:
               summary: "The TLS certificate of orders on gateway tls expires within a week"
               description: "Run `sluice status orders` to see the expiration time. Replace the certificate files; no restart is needed."
-              runbook: docs/troubleshooting.md#a-certificate-is-about-to-expire
+              runbook: docs/proxy/troubleshooting.md#a-certificate-is-about-to-expire
       - alertname: SluiceManagementCertificateExpiring
         eval_time: 25h
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190" }
             exp_annotations:
               summary: "The management API certificate of a:9190 expires within a week"
-              runbook: docs/troubleshooting.md#a-certificate-is-about-to-expire
+              runbook: docs/proxy/troubleshooting.md#a-certificate-is-about-to-expire
 
   - name: log lines are dropped
     interval: 1m
@@ -329,7 +329,7 @@ tests:
           - exp_labels: { severity: warning, instance: "a:9190" }
             exp_annotations:
               summary: "a:9190 dropped log lines, which may include audit records"
-              runbook: docs/troubleshooting.md#log-lines-are-dropped
+              runbook: docs/proxy/troubleshooting.md#log-lines-are-dropped
       - alertname: SluiceLogLinesDropped
         eval_time: 30m
         exp_alerts: []
@@ -347,7 +347,7 @@ tests:
           - exp_labels: { severity: critical, instance: "r:9191", state: halted }
             exp_annotations: &halted
               summary: "A Kafka rolling restart has halted because it is not safe to continue"
-              runbook: docs/troubleshooting.md#a-roll-has-halted
+              runbook: docs/roller/troubleshooting.md#a-roll-has-halted
       - alertname: SluiceRollHalted
         eval_time: 12m
         exp_alerts:
@@ -369,14 +369,14 @@ tests:
           - exp_labels: { severity: warning, instance: "r:9191", state: waiting }
             exp_annotations:
               summary: "A Kafka rolling restart has been waiting for 30 minutes"
-              runbook: docs/troubleshooting.md#a-roll-is-waiting
+              runbook: docs/roller/troubleshooting.md#a-roll-is-waiting
       - alertname: SluiceRollBlockedByPartitions
         eval_time: 30m
         exp_alerts:
           - exp_labels: { severity: warning, instance: "r:9191" }
             exp_annotations:
               summary: "3 partitions have blocked the rolling restart for 30 minutes"
-              runbook: docs/troubleshooting.md#a-roll-is-waiting
+              runbook: docs/roller/troubleshooting.md#a-roll-is-waiting
       - { alertname: SluiceRollNodeNotReady, eval_time: 9m, exp_alerts: [] }
       - alertname: SluiceRollNodeNotReady
         eval_time: 10m
@@ -384,4 +384,4 @@ tests:
           - exp_labels: { severity: critical, instance: "r:9191", node_id: "2", state: not_ready }
             exp_annotations:
               summary: "Kafka node 2 has been not_ready for 10 minutes"
-              runbook: docs/troubleshooting.md#a-roll-has-halted
+              runbook: docs/roller/troubleshooting.md#a-roll-has-halted

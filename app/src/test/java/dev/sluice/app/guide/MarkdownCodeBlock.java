@@ -38,7 +38,7 @@ public record MarkdownCodeBlock(Path page, int line, String language, String tex
 
   /** Returns the task-oriented pages, which the documentation index must list. */
   static List<Path> guidePages() {
-    var pages = new ArrayList<>(List.of(ROOT.resolve("docs/troubleshooting.md")));
+    var pages = new ArrayList<Path>();
     for (var directory : List.of("docs/proxy", "docs/roller")) {
       try (var files = Files.list(ROOT.resolve(directory))) {
         files.filter(page -> page.toString().endsWith(".md")).sorted().forEach(pages::add);
