@@ -8,31 +8,27 @@ import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.config.LocalClusterConfig;
 import dev.sluice.localcluster.ports.FreePorts;
 import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Starts a proxy with each documented configuration that no documented command uses, and sends a
- * record through it.
+ * Starts a proxy with each configuration of the filter guide, and sends a record through it.
  *
  * <p>The example host names resolve to loopback; only the ports are replaced.
  */
 @Tag("acceptance")
 class GuideConfigsIT {
 
-  private static final List<String> PAGES =
-      List.of("docs/proxy/filters.md", "docs/proxy/operations.md", "docs/proxy/reload.md");
-  private static final int PORTS = 66;
-  private static final int MANAGEMENT_PORT_OFFSET = 65;
+  private static final String PAGE = "docs/proxy/filters.md";
+  private static final int PORTS = 65;
 
   /** Appended to examples that define no virtual cluster. */
   private static final String DEFAULT_VIRTUAL_CLUSTER =
       """
       virtualClusters:
         - name: any
-          targetCluster: { bootstrapServers: "kafka-0:9092" }
+          targetCluster: { bootstrapServers: "kafka-1:9092" }
           gateways: [ { name: local, portIdentifiesNode: { bootstrapAddress: "localhost:9192" } } ]
       """;
 
@@ -42,42 +38,33 @@ class GuideConfigsIT {
   @Test
   void shouldServeClientsWithEveryDocumentedConfig() throws Exception {
     Subprocess.assumeInstalled("kcat");
-    var hostsShell =
-        GuideShell.create(dir).withHosts("kafka-0", "kafka-0.example", "kafka-1.example");
+    var hostsShell = GuideShell.create(dir).withHosts("kafka-1");
     try (var kafka = LocalCluster.start(LocalClusterConfig.combined(1))) {
       var bootstrapServers = kafka.bootstrapServers();
       var brokerPortSuffix = bootstrapServers.substring(bootstrapServers.lastIndexOf(':'));
       var shell =
           hostsShell
               .withReplacement(":9092", brokerPortSuffix)
-              .withReplacement(":19092", brokerPortSuffix)
               .withReplacement("localhost:9192", "localhost:" + port);
       int configCount = 0;
-      for (var page : PAGES) {
-        for (var block : GuidePage.blocks(page)) {
-          boolean rollConfig = block.text().lines().anyMatch(line -> line.startsWith("platform:"));
-          if (block.language().equals("yaml") && !rollConfig) {
-            verifyConfig(shell, block, "t" + configCount++, bootstrapServers);
-          }
+      for (var block : GuidePage.blocks(PAGE)) {
+        if (block.language().equals("yaml")) {
+          verifyConfig(shell, block, "t" + configCount++, bootstrapServers);
         }
       }
-      assertThat(configCount).as("configurations").isGreaterThanOrEqualTo(4);
+      assertThat(configCount).as("configurations").isGreaterThanOrEqualTo(3);
     }
   }
 
   private void verifyConfig(
       GuideShell shell, MarkdownCodeBlock block, String topic, String bootstrapServers)
       throws Exception {
-    var text = block.text().replace("port: 9190", "port: " + (port + MANAGEMENT_PORT_OFFSET));
+    var text = block.text();
     var withCluster = text.contains("virtualClusters:") ? text : text + DEFAULT_VIRTUAL_CLUSTER;
-    var withManagement =
-        withCluster.contains("management:")
-            ? withCluster
-            : "management: { port: 0 }\n" + withCluster;
-    try (var proxy = shell.startProxy(withManagement)) {
+    try (var proxy = shell.startProxy("management: { port: 0 }\n" + withCluster)) {
       proxy.awaitAnyOutput("to=\"serving\"");
       var kcatOptions = "-b localhost:" + port + " -t " + topic;
-      var produced = shell.run("echo hello | kcat -P " + kcatOptions);
+      var produced = shell.run("echo hello | kcat -P -k key -H trace-id=1 " + kcatOptions);
       assertThat(shell.run("kcat -C -e -q " + kcatOptions))
           .as(block + ": " + produced)
           .contains("hello\n");

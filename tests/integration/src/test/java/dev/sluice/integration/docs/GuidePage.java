@@ -142,6 +142,9 @@ record GuidePage(List<CommandExample> examples) {
     return line.strip()
         .replaceAll("\\d[-\\d]*T[\\d:.]+Z", "#")
         .replaceAll("\\d+(\\.\\d+)*", "#")
+        .replaceAll("# [kMG]?B\\b", "# B")
+        .replaceAll("(#[hm])+(#s)?(?= )", "#s")
+        .replaceAll("(yes +#) .*", "$1") // A reachable broker can have an earlier error.
         .replaceAll("from \\S*/", "from ")
         .replaceAll("process # \\([a-z-]+\\)", "process #")
         .replaceAll("connections? in #s:.*", "connections in #s")

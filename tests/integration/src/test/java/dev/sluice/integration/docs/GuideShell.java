@@ -47,7 +47,9 @@ record GuideShell(
 
   /** A fast drain may print no progress, and may end before a client has reconnected. */
   private static final Pattern OPTIONAL_LINE =
-      Pattern.compile(".* (connections? remaining,|opened during the drain) .*");
+      Pattern.compile(
+          ".* (connections? remaining,|opened during the drain) .*"
+              + "|\\S+: (initializing|serving|draining|stopped)");
 
   private static final Pattern DOCUMENTED_PORT = Pattern.compile("(:|port:? )9\\d{3}\\b");
 
@@ -120,7 +122,11 @@ record GuideShell(
     if (Boolean.getBoolean("generate")
         && example.location().isPresent()
         && !example.expectedOutput().isEmpty()) {
-      example.location().get().rewrite(restored.lines().map(String::stripTrailing).toList());
+      var lines = restored.lines().map(String::stripTrailing);
+      example
+          .location()
+          .get()
+          .rewrite(lines.filter(OPTIONAL_LINE.asMatchPredicate().negate()).toList());
       return;
     }
     var normalizedLines =
