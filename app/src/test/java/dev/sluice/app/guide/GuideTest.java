@@ -55,8 +55,27 @@ class GuideTest {
 
   private static final Set<String> OTHER_PROGRAMS =
       Set.of(
-          "kcat", "curl", "echo", "mvn", "kill", "ssh", "sed", "cp", "kubectl", "helm", "openssl",
-          "keytool");
+          "kcat",
+          "curl",
+          "echo",
+          "mvn",
+          "kill",
+          "ssh",
+          "sed",
+          "cp",
+          "kubectl",
+          "helm",
+          "openssl",
+          "keytool",
+          "kafka-topics.sh",
+          "cat",
+          "grep",
+          "tar",
+          "ln",
+          "useradd",
+          "systemctl",
+          "systemd-run",
+          "docker");
 
   private static final String MINIMAL_CLUSTER =
       """
@@ -234,12 +253,6 @@ class GuideTest {
         }
       }
     }
-  }
-
-  @Test
-  void shouldPublishTestedHaProxyConfig() throws IOException {
-    assertThat(MarkdownCodeBlock.read(Path.of("../docs/proxy/high-availability.md")))
-        .contains(Files.readString(Path.of("../deploy/haproxy/haproxy.cfg")));
   }
 
   @Test

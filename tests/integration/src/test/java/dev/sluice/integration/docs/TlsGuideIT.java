@@ -1,53 +1,72 @@
 package dev.sluice.integration.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.sluice.app.guide.MarkdownCodeBlock;
+import dev.sluice.integration.docs.GuidePage.CommandExample;
+import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.integration.fixture.Subprocess;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.config.LocalClusterConfig;
 import dev.sluice.localcluster.ports.FreePorts;
+import dev.sluice.localcluster.tls.TestCertificateAuthority;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.ScramCredentialInfo;
+import org.apache.kafka.clients.admin.ScramMechanism;
+import org.apache.kafka.clients.admin.UserScramCredentialAlteration;
+import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the commands and configurations of the TLS guide in order and connects clients to each
- * configuration.
+ * Follows the guides that secure, expose and upgrade the proxy, and connects clients to each of
+ * their configurations.
  *
- * <p>The example host names resolve to loopback; only the ports are replaced.
+ * <p>The example host names resolve to loopback, and the ports are replaced. The commands that need
+ * systemd are not run.
  */
 @Tag("acceptance")
 @Tag("tls")
 class TlsGuideIT {
 
-  private static final String PAGE = "docs/proxy/tls.md";
   private static final String PASSWORD = "not-secret";
-  private static final String KCAT_TLS = " -X security.protocol=ssl -X ssl.ca.location=ca.pem";
+  private static final String TOPIC = "orders";
+  private static final String SASL_LISTENER = "SCRAM";
+  private static final String MTLS_LISTENER = "MUTUAL";
+  private static final String KCAT_TLS =
+      " -X security.protocol=ssl -X ssl.ca.location=proxy-ca.pem";
 
   /** A gateway has a bootstrap port and, by default, 64 node ports. */
-  private static final int SNI_PORT_OFFSET = 65;
-
-  private static final int MANAGEMENT_PORT_OFFSET = 66;
-  private static final int PORTS = 67;
-
-  private static final String MTLS_LISTENER = "ASKING";
+  private static final int MANAGEMENT_PORT_OFFSET = 65;
 
   private static final String[] HOST_NAMES = {
-    "proxy.example",
-    "kafka-0",
     "kafka-1",
+    "kafka-2",
+    "proxy.example",
+    "node.example",
+    "orders.example",
     "orders.kafka.example",
     "payments.kafka.example",
-    "order.kafka.example",
+    "unknown.kafka.example",
     "broker-1.orders.kafka.example",
     "broker-1.payments.kafka.example"
   };
@@ -56,151 +75,281 @@ class TlsGuideIT {
   private static final String API_VERSIONS_REQUEST =
       "\\x00\\x00\\x00\\x0d\\x00\\x12\\x00\\x00\\x00\\x00\\x00\\x07\\x00\\x03abc";
 
+  private static final TestCertificateAuthority KAFKA_CA = TestCertificateAuthority.create("kafka");
+
+  private static LocalCluster kafka;
+
   @TempDir private Path dir;
-  private final int port = FreePorts.allocateRange(PORTS);
+  private final int port = FreePorts.allocateRange(MANAGEMENT_PORT_OFFSET + 1);
+  private final int managementPort = port + MANAGEMENT_PORT_OFFSET;
   private GuideShell shell;
+
+  @BeforeAll
+  static void startKafka(@TempDir Path keys) throws Exception {
+    Subprocess.assumeInstalled("kcat", "openssl", "curl");
+    var keyStore =
+        KAFKA_CA
+            .issue("broker", "dns:kafka-1", "dns:kafka-2", "dns:localhost", "ip:127.0.0.1")
+            .writeKeyStore(keys.resolve("broker.p12"), "PKCS12", PASSWORD);
+    var trustStore = KAFKA_CA.root().writeCertificateChain(keys.resolve("ca.pem"));
+    kafka =
+        LocalCluster.start(
+            LocalClusterConfig.combined(1)
+                .withListener(SASL_LISTENER, "SASL_SSL")
+                .withListener(MTLS_LISTENER, "SSL")
+                .withProperty("ssl.keystore.location", keyStore.toString())
+                .withProperty("ssl.keystore.password", PASSWORD)
+                .withProperty("ssl.truststore.type", "PEM")
+                .withProperty("ssl.truststore.location", trustStore.toString())
+                .withProperty("listener.name.mutual.ssl.client.auth", "required")
+                .withProperty("listener.name.scram.sasl.enabled.mechanisms", "SCRAM-SHA-512")
+                .withProperty(
+                    "listener.name.scram.scram-sha-512.sasl.jaas.config",
+                    "org.apache.kafka.common.security.scram.ScramLoginModule required;"));
+    try (var admin = Admin.create(Map.of("bootstrap.servers", kafka.bootstrapServers()))) {
+      JavaClients.getResult(admin.createTopics(List.of(new NewTopic(TOPIC, 1, (short) 1))).all());
+      JavaClients.getResult(
+          admin.alterUserScramCredentials(List.of(user("alice"), user("sluice"))).all());
+    }
+  }
+
+  private static UserScramCredentialAlteration user(String name) {
+    return new UserScramCredentialUpsertion(
+        name, new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4096), name + "-secret");
+  }
+
+  @AfterAll
+  static void stopKafka() {
+    if (kafka != null) {
+      kafka.close();
+    }
+  }
 
   @BeforeEach
   void setUp() throws Exception {
-    Subprocess.assumeInstalled("kcat", "openssl", "keytool");
     shell =
         GuideShell.create(dir)
             .withHosts(HOST_NAMES)
-            .withManagementUrl("http://127.0.0.1:" + (port + MANAGEMENT_PORT_OFFSET))
-            .withReplacement("proxy.example:9192", "proxy.example:" + port)
-            .withReplacement("192.0.2.10", "127.0.0.1")
-            .withReplacement("localhost:9192", "localhost:" + port)
-            .withReplacement(":9443", ":" + (port + SNI_PORT_OFFSET))
-            .withReplacement(":443", ":" + (port + SNI_PORT_OFFSET))
-            .withReplacement(
-                "proxy.example:9190", "proxy.example:" + (port + MANAGEMENT_PORT_OFFSET))
-            .withReplacement(
-                "bindAddress: 0.0.0.0",
-                "bindAddress: 0.0.0.0\n  port: " + (port + MANAGEMENT_PORT_OFFSET));
+            .withManagementUrl("http://127.0.0.1:" + managementPort)
+            .withReplacement(":9190", ":" + managementPort)
+            .withReplacement(":9192", ":" + port)
+            .withReplacement(":9092", portSuffix(kafka.bootstrapServers()))
+            .withReplacement(":9093", portSuffix(kafka.bootstrapServers(SASL_LISTENER)))
+            .withReplacement(":9094", portSuffix(kafka.bootstrapServers(MTLS_LISTENER)));
+    KAFKA_CA.root().writeCertificateChain(dir.resolve("kafka-ca.pem"));
+    installKafkaTopics();
   }
 
   @Test
-  void shouldRunEveryCommandAndConfigInTlsGuide() throws Exception {
-    var blocks = new ArrayList<>(GuidePage.blocks(PAGE));
-    // DiscoveryCredentialsIT covers this example and its properties file on a SASL cluster.
-    blocks.removeIf(
-        block ->
-            block.text().contains("propertiesFile")
-                || block.text().contains("username=\"sluice\""));
-    runCommands(blocks.removeFirst());
-    issueCertificate("server", "DNS:kafka-0,DNS:kafka-1,DNS:localhost,IP:127.0.0.1");
-    try (var kafka = LocalCluster.start(clusterConfig())) {
-      shell =
-          shell
-              .withReplacement("kafka-0:9092", "kafka-0:" + portOf(kafka.bootstrapServers()))
-              .withReplacement(
-                  "kafka-0:9093", "kafka-0:" + portOf(kafka.bootstrapServers(MTLS_LISTENER)))
-              .withReplacement(
-                  "kafka-1:9093", "kafka-1:" + portOf(kafka.bootstrapServers(MTLS_LISTENER)));
-      verifyBlocks(blocks);
-    }
-  }
+  void shouldProxySaslClusterThenAddTlsRotateCertificateAndUpgrade() throws Exception {
+    var sasl = new Page("sasl.md");
+    var credentials = sasl.next("text").text();
+    write("discovery.properties", credentials.replace("sluice-secret", "wrong"));
+    var config = sasl.next("yaml").text();
+    assertThat(sasl.nextCommand("sh").command()).isEqualTo("sluice proxy -c sluice.yaml");
+    try (var proxy = shell.startProxy(withManagementPort(config))) {
+      proxy.awaitOutput("Management API is listening");
+      awaitOutput("sluice status", "cannot discover the brokers");
+      write("discovery.properties", credentials);
+      awaitHealthy();
+      sasl.runNext("console");
+      write("app.properties", sasl.next("text").text());
+      sasl.runNext("console");
+      sasl.assertFinished();
 
-  /** Runs the commands that follow a configuration while a proxy is serving that configuration. */
-  private void verifyBlocks(List<MarkdownCodeBlock> blocks) throws Exception {
-    issueCertificate("proxy", "DNS:proxy.example");
-    issueCertificate("management", "DNS:proxy.example");
-    issueCertificate("orders", "DNS:orders.kafka.example,DNS:*.orders.kafka.example");
-    issueCertificate("payments", "DNS:payments.kafka.example,DNS:*.payments.kafka.example");
-    var setupBlocks = new ArrayList<MarkdownCodeBlock>();
-    int configCount = 0;
-    for (int index = 0; index < blocks.size(); index++) {
-      var block = blocks.get(index);
-      if (!block.language().equals("yaml")) {
-        setupBlocks.add(block);
-        continue;
-      }
-      int end = index + 1;
-      while (end < blocks.size() && !createsKeyFiles(blocks.get(end)) && !isYaml(blocks.get(end))) {
-        end++;
-      }
-      for (var setupBlock : setupBlocks) {
-        runCommands(setupBlock);
-      }
-      setupBlocks.clear();
-      verifyConfig(block, blocks.subList(index + 1, end));
-      index = end - 1;
-      configCount++;
-    }
-    assertThat(setupBlocks).as("untested code blocks").isEmpty();
-    assertThat(configCount).as("configurations").isEqualTo(6);
-  }
+      var tls = new Page("tls.md");
+      var issueCommand = createTestCertificate(tls);
+      replaceGateways(tls.next("yaml"));
+      tls.runNext("sh");
+      write("app.properties", tls.next("text").text());
+      var listTopics = tls.nextCommand("console");
+      shell.runAndVerify(tls.name, listTopics);
 
-  private static boolean isYaml(MarkdownCodeBlock block) {
-    return block.language().equals("yaml");
-  }
-
-  /**
-   * Returns whether the block creates files that the next configuration needs. Only {@code console}
-   * blocks do; {@code sh} blocks run against the current proxy.
-   */
-  private static boolean createsKeyFiles(MarkdownCodeBlock block) {
-    return block.joinContinuationLines().contains("$ openssl");
-  }
-
-  private void verifyConfig(MarkdownCodeBlock block, List<MarkdownCodeBlock> followingBlocks)
-      throws Exception {
-    var yaml = block.text();
-    var management = "management: { port: " + (port + MANAGEMENT_PORT_OFFSET) + " }\n";
-    try (var proxy = shell.startProxy(yaml.contains("management:") ? yaml : management + yaml)) {
-      proxy.awaitAnyOutput("to=\"serving\"");
-      proxy.awaitAnyOutput("Management API is listening");
-      for (var following : followingBlocks) {
-        if (following.language().equals("text")) {
-          verifyJavaClientConfig(following);
-        } else {
-          runCommands(following);
-        }
-      }
-      verifyClientAccess(block.text(), proxy);
-    }
-  }
-
-  /** Checks the feature that the configuration demonstrates. */
-  private void verifyClientAccess(String yaml, SluiceProcess proxy) throws Exception {
-    if (yaml.contains("sniHostIdentifiesNode")) {
-      for (var name : List.of("orders", "payments")) {
-        assertProduceAndConsume(name + ".kafka.example:" + (port + SNI_PORT_OFFSET), KCAT_TLS);
-      }
-      assertRejected("order.kafka.example:" + (port + SNI_PORT_OFFSET), KCAT_TLS);
-      proxy.awaitAnyOutput(
-          "Rejected connection with unknown SNI host name 'order.kafka.example'. Known host names:");
-    } else if (yaml.contains("clientAuth: REQUIRED }    #")) {
-      assertProduceAndConsume(
-          "proxy.example:" + port,
-          KCAT_TLS + " -X ssl.certificate.location=client.crt -X ssl.key.location=client.key");
-      assertRejected("proxy.example:" + port, KCAT_TLS);
-    } else if (yaml.contains("certificateFile: tls.crt")) {
+      shell.runSuccessfully(issueCommand.replace(" tls.", " new."));
+      tls.runNext("sh");
+      tls.runNext("console");
       assertThat(shell.run("openssl s_client -connect proxy.example:9192"))
           .as("certificate after the rotation")
           .contains(Files.readString(dir.resolve("new.crt")));
-      assertProduceAndConsume("proxy.example:" + port, KCAT_TLS);
-      assertRejected("proxy.example:" + port, "");
-    } else if (yaml.contains("proxyProtocol")) {
-      assertThat(
-              countResponseBytes(
-                  "PROXY TCP4 203.0.113.7 127.0.0.1 5000 9192\\r\\n" + API_VERSIONS_REQUEST))
-          .as("with a header")
-          .isGreaterThan(4);
-      assertThat(countResponseBytes(API_VERSIONS_REQUEST)).as("without").isZero();
-    } else {
-      assertProduceAndConsume("localhost:" + port, "");
+
+      try (var _ = upgrade()) {
+        assertThat(proxy.awaitExit()).as(proxy.output()).isZero();
+        assertThat(shell.runSuccessfully(listTopics.command())).contains(TOPIC);
+      }
     }
   }
 
+  /** Returns the new process once it has taken over. */
+  private AutoCloseable upgrade() throws Exception {
+    Files.createSymbolicLink(dir.resolve("sluice-0.2.0"), SluiceProcess.home());
+    shell.runSuccessfully("tar -czf sluice-0.2.0.tar.gz sluice-0.2.0 && rm sluice-0.2.0");
+    var upgrade = new Page("upgrade.md");
+    upgrade.runNext("console");
+    var takeOver = upgrade.nextCommand("console");
+    var log = dir.resolve("take-over.log");
+    var process = shell.start("exec " + takeOver.command(), log);
+    AutoCloseable stop = () -> process.destroyForcibly().waitFor();
+    try {
+      await()
+          .atMost(JavaClients.TIMEOUT)
+          .until(() -> !process.isAlive() || Files.readString(log).contains("Took over"));
+      assertThat(log).content().contains("Took over");
+      var lines = Files.readAllLines(log).stream().filter(line -> line.contains(" over from "));
+      shell.verifyOutput(upgrade.name, takeOver, lines.collect(Collectors.joining("\n")));
+      return stop;
+    } catch (Throwable t) {
+      stop.close();
+      throw t;
+    }
+  }
+
+  /** Starts from the file of the introductory guide, whose gateway is bound to loopback. */
+  @Test
+  void shouldAddTlsToPrintedConfigThenRequireClientCertificates() throws Exception {
+    shell.runSuccessfully(
+        "sluice proxy --bootstrap-server kafka-1:9092 --listen localhost:9192 --management-port %d --print-config > printed.yaml"
+            .formatted(managementPort));
+    try (var _ = shell.startProxy(Files.readString(dir.resolve("printed.yaml")))) {
+      awaitHealthy();
+      var tls = new Page("tls.md");
+      createTestCertificate(tls);
+      replaceGateways(tls.next("yaml"));
+      tls.runNext("sh");
+      assertProduceAndConsume("proxy.example:9192", KCAT_TLS);
+      assertRejected("proxy.example:9192", "");
+
+      var page = new Page("client-certificates.md");
+      replaceGateways(page.next("yaml"));
+      shell.runSuccessfully("sluice reload");
+      page.runNext("sh");
+      write("app.properties", page.next("text").text());
+      page.runNext("console");
+      page.assertFinished();
+      assertRejected("proxy.example:9192", KCAT_TLS);
+    }
+  }
+
+  @Test
+  void shouldConnectToBrokersWithClientCertificate() throws Exception {
+    var certificate = KAFKA_CA.issue("proxy");
+    certificate.writeCertificateChain(dir.resolve("kafka-client.crt"));
+    certificate.writePrivateKey(dir.resolve("kafka-client.key"));
+    try (var _ = startProxy(new Page("tls.md").configs().getLast())) {
+      assertProduceAndConsume("localhost:9192", "");
+    }
+  }
+
+  @Test
+  void shouldRouteBySni() throws Exception {
+    var issueCommand = createTestCertificate(new Page("tls.md"));
+    for (var name : List.of("orders", "payments")) {
+      shell.runSuccessfully(
+          issueCommand
+              .replace(" tls.", " " + name + ".")
+              .replace(
+                  "proxy.example", "%1$s.kafka.example,DNS:*.%1$s.kafka.example".formatted(name)));
+    }
+    var page = new Page("sni.md");
+    try (var proxy = startProxy(page.next("yaml").text())) {
+      page.runNext("console");
+      page.assertFinished();
+      assertProduceAndConsume("payments.kafka.example:9192", KCAT_TLS);
+      assertRejected("unknown.kafka.example:9192", KCAT_TLS);
+      proxy.awaitOutput("unknown SNI host name 'unknown.kafka.example'. Known host names:");
+    }
+  }
+
+  @Test
+  void shouldServeFixedAndPublishedPorts() throws Exception {
+    shell = shell.withReplacement(":31330", ":" + port);
+    var configs = new Page("ports.md").configs();
+    assertThat(configs).hasSize(2);
+    for (var config : configs) {
+      try (var _ = startProxy(config)) {
+        assertProduceAndConsume("localhost:9192", "");
+      }
+    }
+  }
+
+  @Test
+  void shouldRequireProxyProtocolBehindLoadBalancer() throws Exception {
+    shell = shell.withReplacement("192.0.2.10", "127.0.0.1");
+    write("token", PASSWORD);
+    try (var _ = startProxy(new Page("high-availability.md").next("yaml").text())) {
+      shell.runSuccessfully("curl -f localhost:9190/readyz/orders");
+      var header = "PROXY TCP4 203.0.113.7 127.0.0.1 5000 9192\\r\\n";
+      assertThat(countResponseBytes(header + API_VERSIONS_REQUEST)).isPositive();
+      assertThat(countResponseBytes(API_VERSIONS_REQUEST)).isZero();
+    }
+  }
+
+  @Test
+  void shouldSecureManagementApi() throws Exception {
+    var tls = new Page("tls.md");
+    createTestCertificate(tls);
+    var page = new Page("production.md");
+    assertThat(page.next("sh").text()).contains("systemctl");
+    page.runNext("sh");
+    var config = page.next("yaml").text() + tls.next("yaml").text();
+    try (var proxy = shell.startProxy(withManagementPort(config))) {
+      proxy.awaitOutput("Management API is listening");
+      page.runNext("sh");
+      page.assertFinished();
+      assertThat(shell.run("curl -f --cacert proxy-ca.pem https://proxy.example:9190/metrics"))
+          .contains("error: 401");
+    }
+  }
+
+  /** Runs the first block of the TLS guide, and returns its command that issues a certificate. */
+  private String createTestCertificate(Page tls) throws Exception {
+    return tls.runNext("sh").getLast().command();
+  }
+
+  private SluiceProcess startProxy(String config) throws Exception {
+    var proxy = shell.startProxy(withManagementPort(config));
+    try {
+      awaitOutput("curl -si localhost:9190/readyz", "200 OK");
+      return proxy;
+    } catch (RuntimeException e) {
+      try (proxy) {
+        throw new AssertionError(proxy.output(), e);
+      }
+    }
+  }
+
+  private String withManagementPort(String config) {
+    var section = "management:\n";
+    return (config.contains(section) ? config : section + config)
+        .replace(section, section + "  port: " + managementPort + "\n");
+  }
+
+  /** Replaces the last section of the running proxy's file. */
+  private void replaceGateways(MarkdownCodeBlock example) throws IOException {
+    var section = "    gateways:";
+    var running = Files.readString(dir.resolve("sluice.yaml"));
+    write(
+        "sluice.yaml",
+        running.substring(0, running.indexOf(section))
+            + shell.applyReplacements(example.text().substring(example.text().indexOf(section))));
+  }
+
+  private void awaitHealthy() {
+    awaitOutput("curl -si localhost:9190/readyz", "200 OK");
+    awaitOutput("curl -s localhost:9190/api/v1/virtual-clusters/kafka", "\"healthy\"");
+  }
+
+  private void awaitOutput(String command, String expected) {
+    await()
+        .atMost(JavaClients.TIMEOUT)
+        .pollInterval(Duration.ofMillis(500))
+        .untilAsserted(() -> assertThat(shell.run(command)).contains(expected));
+  }
+
   private void assertProduceAndConsume(String bootstrapServers, String security) throws Exception {
-    var topic = bootstrapServers.replace(':', '-') + "-" + security.length();
-    var produced =
-        shell.run("echo hello | kcat -P -b " + bootstrapServers + " -t " + topic + security);
-    var consumed = shell.run("kcat -C -e -q -b " + bootstrapServers + " -t " + topic + security);
-    assertThat(consumed)
-        .as("through " + bootstrapServers + ", after: " + produced)
-        .contains("hello\n");
+    var options = " -b " + bootstrapServers + " -t " + TOPIC + security;
+    var record = "record-" + UUID.randomUUID();
+    shell.runSuccessfully("echo " + record + " | kcat -P" + options);
+    assertThat(shell.run("kcat -C -e -q" + options)).contains(record);
   }
 
   private void assertRejected(String bootstrapServers, String security) throws Exception {
@@ -211,76 +360,73 @@ class TlsGuideIT {
   /** Sends raw bytes and returns the number of bytes received, up to five. */
   private int countResponseBytes(String request) throws Exception {
     var command =
-        "exec 3<>/dev/tcp/proxy.example/%d && printf '%s' >&3; head -c 5 <&3 | wc -c"
+        "exec 3<>/dev/tcp/orders.example/%d && printf '%s' >&3; head -c 5 <&3 2>/dev/null | wc -c"
             .formatted(port, request);
     return Integer.parseInt(shell.run(command).strip());
   }
 
-  /** Connects a Java client with the documented properties. */
-  private void verifyJavaClientConfig(MarkdownCodeBlock block) throws Exception {
-    var settings =
-        Files.writeString(
-            dir.resolve("client.properties"),
-            block.text().replace("=ca.pem", "=" + dir.resolve("ca.pem")));
-    var program =
-        Subprocess.javaCommand(
-            System.getProperty("java.class.path"),
-            "org.apache.kafka.tools.ClusterTool",
-            "cluster-id",
-            "--bootstrap-server",
-            "proxy.example:" + port,
-            "--command-config",
-            settings.toString());
-    var result = Subprocess.run(shell.wrapCommand(program), "");
-    assertThat(result.output()).contains("Cluster ID: ");
+  /** Puts Kafka's tool on the shell's path. */
+  private void installKafkaTopics() throws IOException {
+    var command =
+        new ArrayList<>(
+            Subprocess.javaCommand(
+                System.getProperty("java.class.path"), "org.apache.kafka.tools.TopicCommand"));
+    // Logback would report the duplicate configurations on the test class path.
+    command.add(1, "-Dlogback.statusListenerClass=ch.qos.logback.core.status.NopStatusListener");
+    var script =
+        write("kafka-topics.sh", "#!/bin/sh\nexec '" + String.join("' '", command) + "' \"$@\"\n");
+    Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
   }
 
-  private void runCommands(MarkdownCodeBlock block) throws Exception {
-    for (var example : GuidePage.parseExamples(block)) {
-      shell.runAndVerify(PAGE, example);
+  private Path write(String name, String text) throws IOException {
+    return Files.writeString(dir.resolve(name), text);
+  }
+
+  private static String portSuffix(String bootstrapServers) {
+    return bootstrapServers.substring(bootstrapServers.lastIndexOf(':'));
+  }
+
+  /** The code blocks of a guide that the test has not reached yet. */
+  private final class Page {
+
+    private final String name;
+    private final Queue<MarkdownCodeBlock> blocks;
+
+    Page(String fileName) {
+      name = "docs/proxy/" + fileName;
+      blocks = new ArrayDeque<>(GuidePage.blocks(name));
     }
-  }
 
-  /** Uses the guide's CA to issue a certificate that the guide assumes the reader already has. */
-  private void issueCertificate(String name, String subjectAltNames) throws Exception {
-    var output =
-        shell.run(
-            """
-            set -e
-            openssl req -newkey rsa:2048 -nodes -subj /CN=%1$s -addext subjectAltName=%2$s -keyout %1$s.key -out %1$s.csr
-            openssl x509 -req -in %1$s.csr -CA ca.pem -CAkey ca.key -CAcreateserial -copy_extensions copy -days 2 -out %1$s.crt
-            openssl pkcs12 -export -in %1$s.crt -inkey %1$s.key -passout pass:%3$s -out %1$s.p12
-            echo issued"""
-                .formatted(name, subjectAltNames, PASSWORD));
-    assertThat(output).endsWith("issued\n");
-  }
-
-  private LocalClusterConfig clusterConfig() throws IOException {
-    var trust = dir.resolve("ca.pem").toString();
-    var config = LocalClusterConfig.combined(1).withListener(MTLS_LISTENER, "SSL");
-    var properties =
-        Map.of(
-            "ssl.keystore.location",
-            dir.resolve("server.p12").toString(),
-            "ssl.keystore.type",
-            "PKCS12",
-            "ssl.keystore.password",
-            PASSWORD,
-            "ssl.key.password",
-            PASSWORD,
-            "ssl.truststore.type",
-            "PEM",
-            "ssl.truststore.location",
-            trust,
-            "listener.name.asking.ssl.client.auth",
-            "required");
-    for (var property : properties.entrySet()) {
-      config = config.withProperty(property.getKey(), property.getValue());
+    MarkdownCodeBlock next(String language) {
+      var block = blocks.remove();
+      assertThat(block.language()).as("language of %s", block).isEqualTo(language);
+      return block;
     }
-    return config;
-  }
 
-  private static String portOf(String bootstrapServers) {
-    return bootstrapServers.substring(bootstrapServers.lastIndexOf(':') + 1);
+    CommandExample nextCommand(String language) {
+      var examples = GuidePage.parseExamples(next(language));
+      assertThat(examples).hasSize(1);
+      return examples.getFirst();
+    }
+
+    /** Runs the commands of the next block, and returns them. */
+    List<CommandExample> runNext(String language) throws Exception {
+      var examples = GuidePage.parseExamples(next(language));
+      for (var example : examples) {
+        shell.runAndVerify(name, example);
+      }
+      return examples;
+    }
+
+    List<String> configs() {
+      return blocks.stream()
+          .filter(block -> block.language().equals("yaml"))
+          .map(MarkdownCodeBlock::text)
+          .toList();
+    }
+
+    void assertFinished() {
+      assertThat(blocks).as("untested code blocks").isEmpty();
+    }
   }
 }
