@@ -8,13 +8,11 @@ import dev.sluice.bench.process.FileDescriptorLimit;
 import dev.sluice.bench.process.VariantBinaries;
 import dev.sluice.bench.report.BenchReport;
 import dev.sluice.bench.report.MachineInfo;
-import dev.sluice.bench.report.PerformancePage;
 import dev.sluice.bench.report.TargetTable;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -41,7 +39,7 @@ import picocli.CommandLine.Spec;
     sortOptions = false,
     description = {
       "Compare the overhead of Sluice and other proxies under the same load on the same broker.",
-      "Prints the results of each workload and updates its section of the report. Requires Linux and JDK 25 or later. Proxies that are not installed are skipped."
+      "Prints the results of each workload as Markdown. Requires Linux and JDK 25 or later. Proxies that are not installed are skipped."
     },
     footer = {
       "",
@@ -49,12 +47,11 @@ import picocli.CommandLine.Spec;
       "  tools/bench/run --targets                          the target table (15 minutes on two cores)",
       "  tools/bench/run                                    all workloads (an estimated 45 minutes)",
       "  tools/bench/run --workloads small,latency          selected workloads",
-      "  tools/bench/run --targets --rounds 3 --report none  a quick run that changes no file",
+      "  tools/bench/run --targets --rounds 3               a quick run",
       "  JAVA_OPTS=... tools/bench/run --variants sluice    with JVM options for the proxy"
     })
 final class BenchCommand implements Callable<Integer> {
 
-  private static final String NO_REPORT = "none";
   private static final int SEED_BOUND = 1_000_000;
 
   @Option(
@@ -103,13 +100,6 @@ final class BenchCommand implements Callable<Integer> {
       paramLabel = "NUMBER",
       description = "Seed for the order of variants within a round (default: random).")
   private @Nullable Long seed;
-
-  @Option(
-      names = "--report",
-      paramLabel = "FILE",
-      defaultValue = "docs/design/performance.md",
-      description = "Markdown file to update, or none (default: ${DEFAULT-VALUE}).")
-  private String reportFile = NO_REPORT;
 
   @Option(
       names = "--connections",
@@ -166,7 +156,6 @@ final class BenchCommand implements Callable<Integer> {
     validateOptions();
     var binaries = VariantBinaries.find(sluice, peers).withBaseline(Optional.ofNullable(baseline));
     var config = buildConfig(binaries);
-    validateReport(config);
     var report = new BenchReport(config, binaries, revision);
     var results = new ArrayList<WorkloadResult>();
     try (var runner = BenchmarkRunner.start(config, binaries, out)) {
@@ -178,24 +167,16 @@ final class BenchCommand implements Callable<Integer> {
           out.printf("FAILED: workload %s: %s%n", workload.label(), e.getMessage());
           continue;
         }
-        publish(workload.label(), report.section(results.getLast(), loadBefore));
+        out.printf("%n%s", report.section(results.getLast(), loadBefore));
       }
     }
     boolean succeeded = results.size() == config.workloads().size();
     if (targets) {
       var table = new TargetTable(results);
-      publish(PerformancePage.TARGETS_SECTION, report.targets(table));
+      out.printf("%n%s", report.targets(table));
       succeeded &= table.allMet();
     }
     return succeeded ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
-  }
-
-  /** Writes a section immediately, so that an interrupted run keeps its results. */
-  private void publish(String section, String text) throws IOException {
-    out.printf("%n%s", text);
-    if (!reportFile.equals(NO_REPORT)) {
-      PerformancePage.write(Path.of(reportFile), section, text);
-    }
   }
 
   private BenchConfig buildConfig(VariantBinaries binaries) {
@@ -257,25 +238,6 @@ final class BenchCommand implements Callable<Integer> {
     requirePositive("--rounds", rounds);
     requirePositive("--connections", idleConnections);
     require(lingerMs >= 0, "--linger-ms must not be negative");
-  }
-
-  /** Checks the report in advance, because a workload can run for minutes before it is written. */
-  private void validateReport(BenchConfig config) throws IOException {
-    if (reportFile.equals(NO_REPORT)) {
-      return;
-    }
-    var file = Path.of(reportFile);
-    require(Files.isRegularFile(file) && Files.isReadable(file), "Cannot read the report " + file);
-    require(Files.isWritable(file), "Cannot write the report " + file);
-    String page = Files.readString(file);
-    try {
-      config.workloads().forEach(workload -> PerformancePage.checkSection(page, workload.label()));
-      if (targets) {
-        PerformancePage.checkSection(page, PerformancePage.TARGETS_SECTION);
-      }
-    } catch (IllegalArgumentException e) {
-      throw new ParameterException(spec.commandLine(), e.getMessage(), e);
-    }
   }
 
   private void requirePositive(String option, @Nullable Number value) {

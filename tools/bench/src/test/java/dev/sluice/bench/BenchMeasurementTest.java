@@ -18,16 +18,11 @@ import dev.sluice.bench.model.Workload;
 import dev.sluice.bench.model.WorkloadResult;
 import dev.sluice.bench.process.FileDescriptorLimit;
 import dev.sluice.bench.process.ResidentMemoryReader;
-import dev.sluice.bench.report.PerformancePage;
 import dev.sluice.bench.report.ResultTables;
 import dev.sluice.bench.report.TargetTable;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class BenchMeasurementTest {
@@ -148,16 +143,6 @@ class BenchMeasurementTest {
   }
 
   @Test
-  void shouldFindMarkersOfEverySectionInPerformancePage() throws IOException {
-    assertThat(Files.readString(Path.of("../../docs/design/performance.md")))
-        .contains(PerformancePage.marker(PerformancePage.TARGETS_SECTION, "begin"))
-        .contains(
-            Stream.of(Workload.values())
-                .map(workload -> PerformancePage.marker(workload.label(), "begin"))
-                .toList());
-  }
-
-  @Test
   void shouldCompareLatencyByDifference() {
     var result =
         new WorkloadResult(
@@ -222,25 +207,6 @@ class BenchMeasurementTest {
   void shouldReserveTwoDescriptorsPerConnection() {
     assertThat(FileDescriptorLimit.capConnections(10_000, 20_000)).isEqualTo(9_800);
     assertThat(FileDescriptorLimit.capConnections(10_000, 1_000_000)).isEqualTo(10_000);
-  }
-
-  @Test
-  void shouldReplaceOnlyGivenPageSection() {
-    String page =
-        "above\n%s\nold\n%s\n%s\nkept\n%s\nbelow\n"
-            .formatted(
-                PerformancePage.marker("small", "begin"),
-                PerformancePage.marker("small", "end"),
-                PerformancePage.marker("large", "begin"),
-                PerformancePage.marker("large", "end"));
-    assertThat(PerformancePage.replaceSection(page, "small", "new\n"))
-        .isEqualTo(page.replace("\nold\n", "\n\nnew\n\n"));
-  }
-
-  @Test
-  void shouldRejectPageWithoutMarkers() {
-    assertThatThrownBy(() -> PerformancePage.replaceSection("nothing here", "tiny", "new"))
-        .hasMessageContaining(PerformancePage.marker("tiny", "begin"));
   }
 
   @Test

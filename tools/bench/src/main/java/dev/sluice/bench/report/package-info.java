@@ -1,4 +1,4 @@
-/** Formats benchmark results as Markdown and updates {@code docs/design/performance.md}. */
+/** Formats benchmark results as Markdown. */
 @NullMarked
 package dev.sluice.bench.report;
 
