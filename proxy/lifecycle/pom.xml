@@ -30,24 +30,6 @@
     </dependency>
   </dependencies>
 
-  <build>
-    <plugins>
-      <!-- Shares sample states and events with the documentation generators in tests/architecture. -->
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-jar-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>test-jar</id>
-            <goals>
-              <goal>test-jar</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
-
   <profiles>
     <profile>
       <id>checks</id>

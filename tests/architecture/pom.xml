@@ -11,7 +11,7 @@
 
   <artifactId>architecture</artifactId>
 
-  <description>Architecture tests for all modules, and the generators of docs/reference.</description>
+  <description>Architecture tests for all modules.</description>
 
   <dependencies>
     <dependency>
@@ -22,13 +22,6 @@
     <dependency>
       <groupId>dev.sluice</groupId>
       <artifactId>lifecycle</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.sluice</groupId>
-      <artifactId>lifecycle</artifactId>
-      <version>${project.version}</version>
-      <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>

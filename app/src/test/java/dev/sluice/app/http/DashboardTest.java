@@ -195,11 +195,15 @@ class DashboardTest {
 
   private static List<String> documentedTransitions() throws IOException {
     var page = Files.readString(Path.of("..", "docs/reference/lifecycle.md"));
-    return Pattern.compile("^    (\\w+) --> (\\w+):", Pattern.MULTILINE)
+    return Pattern.compile("^\\| `(\\w+)` \\|.*\\|(.*)\\|$", Pattern.MULTILINE)
         .matcher(page)
         .results()
-        .filter(transition -> !transition.group(1).equals(transition.group(2)))
-        .map(transition -> transition.group(1) + " " + transition.group(2))
+        .flatMap(
+            row ->
+                Pattern.compile("\\w+")
+                    .matcher(row.group(2))
+                    .results()
+                    .map(next -> row.group(1) + " " + next.group()))
         .toList();
   }
 

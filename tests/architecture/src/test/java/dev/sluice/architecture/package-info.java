@@ -1,7 +1,4 @@
-/**
- * Enforces module dependencies, package layers and coding rules, and checks that generated files
- * match the code.
- */
+/** Enforces module dependencies, package layers and coding rules. */
 @NullMarked
 package dev.sluice.architecture;
 
