@@ -681,6 +681,35 @@
       </build>
     </profile>
 
+    <!-- Builds the distributions without compiling the tests, as ./sluice does. -->
+    <profile>
+      <id>quick</id>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+        <tests.skipUnit>true</tests.skipUnit>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <!-- All modules share one warm compiler. The plugin still forks if Maven's own JDK is too old. -->
+              <fork>false</fork>
+            </configuration>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-jar-plugin</artifactId>
+            <configuration>
+              <!-- Maven resolves the test JARs even if it skips the tests, so build them empty. -->
+              <skip>false</skip>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+
     <profile>
       <id>integration</id>
       <properties>

@@ -34,7 +34,8 @@ class LauncherTest {
       echo "args:$#:$1"
       exit 7
       END
-      chmod +x tools/cli/target/sluice-tools-1/bin/sluice
+      printf '#!/bin/sh\\necho warmed >> "$ROOT/warm-ups"\\n' > tools/cli/target/sluice-tools-1/bin/warm-up
+      chmod +x tools/cli/target/sluice-tools-1/bin/*
       """;
 
   @TempDir private Path root;
@@ -59,6 +60,16 @@ class LauncherTest {
     assertThat(first.output()).contains("sluice: building", "args:1:one argument");
     assertThat(second.output()).isEqualTo("args:1:one argument\n");
     assertThat(buildCount()).isEqualTo(1);
+  }
+
+  @Test
+  void shouldCreateStartupCachesOnceAndNotForDemo() throws Exception {
+    awaitExit(start("demo"));
+    assertThat(root.resolve("warm-ups")).doesNotExist();
+
+    awaitExit(start("status"));
+    awaitExit(start("status"));
+    assertThat(root.resolve("warm-ups")).hasContent("warmed");
   }
 
   @Test
