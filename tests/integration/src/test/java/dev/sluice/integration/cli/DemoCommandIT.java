@@ -34,7 +34,7 @@ class DemoCommandIT {
       assertThat(progress.lines()).hasSizeLessThanOrEqualTo(60);
       assertThat(progress)
           .containsOnlyOnce("MAX PAUSE")
-          .contains("PASSED")
+          .contains("[3/3] node ", "PASSED")
           .doesNotContain(" WARN ", " ERROR ");
     }
   }

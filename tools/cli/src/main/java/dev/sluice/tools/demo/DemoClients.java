@@ -18,12 +18,12 @@ record DemoClients(String cluster, String clients, AuditThresholds thresholds, S
 
   /** Returns clients for one virtual cluster that keeps serving and one that is stopped briefly. */
   static List<DemoClients> forProxyScenario() {
-    // A non-idempotent producer with five requests in flight is the most sensitive client. Both
-    // group protocols are covered.
+    // This consumer reads from a non-idempotent producer with five requests in flight, which is the
+    // most sensitive client.
     return List.of(
         new DemoClients(
             "orders",
-            "java-classic,java-idempotent",
+            "java-classic",
             // Exceptions and cancellations are allowed: the Java client reports a retriable
             // failure for a commit during its reconnect backoff, and retries a cancelled fetch.
             DATA_INTEGRITY_ONLY
@@ -32,7 +32,7 @@ record DemoClients(String cluster, String clients, AuditThresholds thresholds, S
             "served throughout; retries are reported but allowed"),
         new DemoClients(
             "payments",
-            "java-consumer,java-plain",
+            "java-idempotent",
             DATA_INTEGRITY_ONLY,
             "stopped briefly; client errors are expected, data loss is not"));
   }
@@ -40,9 +40,11 @@ record DemoClients(String cluster, String clients, AuditThresholds thresholds, S
   /** Returns clients for a rolling restart of the brokers. */
   static List<DemoClients> forRollScenario() {
     // Without idempotence, Kafka itself may duplicate a record when the leader changes.
-    var description = "brokers restarted; only data integrity is checked";
     return List.of(
-        new DemoClients("orders", "java-idempotent", DATA_INTEGRITY_ONLY, description),
-        new DemoClients("payments", "java-consumer", DATA_INTEGRITY_ONLY, description));
+        new DemoClients(
+            "orders",
+            "java-idempotent,java-consumer",
+            DATA_INTEGRITY_ONLY,
+            "brokers restarted; only data integrity is checked"));
   }
 }

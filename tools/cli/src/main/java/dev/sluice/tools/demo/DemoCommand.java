@@ -73,7 +73,9 @@ public final class DemoCommand implements Callable<Integer> {
     var file = UpCommand.writeConfig(kafka, config);
     var configFile = new ReloadableConfigFile(loaderFactory.create(), Optional.of(file));
     try (var server = ProxyServer.start(config, configFile)) {
-      var env = new DemoEnvironment(server, config, kafka, demoOutput.details(), commandRunner);
+      var env =
+          new DemoEnvironment(
+              server, config, kafka, demoOutput.details(), progressTerminal(), commandRunner);
 
       demoOutput.println("Dashboard: " + env.managementUrl());
       int status = runScenarios(env, demoOutput);

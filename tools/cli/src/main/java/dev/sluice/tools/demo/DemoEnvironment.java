@@ -2,6 +2,7 @@ package dev.sluice.tools.demo;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.app.cli.client.ManagementClient;
+import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.proxy.ProxyServer;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
@@ -16,6 +17,7 @@ import java.util.Optional;
  * The proxy, Kafka cluster and terminal that demo steps use.
  *
  * @param terminal the destination for details
+ * @param progressTerminal the destination for progress that is always shown
  * @param config the proxy's initial configuration
  */
 record DemoEnvironment(
@@ -23,6 +25,7 @@ record DemoEnvironment(
     ProxyServerConfig config,
     LocalCluster kafka,
     Terminal terminal,
+    Terminal progressTerminal,
     InProcessCommandRunner commandRunner) {
 
   void printDetail(String line) {
@@ -31,10 +34,6 @@ record DemoEnvironment(
 
   String bootstrapServers(String cluster) {
     return bootstrapAddress(cluster).toString();
-  }
-
-  int bootstrapPort(String cluster) {
-    return bootstrapAddress(cluster).port();
   }
 
   private Endpoint bootstrapAddress(String cluster) {
@@ -46,17 +45,6 @@ record DemoEnvironment(
     return "http://127.0.0.1:" + server.managementPort();
   }
 
-  /** Returns the name and current state of each virtual cluster. */
-  String describeStates() throws InterruptedException {
-    try (var client = new ManagementClient(URI.create(managementUrl()), Optional.empty())) {
-      var states = new ArrayList<String>();
-      for (var cluster : client.get("/api/v1/virtual-clusters").path("virtualClusters")) {
-        states.add(cluster.path("name").asText() + " is " + cluster.path("state").asText());
-      }
-      return String.join(", ", states);
-    }
-  }
-
   /** Reloads the configuration file and returns the result. */
   JsonNode reload() throws InterruptedException {
     try (var client = new ManagementClient(URI.create(managementUrl()), Optional.empty())) {
@@ -64,18 +52,15 @@ record DemoEnvironment(
     }
   }
 
-  /** Echoes and runs a {@code sluice} command, and checks its exit status. */
-  DemoStep.Result runCommand(int expectedStatus, String successSummary, String... command) {
+  /** Echoes and runs a {@code sluice} command, which must succeed. */
+  DemoStep.Result runCommand(String successSummary, String... command) {
     var commandLine = "sluice " + String.join(" ", command);
     printDetail("$ " + commandLine);
     var arguments = new ArrayList<>(List.of(command));
     arguments.addAll(List.of("--management-url", managementUrl()));
     int status = commandRunner.run(terminal, arguments.toArray(String[]::new));
-    return status == expectedStatus
+    return status == ExitStatus.SUCCESS
         ? new DemoStep.Result(true, successSummary)
-        : new DemoStep.Result(
-            false,
-            "'%s' exited with status %d instead of %d"
-                .formatted(commandLine, status, expectedStatus));
+        : new DemoStep.Result(false, "'%s' exited with status %d".formatted(commandLine, status));
   }
 }

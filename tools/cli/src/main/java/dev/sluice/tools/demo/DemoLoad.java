@@ -4,6 +4,7 @@ import dev.sluice.audit.Audit;
 import dev.sluice.audit.client.LogbackSource;
 import dev.sluice.audit.config.AuditConfig;
 import dev.sluice.audit.config.ClientSelection;
+import dev.sluice.audit.config.LoadProfile;
 import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.AuditReport;
 import java.util.LinkedHashMap;
@@ -12,6 +13,9 @@ import java.util.SequencedMap;
 
 /** Runs one audit per virtual cluster during a demo scenario. Not thread-safe. */
 final class DemoLoad implements AutoCloseable {
+
+  /** Leaves a small machine enough CPU time to restart brokers. */
+  private static final LoadProfile LOAD = new LoadProfile(100, LoadProfile.DEFAULT.valueBytes());
 
   private final SequencedMap<DemoClients, Audit> audits = new LinkedHashMap<>();
 
@@ -25,6 +29,7 @@ final class DemoLoad implements AutoCloseable {
         var config =
             AuditConfig.of(env.bootstrapServers(clients.cluster()))
                 .withDirectBootstrapServers(env.kafka().bootstrapServers())
+                .withLoad(LOAD)
                 .withClients(ClientSelection.parse(clients.clients()));
         var audit = Audit.start(config, new LogbackSource());
         load.audits.put(clients, audit);

@@ -41,7 +41,7 @@ final class DemoRoll {
       var runner = session.runner();
       var tracker = new RollStatusTracker();
       var order = new RestartOrderRecorder();
-      var progress = new RollProgressPrinter(env.terminal(), false);
+      var progress = new RollProgressPrinter(env.progressTerminal(), false);
       var options = RollOptions.of(Optional.of(REASON), Set.of());
       var outcome =
           runner.run(
@@ -70,8 +70,7 @@ final class DemoRoll {
           false, "Partitions dropped below min.insync.replicas: " + report.underMinIsr());
     }
     return new DemoStep.Result(
-        true,
-        "one node at a time, active controller last, no partition seen below min.insync.replicas");
+        true, "one at a time, active controller last, no partition seen below min.insync.replicas");
   }
 
   private static RollConfig loadConfig(Path file) {

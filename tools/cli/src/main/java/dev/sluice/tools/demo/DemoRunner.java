@@ -17,7 +17,7 @@ import java.util.Map;
 final class DemoRunner {
 
   /** Time under load before the first step and after each step. */
-  private static final Duration STEP_INTERVAL = Duration.ofSeconds(4);
+  private static final Duration STEP_INTERVAL = Duration.ofSeconds(2);
 
   /** Explains the report columns. Printed after the first report. */
   private static final List<String> LEGEND =
@@ -33,7 +33,6 @@ final class DemoRunner {
   private final List<String> violations = new ArrayList<>();
   private final List<ScenarioResult> scenarios = new ArrayList<>();
   private final List<AuditResult> auditResults = new ArrayList<>();
-  private int stepNumber;
   private boolean stepsSucceeded = true;
 
   DemoRunner(DemoEnvironment env, DemoOutput output) {
@@ -54,27 +53,32 @@ final class DemoRunner {
     output.println("");
     output.println(scenario.description());
     try (var load =
-        output.withProgress("  Starting clients", () -> DemoLoad.start(scenario.clients(), env))) {
-      output.withProgress("  Measuring a baseline", () -> sustain(load));
+        output.withProgress("Starting clients", () -> DemoLoad.start(scenario.clients(), env))) {
+      sustain(load); // The baseline.
       load.startEventPhase();
       for (var step : scenario.steps()) {
         runStep(step, load);
       }
-      reportAudits(scenario, output.withProgress("  Verifying every record", load::finish));
+      reportAudits(scenario, output.withProgress("Verifying every record", load::finish));
     }
   }
 
   private void runStep(DemoStep step, DemoLoad load) throws IOException, InterruptedException {
-    var result =
-        output.withProgress(
-            "  %d. %s".formatted(++stepNumber, step.description()),
-            () -> {
-              var stepResult = step.action().run(env);
-              env.printDetail("     %d records sent so far".formatted(sustain(load)));
-              return stepResult;
-            });
+    DemoOutput.Task<DemoStep.Result> task =
+        () -> {
+          var stepResult = step.action().run(env);
+          env.printDetail("%d records sent so far".formatted(sustain(load)));
+          return stepResult;
+        };
+    DemoStep.Result result;
+    if (step.printsProgress()) {
+      output.println(step.description());
+      result = task.run();
+    } else {
+      result = output.withProgress(step.description(), task);
+    }
     stepsSucceeded &= result.succeeded();
-    output.println("     " + (result.succeeded() ? "OK: " : "FAILED: ") + result.summary());
+    output.println((result.succeeded() ? "  OK: " : "  FAILED: ") + result.summary());
   }
 
   /** Lets the load run for one interval and returns the total number of records sent. */
@@ -116,14 +120,14 @@ final class DemoRunner {
             "LOST",
             "DUPLICATED",
             "REORDERED",
-            "CORRUPTED",
+            "DISCONNECTS",
             "EXCEPTIONS",
             "MAX PAUSE"));
     auditResults.forEach(audit -> rows.add(audit.toRow()));
     output.println("");
     TableFormatter.format(rows).forEach(output::println);
     output.println(
-        "Steps 3 to 5 take payments offline, so its clients pause and may see exceptions.");
+        "Clients reconnect and retry when payments is drained and when a broker restarts.");
     output.println("");
     violations.forEach(violation -> output.println("FAILED: " + violation));
     if (!stepsSucceeded) {
@@ -150,7 +154,7 @@ final class DemoRunner {
               AuditMetric.LOST,
               AuditMetric.DUPLICATED,
               AuditMetric.REORDERED,
-              AuditMetric.CORRUPTED,
+              AuditMetric.DISCONNECTS,
               AuditMetric.EXCEPTIONS)) {
         row.add(Long.toString(sum(metric)));
       }
@@ -158,10 +162,14 @@ final class DemoRunner {
       return row;
     }
 
+    /** Like the verdict, ignores the incidents that new topics and groups cause in the warm-up. */
     long sum(AuditMetric metric) {
       return report.clients().stream()
           .filter(client -> client.hasMetric(metric))
-          .mapToLong(client -> client.total(metric))
+          .mapToLong(
+              client ->
+                  client.total(metric)
+                      - (metric.isDataMetric() ? 0 : client.count(metric, AuditPhase.WARM_UP)))
           .sum();
     }
 

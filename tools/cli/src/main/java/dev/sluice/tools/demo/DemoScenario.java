@@ -16,12 +16,12 @@ record DemoScenario(
     return List.of(
         new DemoScenario(
             "proxy",
-            "Part 1: Reconfigure the proxy while clients produce and consume",
+            "Part 1: Change two virtual clusters of the proxy, orders and payments, under load",
             DemoClients.forProxyScenario(),
             DemoStep.proxySteps()),
         new DemoScenario(
             "kafka",
-            "Part 2: Restart Kafka under load (idempotent producers)",
+            "Part 2: Roll Kafka under load, with idempotent and transactional producers",
             DemoClients.forRollScenario(),
             DemoStep.rollSteps()));
   }

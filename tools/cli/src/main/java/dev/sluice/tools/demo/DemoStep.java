@@ -1,18 +1,15 @@
 package dev.sluice.tools.demo;
 
-import dev.sluice.app.console.ExitStatus;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.util.List;
 
 /**
  * One step of a demo scenario.
  *
  * @param description the text printed before the step runs
+ * @param printsProgress whether the action prints its own progress lines
  */
-record DemoStep(String description, Action action) {
+record DemoStep(String description, boolean printsProgress, Action action) {
 
   /** Whether a step behaved as expected, with a one-line summary. */
   record Result(boolean succeeded, String summary) {}
@@ -24,44 +21,32 @@ record DemoStep(String description, Action action) {
   static List<DemoStep> proxySteps() {
     return List.of(
         new DemoStep(
-            "Restarting virtual cluster orders (sluice restart orders)",
+            "Changing the connection limit of orders (sluice reload)", false, DemoReload::run),
+        new DemoStep(
+            "Restarting orders in place (sluice restart orders)",
+            false,
             env ->
                 env.runCommand(
-                    ExitStatus.SUCCESS, "orders restarted and is serving", "restart", "orders")),
-        new DemoStep("Changing the connection limit of orders (sluice reload)", DemoReload::run),
+                    "orders has new broker connections and is serving", "restart", "orders")),
         new DemoStep(
-            "Draining virtual cluster payments (sluice drain payments)",
-            env -> env.runCommand(ExitStatus.SUCCESS, "payments is stopped", "drain", "payments")),
-        new DemoStep(
-            "Starting payments while its port is in use (sluice start payments)",
-            DemoStep::startWithPortInUse),
-        new DemoStep(
-            "Retrying after the port is released (sluice start payments)",
-            env ->
-                env.runCommand(
-                    ExitStatus.SUCCESS, "payments is serving again", "start", "payments")),
-        new DemoStep(
-            "Checking both virtual clusters (sluice status)",
-            env -> env.runCommand(ExitStatus.SUCCESS, env.describeStates(), "status")));
+            "Taking payments offline and back (sluice drain, sluice start)",
+            false,
+            DemoStep::drainAndStart));
   }
 
   static List<DemoStep> rollSteps() {
     return List.of(
         new DemoStep(
             "Restarting all " + Playground.NODE_COUNT + " Kafka nodes (sluice roll run)",
+            true,
             DemoRoll::run));
   }
 
-  private static Result startWithPortInUse(DemoEnvironment env)
-      throws IOException, InterruptedException {
-    try (var conflictingSocket = new ServerSocket()) {
-      conflictingSocket.bind(
-          new InetSocketAddress(InetAddress.getLoopbackAddress(), env.bootstrapPort("payments")));
-      return env.runCommand(
-          ExitStatus.FAILURE,
-          "payments failed as expected; the proxy keeps running",
-          "start",
-          "payments");
-    }
+  private static Result drainAndStart(DemoEnvironment env) {
+    var drain = env.runCommand("payments is stopped", "drain", "payments");
+    return drain.succeeded()
+        ? env.runCommand(
+            "no connection was force-closed, and payments is serving again", "start", "payments")
+        : drain;
   }
 }

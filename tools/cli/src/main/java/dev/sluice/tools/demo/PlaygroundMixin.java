@@ -65,7 +65,10 @@ final class PlaygroundMixin {
     var label = "Starting a %d-node Kafka cluster".formatted(Playground.NODE_COUNT);
     try (var _ = new ProgressDots(terminal.err(), label)) {
       return LocalCluster.start(
-          LocalClusterConfig.combined(Playground.NODE_COUNT).withClasspath(classpath));
+          LocalClusterConfig.combined(Playground.NODE_COUNT)
+              // A broker needs several heartbeats to start or stop.
+              .withProperty("broker.heartbeat.interval.ms", "500")
+              .withClasspath(classpath));
     }
   }
 
