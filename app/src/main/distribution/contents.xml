@@ -20,6 +20,7 @@
       <outputDirectory></outputDirectory>
       <includes>
         <include>LICENSE</include>
+        <include>NOTICE</include>
       </includes>
     </fileSet>
     <fileSet>
