@@ -71,6 +71,7 @@ class GuideTest {
           "cat",
           "grep",
           "tar",
+          "export",
           "ln",
           "useradd",
           "systemctl",
