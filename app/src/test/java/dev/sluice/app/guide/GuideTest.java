@@ -136,7 +136,7 @@ class GuideTest {
   }
 
   private List<ConfigIssue> issues(String text) {
-    if (Pattern.compile("^platform:", Pattern.MULTILINE).matcher(text).find()) {
+    if (Pattern.compile("^(platform|kafka):", Pattern.MULTILINE).matcher(text).find()) {
       var loader = new RollConfigLoader(ConfigSchema.loadRoll(), _ -> Optional.of("1"));
       return loader.load(text, directory).issues();
     }

@@ -13,10 +13,12 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Tests the problems in docs/design/roller-failure-scenarios.md that no other test covers. */
+/** Tests the problems in the resource field-reports.md that no other test covers. */
 class FieldReportsTest {
 
   private static final Path PROJECT_ROOT = Path.of("../..");
+  private static final Path REPORTS =
+      Path.of("src/test/resources/dev/sluice/planner/field-reports.md");
   private static final Pattern TEST_REFERENCE = Pattern.compile("`([A-Z]\\w*)\\.([a-z]\\w*)`");
 
   @Test
@@ -72,10 +74,10 @@ class FieldReportsTest {
 
   @Test
   void shouldReferenceOnlyExistingTests() throws IOException {
-    String page = Files.readString(PROJECT_ROOT.resolve("docs/design/roller-failure-scenarios.md"));
+    String reports = Files.readString(REPORTS);
     List<String> testNames =
         TEST_REFERENCE
-            .matcher(page)
+            .matcher(reports)
             .results()
             .map(match -> match.group(1) + " " + match.group(2))
             .distinct()

@@ -16,12 +16,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Verifies that every Strimzi checklist item has a test, and generates
- * docs/design/strimzi-parity.md.
+ * Verifies that every Strimzi checklist item has a test, and generates the resource
+ * strimzi-parity.md.
  */
 class ParityDocsTest {
 
-  private static final Path TABLE = Path.of("../../docs/design/strimzi-parity.md");
+  private static final Path TABLE =
+      Path.of("src/test/resources/dev/sluice/planner/strimzi-parity.md");
 
   private static final List<Class<?>> TEST_CLASSES =
       List.of(
