@@ -12,14 +12,14 @@ const ACTIONS = [
     label: "Restart",
     states: ["serving"],
     hasDryRun: true,
-    description: "Recreates the virtual cluster with its current configuration. Clients stay connected where possible.",
+    description: "Restarts the virtual cluster with its current configuration. Clients stay connected where possible.",
   },
   {
     action: "drain",
     label: "Drain",
     states: ["serving"],
     hasDryRun: true,
-    description: "Waits for in-flight requests, closes client connections and stops the virtual cluster.",
+    description: "Gracefully closes all connections and stops the virtual cluster. Connections still open after drainTimeout are force-closed.",
   },
   { action: "start", label: "Start", states: ["stopped", "failed"], description: "Starts the virtual cluster with its last configuration." },
 ];

@@ -83,9 +83,9 @@ function showPage() {
   updateChildren(byId("clients-toggles"), [
     muted(pluralize(total, "connection") + (total > LONG_LIST ? `, refreshed every ${formatDuration(Math.round((total * PAUSE_PER_CONNECTION_MS) / 1000) * 1000)}` : "")),
     (outdated > 0 || pressed) &&
-      renderToggle("removed", `${formatCount(outdated)} not ready for Kafka 4`, pressed, () => changeQuery({ removedApiVersions: !pressed }), {
+      renderToggle("removed", `${formatCount(outdated)} with removed API versions`, pressed, () => changeQuery({ removedApiVersions: !pressed }), {
         "data-tone": "warning",
-        title: "Connections that use API versions that Kafka 4 removed (KIP-896)",
+        title: "Connections that use API versions that Kafka 4.0 removed (KIP-896)",
       }),
   ]);
   updateChildren(byId("clients"), [
@@ -103,7 +103,7 @@ const renderRow = (connection) => element("tr", { "data-key": connection.id, "da
 function renderRemovedVersions({ removedApiVersions = [] }) {
   const used = removedApiVersions.map(({ api, version }) => `${api} v${version}`).join(", ");
   const required = removedApiVersions.map(({ api, minVersion }) => `${api} v${minVersion}`).join(", ");
-  return used !== "" && tag(`Removed in Kafka 4: ${used}`, "warning", `Kafka 4 requires at least ${required}. Upgrade this client before the brokers.`);
+  return used !== "" && tag(`Removed in Kafka 4.0: ${used}`, "warning", `Kafka 4.0 requires at least ${required}. Upgrade this client before the brokers.`);
 }
 
 function renderCloseButton(connection) {

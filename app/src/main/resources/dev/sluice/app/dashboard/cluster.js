@@ -4,6 +4,7 @@ import { renderActions } from "./actions.js";
 import { clusterPath, get } from "./api.js";
 import { showCharts } from "./charts.js";
 import { openClients, refreshClients } from "./clients.js";
+import { renderDiagram } from "./diagram.js";
 import { findMarkers, renderHistory } from "./history.js";
 import { announce, badge, byId, element, emptyState, formatAge, muted, notice, updateChildren } from "./page.js";
 import { renderPath } from "./path.js";
@@ -35,6 +36,7 @@ export async function refreshCluster() {
   updateChildren(byId("path"), renderPath(cluster));
   showCharts(traffic, findMarkers(cluster));
   updateChildren(byId("history"), renderHistory(cluster));
+  updateChildren(byId("states"), [renderDiagram(cluster.state)]);
   if (config) {
     updateChildren(byId("config"), [config.error ? emptyState("Cannot load the configuration.", config.error.message) : renderYaml(config.yaml)]);
     page.configVersion = config.error ? undefined : configVersion;

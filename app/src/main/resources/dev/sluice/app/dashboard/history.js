@@ -1,6 +1,5 @@
 // Renders the transitions of virtual clusters, and picks those that the charts mark.
 
-import { renderDiagram } from "./diagram.js";
 import { element, emptyState, formatDuration, muted, timeElement } from "./page.js";
 import { clusterLink, describeConnections } from "./status.js";
 
@@ -34,7 +33,6 @@ export function renderHistory({ state, history, lastDrain, lastFailure }) {
     lastFailure && state !== "failed" && element("p", { class: "failure" }, "Last failure at ", timeElement(lastFailure.at), `: ${lastFailure.message}`),
     lastDrain && renderLastDrain(lastDrain),
     history.length > 0 ? renderTransitions(history.toReversed()) : emptyState("No state changes yet."),
-    element("figure", {}, element("figcaption", { class: "muted" }, "The states of a virtual cluster. The current state is highlighted."), renderDiagram(state)),
   ];
 }
 

@@ -3,9 +3,9 @@
 import { clientText, element, escapeControls, formatCount, muted, notice, pluralize, table, tag } from "./page.js";
 
 const EFFECTS = {
-  keep: { tone: "good", label: "stay connected" },
-  reconnect: { tone: "warning", label: "reconnect" },
-  disconnect: { tone: "error", label: "disconnect" },
+  keep: { tone: "good", label: "would stay open" },
+  reconnect: { tone: "warning", label: "would reconnect" },
+  disconnect: { tone: "error", label: "would be disconnected" },
 };
 
 /** Renders the warning of an impact, if it has one. Dialogs show it first, so that it is seen without scrolling. */
@@ -29,7 +29,7 @@ export function renderImpact({ connections, clients = [], omittedClients = 0 }, 
       ? [element("p", { class: "muted" }, "No clients are connected.")]
       : [
           element("ul", { class: "impact-counts", "aria-label": "connections" }, ...Object.entries(EFFECTS).map(renderCount)),
-          table(title, ["Client", "Principal", "Connections", "Effect"], clients.map(row)),
+          table(title, ["Client ID", "Principal", "Connections", "Effect"], clients.map(row)),
           omittedClients > 0 && element("p", { class: "muted" }, `Not listed: ${pluralize(omittedClients, "more client")}.`),
         ]),
   );

@@ -21,8 +21,8 @@ const MAX_ANNOUNCED_CHANGES = 3;
 const WARNING_FILTERS = {
   problems: { label: "with problems", matches: ({ problems }) => problems.length > 0 },
   removed: {
-    label: "not ready for Kafka 4",
-    title: "Since the proxy started, clients have used API versions that Kafka 4 removed (KIP-896)",
+    label: "with removed API versions",
+    title: "Since the proxy started, clients have used API versions that Kafka 4.0 removed (KIP-896)",
     matches: ({ removedApiRequests }) => removedApiRequests > 0,
   },
 };
@@ -191,7 +191,7 @@ function renderName(cluster) {
   return [
     clusterLink(cluster.name),
     element("small", { title: addresses }, addresses),
-    cluster.removedApiRequests > 0 && tag("not ready for Kafka 4", "warning", describeRemovedApiRequests(cluster)),
+    cluster.removedApiRequests > 0 && tag("removed API versions", "warning", describeRemovedApiRequests(cluster)),
   ];
 }
 

@@ -3,7 +3,7 @@
 import { element, formatAge, formatRanges, muted, tag } from "./page.js";
 import { certificateExpiry, describeReachable, upstreamTone } from "./status.js";
 
-const CLIENT_AUTH_LABELS = { required: "mutual TLS", requested: "TLS, optional client certificate" };
+const CLIENT_AUTH_LABELS = { required: "TLS, client certificate required", requested: "TLS, client certificate optional" };
 
 export function renderPath({ state, gateways, filters, upstream, targetBootstrapServers, targetTls, retiredPorts = [] }) {
   const monitored = upstream?.brokers.length > 0;
@@ -55,7 +55,7 @@ function renderGateway({ name, bootstrapAddress, proxyProtocol, tls }, state) {
 }
 
 const renderRetiredPorts = (ports) =>
-  element("li", { class: "hop absent" }, `Previous ports, still open for clients with stale metadata: ${formatRanges(ports.map(({ port }) => port))}`);
+  element("li", { class: "hop absent" }, `Previous ports stay open for clients with stale metadata: ${formatRanges(ports.map(({ port }) => port))}`);
 
 const renderFilter = ({ name, type }) => element("li", { class: "hop" }, line(element("strong", {}, name), tag(type)));
 

@@ -21,7 +21,7 @@ export async function showReloads(body) {
     const last = await getOptional(`${RELOADS_PATH}last`).catch(() => undefined);
     return last
       ? [...renderReload(last), ...(await loadHistory(last.number)).map(renderCollapsed)]
-      : [emptyState("No reloads since the proxy started.", "Edit the configuration file, then plan a reload to see its effect on clients.")];
+      : [emptyState("No reloads since the proxy started.", "Edit the configuration file, then choose Reload to preview its effect on clients.")];
   });
   if (children) {
     updateChildren(body, children);
@@ -59,7 +59,7 @@ export async function planAndReload() {
     }
     if (confirmed && confirmed.configHash === plan.configHash) {
       const { outcome } = await post("api/v1/reload");
-      return `Reload result: ${formatCode(outcome)}.`;
+      return `Reload ${formatCode(outcome)}.`;
     }
     const changed = (plan.virtualClusters ?? []).filter(({ change }) => change !== "unchanged");
     if (changed.length === 0) {
@@ -128,7 +128,7 @@ function renderChanges(reload) {
     changed.length > 0 &&
       table(
         "changes by virtual cluster",
-        ["virtual cluster", "change", "details", "outcome", "duration", "connections"],
+        ["virtual cluster", "change", "outcome", "details", "duration", "connections"],
         changed.map(clusterRow),
       ),
     unchangedCount > 0 && element("p", { class: "muted" }, unchangedCount === 1 ? "1 virtual cluster is unchanged." : `${unchangedCount} virtual clusters are unchanged.`),
@@ -139,8 +139,8 @@ function clusterRow({ name, change, message, outcome, durationMs, connections })
   return [
     name,
     formatCode(change),
-    element("span", { class: SUCCESS_OUTCOMES.has(outcome) ? "" : "failure" }, message),
     formatCode(outcome),
+    element("span", { class: SUCCESS_OUTCOMES.has(outcome) ? "" : "failure" }, message),
     outcome === "planned" ? "" : formatDuration(durationMs),
     connections ? describeConnections(connections) : "",
   ];

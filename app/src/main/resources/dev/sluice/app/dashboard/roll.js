@@ -16,7 +16,7 @@ const STATES = {
   idle: { tone: "good", label: "idle" },
   rolling: { tone: "active", label: "rolling" },
   waiting: { tone: "warning", label: "waiting" },
-  out_of_window: { tone: "warning", label: "outside the window" },
+  out_of_window: { tone: "warning", label: "out of window" },
   halted: { tone: "error", label: "halted" },
   stopped: { tone: "warning", label: "stopped" },
   finished: { tone: "good", label: "finished" },
@@ -41,10 +41,10 @@ const WAIT_TITLES = {
 };
 
 const STAGE_LABELS = {
-  not_running: "start",
-  not_ready: "not ready",
-  reconfigure: "config update",
-  combined: "broker and controller",
+  not_running: "stopped nodes",
+  not_ready: "unready node",
+  reconfigure: "dynamic configs",
+  combined: "combined node",
   active_controller: "active controller",
 };
 
@@ -138,14 +138,14 @@ function listBlockers({ state, waitingFor, blocked, remainingPlan }) {
 }
 
 function describeNode({ nodeId, selected, state, requiredAction }, { report, result, waitingFor, blocked, remainingPlan }, batches, blockers) {
-  const stateLabel = state.replace("_", " ");
+  const stateLabel = state === "stopping" ? "shutting down" : state.replace("_", " ");
   const batch = batches.findLast(({ status, nodeIds }) => status !== "blocked" && nodeIds.includes(nodeId));
   const action = report.batches[batch?.number - 1]?.nodes.find((node) => node.nodeId === nodeId);
   if (state === "faulty" || result?.failedNodeIds.includes(nodeId)) {
     return { status: "failed", label: state === "ready" ? "failed" : stateLabel };
   }
   if ((batch?.status === "active" && action.durationSeconds === undefined) || waitingFor?.nodeIds.includes(nodeId)) {
-    const verb = waitingFor?.kind === "maintenance_step" ? "maintenance" : batch?.stage === "reconfigure" ? "updating" : "restarting";
+    const verb = waitingFor?.kind === "maintenance_step" ? "maintenance" : batch?.stage === "reconfigure" ? "reconfiguring" : "restarting";
     return { status: "active", label: RESTART_STATES.includes(state) && verb !== "maintenance" ? stateLabel : verb };
   }
   if (state !== "ready") {
@@ -233,7 +233,7 @@ function renderTiles(roll) {
         .join(", ") || "None left",
     ),
     tile("elapsed", "Elapsed", seconds(report.durationSeconds), `Started at ${formatTime(report.startedAt)}`),
-    tile("time-left", "Time left", ...describeTimeLeft(roll)),
+    tile("time-left", "Estimated time left", ...describeTimeLeft(roll)),
   );
 }
 
@@ -282,7 +282,7 @@ function renderNextBatch({ waitingFor, batches, blockers, nodes }) {
 const reasonRow = (key, label, tone, content) => element("li", { "data-key": key }, tag(label, tone), element("div", {}, content));
 
 function renderActiveNode({ nodeId, state, reason, label }) {
-  const progress = label === "updating" ? "is applying a config update" : state === "ready" ? "has not stopped yet" : `is ${reason}`;
+  const progress = label === "reconfiguring" ? "is applying a config update" : state === "ready" ? "has not stopped yet" : `is ${reason}`;
   return reasonRow(nodeId, state === "recovering" ? RULE_LABELS.recovering : label, "active", sentence(`node ${nodeId} ${progress}`));
 }
 
@@ -403,11 +403,11 @@ function renderDetails({ nodes, batches, report }) {
   return element(
     "div",
     { class: "roll-details panel" },
-    section("Partitions seen below min ISR", ["partition"], report.underMinIsr.map((name) => [name])),
+    section("Partitions seen below min.insync.replicas", ["partition"], report.underMinIsr.map((name) => [name])),
     section("Offline log directories", ["node", "directory"], nodes.flatMap(({ nodeId, offlineLogDirs }) => offlineLogDirs.map((path) => [String(nodeId), path]))),
     section(
       "Node details",
-      ["node", "host", "rack", "roles", "version", "state", "required action"],
+      ["node", "host", "rack", "roles", "version", "state", "action"],
       nodes.map(({ nodeId, host, rack, roles, version, reason, requiredAction }) => [
         String(nodeId), host, rack, roles.join(", "), version, localizeTimestamps(reason), requiredAction === NO_ACTION ? "none" : localizeTimestamps(requiredAction),
       ]),

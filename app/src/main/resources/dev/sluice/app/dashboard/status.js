@@ -16,17 +16,15 @@ const DRAIN_PURPOSE_LABELS = {
 
 /** Describes what a drain, reload or restart did to the connections, and then to their requests. */
 export function describeConnections({ kept = 0, closed = 0, forceClosed = 0, lostRequests = 0 }) {
-  const parts = Object.entries({ kept, closed, "force-closed": forceClosed })
-    .filter(([, count]) => count > 0)
-    .map(([outcome, count]) => `${formatCount(count)} ${outcome}`);
-  const connections = `${pluralize(kept + closed + forceClosed, "connection")}${parts.length > 0 ? `: ${parts.join(", ")}` : ""}.`;
+  const counts = `${formatCount(kept)} kept, ${formatCount(closed)} closed, ${formatCount(forceClosed)} force-closed`;
+  const connections = `${pluralize(kept + closed + forceClosed, "connection")}: ${counts}.`;
   return lostRequests > 0 ? `${connections} ${pluralize(lostRequests, "request")} may have been lost.` : connections;
 }
 
 export const describeState = ({ name, state }) => (state === "failed" ? `${name} has failed.` : `${name} is ${state}.`);
 
 export const describeRemovedApiRequests = ({ removedApiRequests }) =>
-  `Since the proxy started, clients have sent ${pluralize(removedApiRequests, "request")} in API versions that Kafka 4 removed (KIP-896).`;
+  `Since the proxy started, clients have sent ${pluralize(removedApiRequests, "request")} in API versions that Kafka 4.0 removed (KIP-896).`;
 
 export const clusterLink = (name) => element("a", { href: `#/clusters/${name}` }, name);
 
@@ -64,12 +62,12 @@ export function findProblems(cluster) {
     add("warning", `Cannot discover the brokers: ${upstream.discoveryError}`);
   }
   if (unmappedNodeIds.length > 0) {
-    add("warning", `Clients cannot reach these brokers: ${formatRanges(unmappedNodeIds)}. Increase nodePortCount or, if the gateway already has nodeIdRanges, add the IDs at their end.`);
+    add("warning", `These brokers have no port, so clients cannot use the partitions they lead: ${formatRanges(unmappedNodeIds)}. Increase nodePortCount or, if the gateway already has nodeIdRanges, add the IDs at their end.`);
   }
   for (const { name, tls } of gateways) {
     const expiry = tls?.certificate && certificateExpiry(tls.certificate);
     if (expiry?.tone) {
-      add(expiry.tone, `The certificate of gateway ${name} ${expiry.text}. Renew it.`);
+      add(expiry.tone, `The server certificate of gateway ${name} ${expiry.text}. Renew it.`);
     }
   }
   return problems;
@@ -84,11 +82,11 @@ export function renderDrain(cluster, maxBlockers = Infinity) {
   const seconds = Math.max(0, Math.round((Date.parse(deadline) - Date.now()) / 1000));
   const label = purpose ? DRAIN_PURPOSE_LABELS[purpose] : "Moving clients to the new configuration";
   const total = kept + closed + forceClosed + remainingConnections;
-  const blockers = blockedBy.slice(0, maxBlockers).map(({ message }) => element("li", {}, `Waiting for ${escapeControls(message)}`));
+  const blockers = blockedBy.slice(0, maxBlockers).map(({ message }) => element("li", {}, `Blocked by ${escapeControls(message)}`));
   return element(
     "div",
     { class: "drain notice", "data-tone": "warning" },
-    element("p", {}, `${label}: ${pluralize(remainingConnections, "connection")} left, timeout in ${seconds}s.`),
+    element("p", {}, `${label}: ${formatCount(remainingConnections)} of ${pluralize(total, "connection")} remaining, timeout in ${seconds}s.`),
     total > 0 && element("progress", { max: total, value: Math.max(0, total - remainingConnections), "aria-label": "drained connections" }),
     blockers.length > 0 && element("ul", {}, ...blockers, blockedBy.length > maxBlockers && element("li", {}, `and ${blockedBy.length - maxBlockers} more`)),
   );

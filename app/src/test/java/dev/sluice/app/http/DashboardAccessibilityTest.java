@@ -72,7 +72,7 @@ class DashboardAccessibilityTest {
 
   @Test
   void shouldOperateClustersByKeyboardAndRestoreFocus() throws Exception {
-    assertThat(tabTo("Plan a reload…"))
+    assertThat(tabTo("Reload…"))
         .as("tab order matches visual order")
         .containsSubsequence(
             "Skip to main content",
@@ -115,7 +115,7 @@ class DashboardAccessibilityTest {
   void shouldReloadAndEnterTokenByKeyboard() throws Exception {
     browser.evaluate(REQUIRE_TOKEN_SCRIPT);
     fixture.writeConfig("7s", fixture.basePort());
-    tabTo("Plan a reload…");
+    tabTo("Reload…");
     browser.press(HeadlessBrowser.Key.ENTER);
     browser.awaitText("#prompt[open]", "Enter the token");
     awaitFocus("token");
@@ -126,7 +126,7 @@ class DashboardAccessibilityTest {
     browser.press(HeadlessBrowser.Key.ENTER);
     browser.awaitText("#reload-body strong", "applied");
     assertThat(browser.evaluate("window.sentAuthorization").asText()).isEqualTo("Bearer let me in");
-    awaitFocus("Plan a reload…");
+    awaitFocus("Reload…");
   }
 
   @Test
@@ -175,7 +175,7 @@ class DashboardAccessibilityTest {
             "heading orders",
             "list Gateways",
             "image Chart: Throughput",
-            "searchbox Search clients",
+            "searchbox Search connections",
             "image Lifecycle diagram. Current state: serving.");
   }
 

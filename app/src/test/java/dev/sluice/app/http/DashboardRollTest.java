@@ -145,7 +145,7 @@ class DashboardRollTest {
       decide(observe(Set.of(nodeId)));
       browser.open("http://127.0.0.1:" + server.port() + "/");
       browser.awaitText("#live[data-live=yes]", "live");
-      browser.awaitText(tile + "[data-status=active]", "stopping");
+      browser.awaitText(tile + "[data-status=active]", "shutting down");
       assertThat(browser.text(tile)).contains("Kafka 3.9");
 
       restartTimes.put(nodeId, now);

@@ -2,6 +2,7 @@ package dev.sluice.app.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.app.HeadlessBrowser;
 import dev.sluice.app.LoopbackPorts;
 import dev.sluice.app.TestReloaders;
@@ -100,10 +101,14 @@ class DashboardTest {
     browser.click("[data-cluster=payments] a");
     browser.awaitText("#cluster:not([hidden]) #path", "connection refused");
     browser.awaitText("#history", "failed → initializing");
-    assertThat(browser.text("#history")).contains("The states of a").doesNotContain("_");
+    assertThat(browser.text("#history")).doesNotContain("_");
     assertThat(browser.text(".diagram .current")).isEqualTo("serving");
     assertThat(diagramTransitions()).containsExactlyInAnyOrderElementsOf(documentedTransitions());
     assertThat(browser.text("#live")).isEqualTo("live");
+    for (int width : List.of(375, 1280)) {
+      browser.resize(width, 900);
+      assertThat(clippedElements()).as("clipped at a width of %d", width).isEmpty();
+    }
   }
 
   @Test
@@ -181,6 +186,29 @@ class DashboardTest {
     assertThat(requests.get("hidden")).isEmpty();
     assertThat(requests.get("visible"))
         .allMatch(path -> path.asText().startsWith("api/v1/virtual-clusters/orders"));
+  }
+
+  /** Returns the state diagram and the search fields whose content is not entirely visible. */
+  private static JsonNode clippedElements() throws Exception {
+    return browser.evaluate(
+        """
+        {
+          const clipped = [];
+          const diagram = document.querySelector('.diagram');
+          for (let parent = diagram.parentElement; parent; parent = parent.parentElement) {
+            if (getComputedStyle(parent).overflowY !== 'visible'
+                && diagram.getBoundingClientRect().bottom > parent.getBoundingClientRect().bottom) {
+              clipped.push('diagram');
+            }
+          }
+          // A placeholder cannot be measured, but the same text as a value can.
+          for (const input of document.querySelectorAll('input[placeholder]')) {
+            input.value = input.placeholder;
+            if (input.scrollWidth > input.clientWidth) clipped.push(input.placeholder);
+            input.value = '';
+          }
+          clipped;
+        }""");
   }
 
   private List<String> diagramTransitions() throws Exception {

@@ -32,7 +32,14 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Drives the web dashboard through a drain, a failure and reloads in front of a real cluster.
  *
- * <p>Saves screenshots in {@code target/screenshots}.
+ * <p>Saves screenshots in {@code target/screenshots}. The manual's screenshot needs steady traffic
+ * instead. To refresh it, let {@code ./sluice up} run for a minute, with a {@code ./sluice restart
+ * orders} halfway, and then run:
+ *
+ * <pre>
+ * chromium --headless --hide-scrollbars --window-size=1360,900 --virtual-time-budget=3000 \
+ *   --screenshot=docs/dashboard.png 'http://localhost:9190/#/clusters/orders'
+ * </pre>
  */
 @Tag("acceptance")
 class DashboardIT {
@@ -111,11 +118,11 @@ class DashboardIT {
                       .containsPattern("requests_in_flight\\{virtual_cluster=\"orders\"} [1-9]"));
       clickAndConfirm("orders", "drain");
       browser.awaitText("[data-cluster=orders] .badge", "draining");
-      browser.awaitText("[data-cluster=orders] .drain", " left, timeout in ");
-      browser.awaitText("[data-cluster=orders] .drain", "Waiting for");
+      browser.awaitText("[data-cluster=orders] .drain", " remaining, timeout in ");
+      browser.awaitText("[data-cluster=orders] .drain", "Blocked by");
       browser.screenshot(SCREENSHOTS_DIR.resolve("draining.png"));
       browser.click("[data-cluster=orders] a");
-      browser.awaitText("#cluster:not([hidden]) .drain", "Waiting for");
+      browser.awaitText("#cluster:not([hidden]) .drain", "Blocked by");
       browser.awaitText("#markers", "drain");
       browser.screenshot(SCREENSHOTS_DIR.resolve("draining-details.png"));
       browser.click("#breadcrumb a");
@@ -127,7 +134,8 @@ class DashboardIT {
     browser.click("[data-cluster=orders] a");
     browser.awaitText("#cluster:not([hidden]) #history", "Last drain");
     browser.awaitText("#history", "draining → stopped");
-    assertThat(browser.text(".last-drain")).contains("closed").doesNotContain("_", "quiesced");
+    assertThat(browser.text(".last-drain"))
+        .containsPattern("\\d+ kept, \\d+ closed, \\d+ force-closed");
     browser.screenshot(SCREENSHOTS_DIR.resolve("stopped-details.png"));
     browser.click("#breadcrumb a");
   }

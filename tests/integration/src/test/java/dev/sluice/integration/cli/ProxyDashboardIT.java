@@ -172,7 +172,7 @@ class ProxyDashboardIT {
       assertThat(browser.text("#path [data-key=brokers] .hop"))
           .contains("127.0.0.1:1", "unreachable", "connection refused");
       assertThat(browser.text("#path [data-key=gateways] [data-tone=warning]"))
-          .contains("mutual TLS", "certificate expires in");
+          .contains("client certificate required", "certificate expires in");
       assertThat(browser.text("#path [data-key=filters]")).contains("audit", "AuditLog");
       assertThat(browser.text("#config"))
           .contains("proxy.p12", "storePassword")
@@ -204,7 +204,7 @@ class ProxyDashboardIT {
       legacy.getOutputStream().write(requestHeader(ApiKeys.FETCH, 3, "legacy", 100));
       openCluster("orders");
 
-      browser.awaitText("#clients", "Removed in Kafka 4: Fetch v3");
+      browser.awaitText("#clients", "Removed in Kafka 4.0: Fetch v3");
       assertThat(browser.text("#clients"))
           .contains("<img src=x onerror=alert(1)>", "gnp.WWW", "checkout", "apache-kafka-java")
           .doesNotContain(Character.toString(0x202e));
@@ -216,8 +216,8 @@ class ProxyDashboardIT {
     }
 
     openOverview();
-    browser.awaitText("#counts", "1 not ready for Kafka 4");
-    assertThat(browser.text("[data-cluster=orders]")).contains("not ready for Kafka 4");
+    browser.awaitText("#counts", "1 with removed API versions");
+    assertThat(browser.text("[data-cluster=orders]")).contains("removed API versions");
     saveScreenshots("overview-removed-apis");
   }
 

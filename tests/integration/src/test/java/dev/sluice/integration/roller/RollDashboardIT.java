@@ -24,7 +24,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Follows a roll in the dashboard, and saves screenshots in {@code target/screenshots}. */
+/**
+ * Follows a roll in the dashboard, and saves screenshots in {@code target/screenshots}. To refresh
+ * the manual's screenshot, copy {@code roll-blocked.png} to {@code docs/roller/dashboard.png}.
+ */
 @Tag("acceptance")
 class RollDashboardIT {
 
