@@ -257,12 +257,22 @@ class GuideTest {
   }
 
   @Test
-  void shouldListEveryPageInIndex() {
+  void shouldListEveryGuideInSiteNavigation() {
     var docs = Path.of("../docs");
-    var index = MarkdownCodeBlock.read(docs.resolve("README.md"));
+    var site = MarkdownCodeBlock.read(Path.of("../mkdocs.yml"));
 
     assertThat(MarkdownCodeBlock.guidePages())
-        .allMatch(page -> index.contains("(" + docs.relativize(page) + ")"));
+        .allMatch(page -> site.contains(": " + docs.relativize(page) + "\n"));
+  }
+
+  @Test
+  void shouldKeepReadmeAndGuidesShort() {
+    assertThat(wordCount(Path.of("../README.md"))).isLessThanOrEqualTo(800);
+    assertThat(MarkdownCodeBlock.guidePages()).allMatch(page -> wordCount(page) <= 1500);
+  }
+
+  private static int wordCount(Path page) {
+    return findAll(Pattern.compile("\\S+"), page).size();
   }
 
   @ParameterizedTest

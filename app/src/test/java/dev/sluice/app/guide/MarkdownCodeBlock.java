@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -26,27 +25,26 @@ public record MarkdownCodeBlock(Path page, int line, String language, String tex
   }
 
   static List<Path> pages() {
-    var pages =
-        new ArrayList<>(
-            Stream.of(
-                    "README.md", "CONTRIBUTING.md", "deploy/monitoring/README.md", "docs/README.md")
-                .map(ROOT::resolve)
-                .toList());
-    pages.addAll(guidePages());
-    return pages;
+    return Stream.of(
+            Stream.of("README.md", "CONTRIBUTING.md", "deploy/monitoring/README.md")
+                .map(ROOT::resolve),
+            pagesIn("docs"),
+            guidePages().stream())
+        .flatMap(pages -> pages)
+        .toList();
   }
 
-  /** Returns the task-oriented pages, which the documentation index must list. */
+  /** Returns the task-oriented pages. */
   static List<Path> guidePages() {
-    var pages = new ArrayList<Path>();
-    for (var directory : List.of("docs/proxy", "docs/roller")) {
-      try (var files = Files.list(ROOT.resolve(directory))) {
-        files.filter(page -> page.toString().endsWith(".md")).sorted().forEach(pages::add);
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
+    return Stream.concat(pagesIn("docs/proxy"), pagesIn("docs/roller")).toList();
+  }
+
+  private static Stream<Path> pagesIn(String directory) {
+    try (var files = Files.list(ROOT.resolve(directory))) {
+      return files.filter(page -> page.toString().endsWith(".md")).sorted().toList().stream();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
-    return pages;
   }
 
   static String read(Path page) {

@@ -1,0 +1,108 @@
+# The documentation site. Build it with tools/build/site.
+site_name: Sluice
+site_description: A Kafka proxy that you can reconfigure under load, and safe rolling restarts of Kafka clusters.
+site_url: !ENV [SITE_URL, ""]
+site_dir: target/site
+# Keeps the pages browsable without a web server.
+use_directory_urls: false
+
+theme:
+  name: material
+  custom_dir: tools/site/theme
+  # Web fonts would be loaded from another host.
+  font: false
+  logo: icon.svg
+  favicon: icon.svg
+  palette:
+    - { media: "(prefers-color-scheme: light)", scheme: default, primary: custom, accent: custom }
+    - { media: "(prefers-color-scheme: dark)", scheme: slate, primary: custom, accent: custom }
+  features: [content.code.copy, navigation.footer, navigation.sections, navigation.tabs, toc.integrate]
+extra_css: [site.css]
+
+hooks: [tools/site/hooks.py]
+plugins:
+  - search:
+      # Also splits configuration keys and options, so that drainTimeout finds virtualClusters[].drainTimeout.
+      separator: '[\s\-,:;=\[\]()"`/]+|\.(?!\d)|&[lg]t;'
+markdown_extensions:
+  - pymdownx.highlight
+  - pymdownx.superfences
+  - toc: { permalink: true }
+
+# Every warning fails the build.
+validation:
+  omitted_files: warn
+  absolute_links: warn
+  unrecognized_links: warn
+  anchors: warn
+# adr/README.md lists them.
+not_in_nav: /adr/0*.md
+
+nav:
+  - Overview:
+      - Home: README.md
+      - Install: install.md
+      - Guarantees: guarantees.md
+      - Limitations: limitations.md
+  - Proxy:
+      - Get started: proxy/getting-started.md
+      - Connect:
+          - SASL: proxy/sasl.md
+          - TLS: proxy/tls.md
+          - Client certificates: proxy/client-certificates.md
+          - Ports and addresses: proxy/ports.md
+          - SNI routing: proxy/sni.md
+      - Operate:
+          - Change the configuration: proxy/reload.md
+          - Restart, drain and stop: proxy/drain.md
+          - Upgrade: proxy/upgrade.md
+          - Monitor: proxy/monitoring.md
+          - Troubleshoot: proxy/troubleshooting.md
+      - Filters:
+          - Add filters: proxy/filters.md
+          - Write a filter: proxy/custom-filters.md
+      - Deploy:
+          - Production checklist: proxy/production.md
+          - High availability: proxy/high-availability.md
+          - Kubernetes: proxy/kubernetes.md
+          - Migrate from Kroxylicious: proxy/migrating-from-kroxylicious.md
+  - Roller:
+      - Get started: roller/getting-started.md
+      - Prepare:
+          - Secured clusters: roller/secured-clusters.md
+          - Safety rules: roller/safety.md
+          - Bad changes: roller/bad-changes.md
+          - Production checklist: roller/production.md
+      - Operate:
+          - Change the configuration: roller/config-changes.md
+          - Patch or reboot hosts: roller/maintenance.md
+          - Upgrade Kafka: roller/upgrades.md
+          - Ansible and scripts: roller/scripts.md
+          - Missing and stopped nodes: roller/node-discovery.md
+          - Troubleshoot: roller/troubleshooting.md
+      - Kubernetes:
+          - Roll pods: roller/kubernetes.md
+          - Node drains: roller/node-drains.md
+          - Strimzi: roller/strimzi.md
+          - Bitnami: roller/bitnami.md
+  - Reference:
+      - Commands: reference/commands.md
+      - Configuration: reference/configuration.md
+      - Metrics: reference/metrics.md
+      - Grafana and alerts: source/deploy/monitoring/README.md
+      - Virtual cluster lifecycle: reference/lifecycle.md
+      - Client compatibility: reference/compatibility.md
+      - Kafka APIs: reference/apis.md
+      - Tenant APIs: reference/tenant-apis.md
+      - Filter API guarantees: reference/filter-guarantees.md
+      - Node states: reference/node-states.md
+      - Glossary: reference/glossary.md
+      - Dependencies: reference/dependencies.md
+  - Design:
+      - Architecture: design/architecture.md
+      - Closing connections: design/closing-connections.md
+      - Roller: design/roller.md
+      - Security: design/security.md
+      - Performance: design/performance.md
+      - Testing: design/testing.md
+      - Decision records: adr/README.md
