@@ -18,6 +18,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.time.Clock;
+import java.time.Duration;
+import java.util.Collections;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -135,11 +137,13 @@ final class NodeConfigComparer {
     desired
         .valuesToFingerprint(current)
         .forEach((key, value) -> digests.put(key, digest(key, value.strip())));
-    return ConfigFileChanges.detect(
+    // On a node whose clock is ahead, an old process would seem to have loaded a newer file.
+Duration nodeClockLead = Collections.max(List.of(Duration.ZERO, Duration.between(process.localSince(), process.since())));
+return ConfigFileChanges.detect(
         new NodeConfigFingerprint(process.since(), digests),
         Optional.ofNullable(history.managedConfigs().fingerprints().get(nodeId)),
         // No restart could catch up with a time in the future.
-        desired.modifiedAt().filter(time -> !time.isAfter(clock.instant())),
+        desired.modifiedAt().filter(time -> !time.isAfter(clock.instant())).map(time -> time.plus(nodeClockLead)),
         history.restartedAt(nodeId, process.since()));
   }
 

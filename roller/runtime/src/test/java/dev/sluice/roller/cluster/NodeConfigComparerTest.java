@@ -26,6 +26,7 @@ import dev.sluice.planner.snapshot.ServerInfo;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.store.JournalCodec;
 import java.time.Clock;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -50,6 +51,7 @@ class NodeConfigComparerTest {
   private Instant startedAt = START;
   private RollHistory history = RollHistory.EMPTY;
   private boolean described = true;
+private Duration nodeClockLead = Duration.ZERO;
 
   @Test
   void shouldRestartOnceForNewerFileEvenIfNodeClockIsBehind() {
@@ -59,6 +61,15 @@ class NodeConfigComparerTest {
     assertThat(compare().restartKeys()).as("before the restart happens").containsExactly(USERS);
     startedAt = START.plusSeconds(30);
     finishRoll();
+    assertThat(actions()).isEmpty();
+  }
+
+  @Test
+  void shouldCompareFileTimeWithStartTimeIfNodeClockIsAhead() {
+    nodeClockLead = Duration.ofHours(1);
+    modifiedAt = Optional.of(START.plusSeconds(60));
+    assertThat(actions()).containsExactly(Action.MAYBE_CHANGED);
+    modifiedAt = Optional.of(START.minusSeconds(60));
     assertThat(actions()).isEmpty();
   }
 
@@ -216,7 +227,7 @@ class NodeConfigComparerTest {
   private ConfigDiff compare() {
     var current =
         described ? CurrentConfig.of(entries, true, false) : CurrentConfig.UNDESCRIBED_CONTROLLER;
-    var process = new PlatformStatus(ProcessState.RUNNING, startedAt, true, "", "", "", List.of());
+    var process = new PlatformStatus(ProcessState.RUNNING, startedAt.plus(nodeClockLead), true, "", "", "", List.of(), Optional.empty(), startedAt);
     var result =
         new NodeConfigComparer(
                 "cluster",
