@@ -272,7 +272,7 @@ class CommandLineFactoryTest {
         .isEqualTo(ExitStatus.FAILURE);
     assertThat(err.toString())
         .contains("Cannot connect to the management API at http://127.0.0.1:1")
-        .contains("sluice up")
+        .contains("sluice proxy")
         .doesNotContain("\tat ");
   }
 

@@ -193,7 +193,7 @@ public final class ManagementClient implements AutoCloseable {
       throw new CommandFailedException(
           "Cannot connect to the management API at "
               + baseUrl
-              + ". Start a proxy with 'sluice up' or 'sluice proxy', or check --management-url.",
+              + ". Start a proxy with 'sluice proxy', or check --management-url.",
           e);
     }
   }

@@ -63,12 +63,9 @@ final class CommandPreflightCheck {
   }
 
   private static String remedy(RollNode node) {
-    String removal =
-        node.isBroker()
-            ? "unregister it with 'kafka-cluster.sh unregister --id %d'; if Sluice still lists it, run"
-                .formatted(node.id())
-            : "run";
-    return "If node %1$d was removed, %2$s 'sluice roll forget --node %1$d'. To roll without it, add { id: %1$d, skip: true } under 'nodes', or select the other nodes with --node."
-        .formatted(node.id(), removal);
+    return ("Check that the status command works without a prompt; for SSH, try 'ssh %2$s true'."
+            + " To roll without node %1$d, add { id: %1$d, skip: true } under 'nodes', or select the other nodes with --node."
+            + " If it has left the cluster for good, see 'sluice roll forget --help'.")
+        .formatted(node.id(), node.host().orElse("HOST"));
   }
 }

@@ -103,7 +103,7 @@ class CommandPlatformTest {
 
     assertThatThrownBy(() -> platform.verify(List.of(NODE), Set.of()))
         .hasMessageContainingAll(
-            "no route to host", "kafka-cluster.sh unregister --id 3", "{ id: 3, skip: true }");
+            "no route to host", "sluice roll forget", "{ id: 3, skip: true }");
   }
 
   @Test
