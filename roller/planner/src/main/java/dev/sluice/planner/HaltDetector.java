@@ -78,23 +78,27 @@ final class HaltDetector {
   }
 
   private Optional<HaltReason> checkRestartFailed(NodeAssessment node) {
-    if (node.restartStatus() != RestartStatus.FAILED && !(node.needsRepair() && isSkipped(node))) {
-      return Optional.empty();
-    }
+    return node.restartStatus() == RestartStatus.FAILED || (node.needsRepair() && isSkipped(node))
+        ? Optional.of(restartFailure(node, history, now))
+        : Optional.empty();
+  }
+
+  static HaltReason.RestartFailed restartFailure(
+      NodeAssessment node, RollHistory history, Instant now) {
     Instant lastProgressAt =
         history.forNode(node.nodeId()).progress().map(RestartProgress::reachedAt).orElse(now);
-    return Optional.of(
-        new HaltReason.RestartFailed(
-            node.nodeId(), node.state(), Duration.between(lastProgressAt, now)));
+    return new HaltReason.RestartFailed(
+        node.nodeId(), node.state(), Duration.between(lastProgressAt, now));
   }
 
   private Optional<HaltReason> checkRestartLoop(NodeAssessment node) {
     NodeHistory nodeHistory = history.forNode(node.nodeId());
     // A halt resets the attempts, after which the same reason may be tried once more.
     List<RestartReason> lastRestartReasons =
-        (node.restartStatus() == RestartStatus.COMPLETED
-                ? nodeHistory.pendingRestart()
-                : nodeHistory.lastRestart())
+        nodeHistory
+            .pendingRestart()
+            .filter(_ -> node.restartStatus() == RestartStatus.COMPLETED)
+            .or(nodeHistory::lastRestart)
             .filter(_ -> !nodeHistory.restarts().isEmpty())
             .map(NodeHistory.Restart::reasons)
             .orElse(List.of());
@@ -136,6 +140,7 @@ final class HaltDetector {
             && !(node.requiredAction() instanceof RequiredAction.Restart)
             && node.restartStatus() != RestartStatus.IN_PROGRESS
             && !isSkipped(node)
+            && !history.maintenance().isRollingBack()
             && !policy.continueWithNodesDown();
     return shouldHalt
         ? Optional.of(new HaltReason.UpToDateNodeDown(node.nodeId(), node.state()))

@@ -22,6 +22,7 @@ import dev.sluice.planner.snapshot.PartitionVisibility;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.Reassignments;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -111,7 +112,7 @@ final class HealthTracker {
                 history
                     .forNode(id)
                     .pendingRestart()
-                    .filter(restart -> restart.wasActive() || restart.isRepair())
+                    .filter(NodeHistory.Restart::interruptedService)
                     .isPresent())
         || (partition.hasReplica(unverified) && !partition.hasReplica(unverified.or(up).negate()));
   }
@@ -177,6 +178,7 @@ final class HealthTracker {
                 ? ""
                 : " during the restart of node "
                     + restarting.stream().map(String::valueOf).collect(Collectors.joining(", ")));
+    nodes.forEach(node -> findCanaryErrors(node, restarting, when).ifPresent(incidents::add));
     if (hasLostQuorum(latest)) {
       incidents.add(
           new Incident(
@@ -206,6 +208,31 @@ final class HealthTracker {
           }
         });
     return incidents;
+  }
+
+  /** Errors on the partition of a node that fails its own verification are reported as that. */
+  private Optional<Incident> findCanaryErrors(
+      NodeAssessment node, List<Integer> restarting, String when) {
+    if (node.failedCheck().isPresent()
+        || history.maintenance().rollbackCauses().containsKey(node.nodeId())) {
+      return Optional.empty();
+    }
+    return node.checks().canaries().stream()
+        .filter(
+            canary ->
+                canary.hasSucceeded()
+                    && canary.hasFailedFor(policy.timeouts().checkTimeout(), snapshot.now()))
+        .findFirst()
+        .map(
+            canary ->
+                new Incident(
+                    Incident.Type.CANARY_ERRORS,
+                    restarting,
+                    "%s (for %s%s)"
+                        .formatted(
+                            ClientVerifier.describe(canary, node.nodeId()),
+                            PlannerMessageFormat.duration(policy.timeouts().checkTimeout()),
+                            when)));
   }
 
   /** A quorum of one or two voters is known to be lost during the restart of a voter. */
@@ -326,6 +353,7 @@ final class HealthTracker {
     problems.addAll(
         describe(
             now.offline().minus(before.offline()), now.underMinIsr().minus(before.underMinIsr())));
+    ClientVerifier.findCanaryFailure(snapshot, Duration.ZERO).ifPresent(problems::add);
     return problems;
   }
 

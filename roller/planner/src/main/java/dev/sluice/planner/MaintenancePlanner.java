@@ -5,6 +5,7 @@ import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
@@ -29,12 +30,14 @@ import java.util.Optional;
  */
 public final class MaintenancePlanner {
   private final NextStepPlanner planner;
+  private final RollHistory history;
   private final RollPolicy policy;
   private final Instant now;
   private final MaintenanceStep stopStep;
 
   private MaintenancePlanner(ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
     this.planner = new NextStepPlanner(snapshot, history, policy);
+    this.history = history;
     this.policy = policy;
     this.now = snapshot.now();
     this.stopStep =
@@ -72,20 +75,48 @@ public final class MaintenancePlanner {
     List<NodeMaintenance> hooks = new ArrayList<>();
     List<NodeMaintenance> stops = new ArrayList<>();
     for (int nodeId : batch.targets().keySet()) {
+      Optional<String> rollbackCause =
+          state.forNode(nodeId).flatMap(NodeMaintenance::rollbackCause);
       List<MaintenanceStep> steps =
           state
               .forNode(nodeId)
               .filter(NodeMaintenance::awaitsBatch)
               .map(NodeMaintenance::remaining)
-              .orElse(state.steps());
+              .orElseGet(() -> restartSteps(state, nodeId, rollbackCause.isPresent()));
       boolean stopping = steps.getFirst().stopsNode();
       var restart = after.forNode(nodeId).pendingRestart().filter(_ -> stopping);
       var node =
           new NodeMaintenance(
-              nodeId, steps, NodeMaintenance.Status.PENDING, batch.time(), restart, "");
+              nodeId,
+              steps,
+              NodeMaintenance.Status.PENDING,
+              batch.time(),
+              restart,
+              "",
+              rollbackCause);
       (stopping ? stops : hooks).add(node.started(batch.time()));
     }
     return hooks.isEmpty() ? stops : hooks;
+  }
+
+  /**
+   * A rollback leaves out the hooks that may apply the change. It runs {@code afterReady} only to
+   * finish what the failed restart began.
+   */
+  private static List<MaintenanceStep> restartSteps(
+      MaintenanceState state, int nodeId, boolean rollback) {
+    List<MaintenanceStep> unfinished =
+        state.forNode(nodeId).map(NodeMaintenance::remaining).orElse(List.of());
+    return state.steps().stream()
+        .filter(
+            step ->
+                switch (step) {
+                  case ROLLBACK -> false;
+                  case BEFORE_STOP, WHILE_STOPPED -> !rollback;
+                  case AFTER_READY -> !rollback || unfinished.contains(step);
+                  case RESTART, STOP, START, AWAIT_READY -> true;
+                })
+        .toList();
   }
 
   /** Returns the transition for a command that has ended. */
@@ -105,8 +136,8 @@ public final class MaintenancePlanner {
   }
 
   /**
-   * Returns the next transition that the snapshot allows. Call this until it returns empty, and
-   * then {@link Planner#decide}.
+   * Returns the next transition that the snapshot allows, which may begin a rollback. Call this
+   * until it returns empty, and then {@link Planner#decide}.
    *
    * @param snapshot an observation that began after the last command ended
    */
@@ -116,11 +147,67 @@ public final class MaintenancePlanner {
         history.maintenance().unfinished().stream()
             .filter(node -> node.status() == NodeMaintenance.Status.PENDING)
             .toList();
-    if (pending.isEmpty()) {
+    if (pending.isEmpty() && !history.maintenance().steps().contains(MaintenanceStep.ROLLBACK)) {
       return Optional.empty();
     }
     var planner = new MaintenancePlanner(snapshot, history, policy);
-    return pending.stream().map(planner::next).flatMap(Optional::stream).findFirst();
+    return pending.stream()
+        .map(planner::next)
+        .flatMap(Optional::stream)
+        .findFirst()
+        .or(planner::beginRollback);
+  }
+
+  /**
+   * Starts the rollback hook of a failed node. A node that has had its rollback never gets another.
+   */
+  private Optional<NodeMaintenance> beginRollback() {
+    MaintenanceState state = history.maintenance();
+    if (!state.steps().contains(MaintenanceStep.ROLLBACK)) {
+      return Optional.empty();
+    }
+    for (NodeAssessment node : planner.nodes()) {
+      int id = node.nodeId();
+      Optional<String> cause = findFailure(node);
+      if (cause.isPresent() && node.selected() && !state.rollbackCauses().containsKey(id)) {
+        List<MaintenanceStep> steps = new ArrayList<>(restartSteps(state, id, true));
+        steps.addFirst(MaintenanceStep.ROLLBACK);
+        return Optional.of(
+            new NodeMaintenance(
+                    id, steps, NodeMaintenance.Status.PENDING, now, Optional.empty(), "", cause)
+                .started(now));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** A node that is or may be in log recovery has not been shown to fail because of the change. */
+  private Optional<String> findFailure(NodeAssessment node) {
+    if (node.state() instanceof NodeState.Unknown || node.state() instanceof NodeState.Recovering) {
+      return Optional.empty();
+    }
+    Optional<NodeMaintenance> step =
+        history.maintenance().forNode(node.nodeId()).filter(current -> !current.isComplete());
+    if (step.filter(this::failedToStart).isPresent()) {
+      return step.map(NodeMaintenance::message);
+    }
+    boolean failed = node.restartStatus() == NodeAssessment.RestartStatus.FAILED;
+    // During a rollback, a repair would apply the change again, and an update only restores.
+    boolean needsRollback =
+        history.maintenance().isRollingBack()
+            ? (failed || node.needsRepair()) && !history.forNode(node.nodeId()).hasPendingUpdate()
+            : failed;
+    return needsRollback && step.filter(NodeMaintenance::isActive).isEmpty()
+        ? Optional.of(HaltDetector.restartFailure(node, history, now).problem())
+        : Optional.empty();
+  }
+
+  private boolean failedToStart(NodeMaintenance node) {
+    return node.isFailed()
+        && (node.step() == MaintenanceStep.START || node.step() == MaintenanceStep.RESTART)
+        && node.restart().isPresent()
+        && observeProcess(node) == ObservedProcess.STOPPED
+        && planner.configRejection().isEmpty();
   }
 
   private Optional<NodeMaintenance> next(NodeMaintenance node) {
@@ -129,7 +216,7 @@ public final class MaintenancePlanner {
       case STOP, RESTART -> node.restart().isPresent() ? retryStop(node) : Optional.empty();
       case WHILE_STOPPED, START -> runWhenStopped(node);
       case AWAIT_READY -> awaitReady(node);
-      case AFTER_READY -> Optional.of(node.started(now));
+      case ROLLBACK, AFTER_READY -> Optional.of(node.started(now));
     };
   }
 

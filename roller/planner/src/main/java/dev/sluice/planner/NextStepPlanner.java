@@ -1,6 +1,7 @@
 package dev.sluice.planner;
 
 import dev.sluice.planner.batching.BatchSolver;
+import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.AvailabilityWarning;
@@ -23,12 +24,14 @@ import dev.sluice.planner.safety.PartitionSafety;
 import dev.sluice.planner.safety.QuorumSafety;
 import dev.sluice.planner.safety.SafetyChecks;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.Obstacles;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -52,6 +55,7 @@ final class NextStepPlanner {
   private final ConfigApprovalChecks configChecks;
   private final HealthTracker health;
   private final Obstacles obstacles;
+  private final boolean rollingBack;
   private final List<BlockedNode> blocked = new ArrayList<>();
 
   NextStepPlanner(ClusterSnapshot observed, RollHistory history, RollPolicy policy) {
@@ -67,6 +71,7 @@ final class NextStepPlanner {
     this.configChecks = new ConfigApprovalChecks(nodes, snapshot, policy);
     this.health = new HealthTracker(snapshot, nodes, history, policy);
     this.obstacles = snapshot.obstacles();
+    this.rollingBack = history.maintenance().isRollingBack();
   }
 
   /** Discards observations that are too old or that predate the last action. */
@@ -130,12 +135,14 @@ final class NextStepPlanner {
       return halt(halt.get());
     }
     List<NodeAssessment> restarting = restartingNodes();
-    if (!restarting.isEmpty()) {
-      return obstacles.permanentErrors().isEmpty()
+    // Harm that is already known must not wait for the end of a soak.
+    if (!restarting.isEmpty()
+        && !(hasIncidents() && restarting.stream().allMatch(NodeAssessment::isSoaking))) {
+      return obstacles.permanentErrors().isEmpty() || mayBeFailingNode()
           ? waitFor(new WaitReason.RestartInProgress(restarting))
           : halt(findAccessError().orElseThrow());
     }
-    if (!history.health().incidents().isEmpty()) {
+    if (hasIncidents()) {
       return halt(new HaltReason.Incidents(history.health().incidents()));
     }
     Optional<HaltReason> rejected = configChecks.beforeAction();
@@ -159,19 +166,47 @@ final class NextStepPlanner {
     return nextAction().map(this::applyMaintenanceWindows).orElseGet(this::waitOrHalt);
   }
 
-  private RollDecision complete() {
+  /** Harm is what a rollback is for, so it is reported afterward. */
+  private boolean hasIncidents() {
+    return !rollingBack && !history.health().incidents().isEmpty();
+  }
+
+  /**
+   * Returns whether access errors may come from a broken node rather than from the roller's
+   * credentials. The Admin client sends requests to any broker.
+   */
+  private boolean mayBeFailingNode() {
+    var clients = new ClientVerifier(snapshot, history, policy);
+    return nodes.stream()
+        .map(NodeAssessment::nodeId)
+        .anyMatch(
+            id ->
+                history.maintenance().awaitsRollback(id)
+                    || (clients.hasFailedFor(id, 0) && !clients.hasFailedFor(id, 2)));
+  }
+
+  /** Returns why the change cannot be called complete although no action remains. */
+  private Optional<HaltReason> findOmission() {
     List<BlockedNode> unmanaged = unmanagedNodes();
     if (!unmanaged.isEmpty()) {
-      return halt(new HaltReason.UnmanagedNodes(unmanaged));
+      return Optional.of(new HaltReason.UnmanagedNodes(unmanaged));
     }
     for (NodeAssessment node : nodes) {
       Optional<NodeState> mismatch =
           RestartVerifier.checkVersion(snapshot.node(node.nodeId()), policy);
       if (node.selected() && mismatch.isPresent()) {
-        return halt(
+        return Optional.of(
             new HaltReason.ClusterDegraded(
                 List.of("node " + node.nodeId() + " is " + mismatch.get().message())));
       }
+    }
+    return Optional.empty();
+  }
+
+  private RollDecision complete() {
+    Optional<HaltReason> omission = rollingBack ? Optional.empty() : findOmission();
+    if (omission.isPresent()) {
+      return halt(omission.get());
     }
     List<String> regressions = health.findRegressions();
     if (!regressions.isEmpty()) {
@@ -187,12 +222,25 @@ final class NextStepPlanner {
           .map(this::halt)
           .orElseGet(() -> waitFor(new WaitReason.ClusterDegraded(regressions)));
     }
+    if (rollingBack) {
+      return new RollDecision.Halt(snapshot.now(), nodes, rolledBack());
+    }
     List<BlockedNode> skipped = new ArrayList<>(stages.skippedNodes());
     obstacles
         .unmanagedNodes()
         .keySet()
         .forEach(id -> skipped.add(new BlockedNode(id, new BlockReason.Skipped())));
     return new RollDecision.Done(snapshot.now(), nodes, skipped);
+  }
+
+  private HaltReason rolledBack() {
+    SortedMap<Integer, String> causes = history.maintenance().rollbackCauses();
+    return new HaltReason.RolledBack(
+        causes,
+        history.nodes().values().stream().anyMatch(node -> !node.originalConfigs().isEmpty()),
+        history.maintenance().nodes().keySet().stream()
+            .filter(id -> !causes.containsKey(id))
+            .toList());
   }
 
   /** Returns the unmanaged nodes that the operator has not excluded. */
@@ -237,6 +285,7 @@ final class NextStepPlanner {
             .map(table -> table.visibility().missingAcls())
             .orElse(List.of());
     if (!acls.isEmpty()
+        && !mayBeFailingNode()
         && violations.stream().anyMatch(node -> node.reason().rule() == SafetyRule.VISIBILITY)) {
       Set<String> all = new TreeSet<>(obstacles.missingAcls());
       all.addAll(acls);
@@ -276,7 +325,7 @@ final class NextStepPlanner {
     List<BlockedNode> staleTargets = new ArrayList<>();
     boolean rejected =
         configChecks.beforeAction().isPresent()
-            || !history.health().incidents().isEmpty()
+            || hasIncidents()
             || !restartingNodes().isEmpty()
             || new HaltDetector(snapshot.now(), nodes, history, policy).detect().isPresent();
     for (int id : action.targets().keySet()) {
@@ -335,12 +384,37 @@ final class NextStepPlanner {
           .filter(node -> node.needsRepair() || node.isConfirmedDown())
           .toList();
     }
+    // If several updates are incomplete, only the latest can have broken its node unnoticed.
+    Optional<NodeAssessment> retrying =
+        nodes.stream()
+            .filter(this::isRetryingUpdate)
+            .max(
+                Comparator.comparing(
+                    node -> history.forNode(node.nodeId()).verification().orElseThrow().since()));
+    if (retrying.isPresent()) {
+      return candidates.stream()
+          .filter(
+              node ->
+                  node.isConfirmedDown()
+                      || (stage == RollStage.RECONFIGURE
+                          && node.nodeId() == retrying.get().nodeId()))
+          .toList();
+    }
     if (stage == RollStage.RECONFIGURE || history.maintenance().unfinished().isEmpty()) {
       return candidates;
     }
     return candidates.stream()
         .filter(node -> !node.isReady() || history.maintenance().awaitsBatch(node.nodeId()))
         .toList();
+  }
+
+  /** An update may take effect at any time, so no other node is changed until it is verified. */
+  private boolean isRetryingUpdate(NodeAssessment node) {
+    NodeHistory nodeHistory = history.forNode(node.nodeId());
+    return nodeHistory.hasPendingUpdate()
+        && node.restartStatus() == RestartStatus.NONE
+        && (node.failedCheck().isPresent()
+            || (node.selected() && nodeHistory.reconfigurations() < RollPolicy.MAX_ATTEMPTS));
   }
 
   private Optional<RollDecision> actionForStage(RollStage stage, List<NodeAssessment> candidates) {
@@ -398,12 +472,27 @@ final class NextStepPlanner {
       if (stage != RollStage.RECONFIGURE) {
         checkPlatform(node).ifPresent(reasons::add);
       }
+      checkVerifiable(node).ifPresent(reasons::add);
       reasons.forEach(reason -> violations.add(new BlockedNode(node.nodeId(), reason)));
     }
     if (stage != RollStage.RECONFIGURE) {
       violations.addAll(0, safety.checkStop(batches));
     }
     return violations;
+  }
+
+  /** A healthy node is changed only if a check that fails afterward can be blamed on the change. */
+  private Optional<BlockReason> checkVerifiable(NodeAssessment node) {
+    if (rollingBack
+        || !node.state().isServing()
+        || node.needsRepair()
+        || history.forNode(node.nodeId()).hasPendingUpdate()) {
+      return Optional.empty();
+    }
+    return (node.checks().listeners() instanceof Observed.Missing<?>(String reason)
+            ? Optional.of("its listeners cannot be listed: " + reason)
+            : ClientVerifier.findCanaryFailure(snapshot, Duration.ZERO))
+        .map(BlockReason.Unverifiable::new);
   }
 
   Optional<BlockReason> checkPlatform(NodeAssessment node) {
@@ -429,9 +518,31 @@ final class NextStepPlanner {
       case NOT_RUNNING -> selectStartBatch(allowed);
       case NOT_READY ->
           quorum.isConfirmedLeaderless() ? selectAllVoters(allowed) : List.of(allowed.getFirst());
-      case BROKER -> selectBrokerBatch(allowed);
+      case BROKER -> needsTrialBroker() ? List.of(allowed.getFirst()) : selectBrokerBatch(allowed);
       case RECONFIGURE, CONTROLLER, COMBINED, ACTIVE_CONTROLLER -> List.of(allowed.getFirst());
     };
+  }
+
+  /** Returns whether no dedicated broker has tried the change, so that the next one goes alone. */
+  boolean needsTrialBroker() {
+    return nodes.stream().filter(node -> !node.isController()).noneMatch(this::hasTriedChange);
+  }
+
+  /** A node that needs another restart has tried an earlier change. */
+  private boolean hasTriedChange(NodeAssessment node) {
+    NodeHistory nodeHistory = history.forNode(node.nodeId());
+    boolean onTrial =
+        !nodeHistory.restarts().isEmpty()
+            && nodeHistory
+                .pendingRestart()
+                .filter(NodeHistory.Restart::replacesHealthyProcess)
+                .isPresent();
+    if (onTrial && node.restartStatus() == RestartStatus.IN_PROGRESS) {
+      return true; // No batch starts now, but a plan assumes that the restart succeeds.
+    }
+    return node.requiredAction() instanceof RequiredAction.None
+        && (history.hasProvenRestart(node.nodeId())
+            || (onTrial && node.restartStatus() == RestartStatus.COMPLETED));
   }
 
   private List<NodeAssessment> selectStartBatch(List<NodeAssessment> allowed) {
@@ -502,7 +613,7 @@ final class NextStepPlanner {
 
   private RollDecision applyMaintenanceWindows(RollDecision action) {
     List<MaintenanceWindow> windows = policy.maintenanceWindows();
-    if (MaintenanceWindow.permits(windows, snapshot.now())) {
+    if (rollingBack || MaintenanceWindow.permits(windows, snapshot.now())) {
       return action;
     }
     Instant opening =
@@ -514,7 +625,19 @@ final class NextStepPlanner {
   }
 
   private RollDecision waitOrHalt() {
-    Optional<HaltReason> futile = findAccessError().or(() -> findRefusal(blocked));
+    Optional<HaltReason> futile =
+        findAccessError()
+            .filter(_ -> !mayBeFailingNode())
+            .or(() -> findRefusal(blocked))
+            .or(
+                () ->
+                    ClientVerifier.findCanaryFailure(snapshot, policy.timeouts().checkTimeout())
+                        .filter(
+                            _ ->
+                                blocked.stream()
+                                    .anyMatch(
+                                        node -> node.reason() instanceof BlockReason.Unverifiable))
+                        .map(HaltReason.CanaryFailed::new));
     if (futile.isPresent()) {
       return halt(futile.get());
     }
@@ -531,12 +654,11 @@ final class NextStepPlanner {
     return new RollDecision.Wait(snapshot.now(), nodes, reason);
   }
 
-  private RollDecision halt(HaltReason reason) {
-    return new RollDecision.Halt(
-        snapshot.now(),
-        nodes,
+  private RollDecision halt(HaltReason condition) {
+    HaltReason reason =
         history.actionFailures().isEmpty()
-            ? reason
-            : new HaltReason.ActionsFailed(reason, new TreeMap<>(history.actionFailures())));
+            ? condition
+            : new HaltReason.ActionsFailed(condition, new TreeMap<>(history.actionFailures()));
+    return new RollDecision.Halt(snapshot.now(), nodes, history.maintenance().explain(reason));
   }
 }

@@ -2,10 +2,12 @@ package dev.sluice.planner;
 
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
+import dev.sluice.planner.config.OriginalConfig;
 import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RestartProgress;
 import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeAssessment.RestartStatus;
 import dev.sluice.planner.model.NodeState;
@@ -17,6 +19,7 @@ import dev.sluice.planner.policy.RollTimeouts;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeStatus;
+import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.Observed.Known;
 import dev.sluice.planner.snapshot.Observed.Missing;
 import dev.sluice.planner.snapshot.PlatformStatus;
@@ -45,6 +48,7 @@ final class NodeClassifier {
   private final RollHistory history;
   private final RollPolicy policy;
   private final RollTimeouts timeouts;
+  private final ClientVerifier clients;
 
   /** Creates a classifier for a snapshot from which stale observations have been removed. */
   NodeClassifier(ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
@@ -54,6 +58,7 @@ final class NodeClassifier {
     this.history = history;
     this.policy = policy;
     this.timeouts = policy.timeouts();
+    this.clients = new ClientVerifier(snapshot, history, policy);
   }
 
   List<NodeAssessment> assess() {
@@ -70,6 +75,8 @@ final class NodeClassifier {
     states.forEach(
         (id, state) -> {
           NodeStatus node = snapshot.node(id);
+          boolean updated =
+              state instanceof NodeState.Ready && history.forNode(id).hasPendingUpdate();
           nodes.add(
               assess(
                   node,
@@ -77,7 +84,11 @@ final class NodeClassifier {
                       .toOptional()
                       .filter(process -> activeIds.contains(id) && isReplaced(node, process))
                       .map(process -> verifier.verify(node, process))
-                      .orElse(state)));
+                      .orElseGet(
+                          () ->
+                              updated
+                                  ? clients.verifyUpdate(node, hasOperations(configDiff(node)))
+                                  : state)));
         });
     return nodes;
   }
@@ -90,25 +101,115 @@ final class NodeClassifier {
         .isPresent();
   }
 
+  private static boolean hasOperations(Observed<ConfigDiff> configDiff) {
+    return configDiff instanceof Known<ConfigDiff>(ConfigDiff diff, _)
+        && !diff.operations().isEmpty();
+  }
+
   private static boolean isFenced(NodeStatus node) {
     return node.isBroker() && node.fenced().toOptional().orElse(false);
   }
 
-  private NodeAssessment assess(NodeStatus node, NodeState state) {
+  private NodeAssessment assess(NodeStatus node, NodeState observed) {
     boolean selected = !policy.skippedNodes().contains(node.id());
-    RestartStatus restartStatus = restartStatus(node, state);
+    Optional<String> failedCheck = findFailedCheck(node, observed);
+    boolean failed = failedCheck.isPresent() && clients.hasFailedFor(node.id(), 1);
+    NodeState state =
+        failed && !(observed instanceof NodeState.NotRunning)
+            ? new NodeState.Faulty(failedCheck.get())
+            : observed;
+    Observed<ConfigDiff> configDiff = configDiff(node);
+    RestartStatus restartStatus =
+        restartStatus(node, state, configDiff, failed || state instanceof NodeState.Faulty);
     return new NodeAssessment(
         node.id(),
         node.roles(),
         selected,
         state,
-        requiredAction(node, state, restartStatus),
-        node.configDiff().toOptional().map(diff -> selected ? diff : diff.skipped()),
+        history.maintenance().isRollingBack()
+            ? rollbackAction(node, state, configDiff, restartStatus)
+            : requiredAction(node, state, restartStatus),
+        configDiff.toOptional().map(diff -> selected ? diff : diff.skipped()),
         node.platform().toOptional().map(PlatformStatus::since),
         snapshot.partitions().toOptional().map(table -> table.outOfSyncCount(node.id())).orElse(0),
         isFenced(node),
         restartStatus,
-        node.server());
+        node.server(),
+        node.checks(),
+        failedCheck);
+  }
+
+  private Optional<String> findFailedCheck(NodeStatus node, NodeState state) {
+    if (state instanceof NodeState.CatchingUp(var phase, _, _)) {
+      return clients.findFailure(node, phase);
+    }
+    if (!(node.platform() instanceof Known<PlatformStatus>(PlatformStatus process, _))) {
+      return Optional.empty();
+    }
+    if (process.processState() == ProcessState.CANNOT_START) {
+      // Kubernetes has no steps, and its crash loops and pending pods can resolve themselves.
+      return history
+          .maintenance()
+          .forNode(node.id())
+          .filter(step -> !step.isComplete() && step.step() == MaintenanceStep.AWAIT_READY)
+          .map(_ -> "it has exited: " + reasonOrDefault(process.reason()));
+    }
+    // Kafka unfences a broker only after log recovery, so this one has nothing left to wait for.
+    boolean unreachable =
+        (isReplaced(node, process) || history.forNode(node.id()).hasPendingUpdate())
+            && process.processState() == ProcessState.RUNNING
+            && node.isBroker()
+            && !node.fenced().toOptional().orElse(true)
+            && !node.responds()
+            && !(state instanceof NodeState.Recovering);
+    return Optional.of(
+            "it is unfenced, but does not serve Sluice on its advertised address"
+                + (node.responsive() instanceof Missing<Boolean>(String reason)
+                    ? " (" + reason + ")"
+                    : ""))
+        .filter(_ -> unreachable);
+  }
+
+  /** During a rollback, a node's desired dynamic configs are those that it had before the roll. */
+  private Observed<ConfigDiff> configDiff(NodeStatus node) {
+    if (!history.maintenance().isRollingBack()) {
+      return node.configDiff();
+    }
+    List<OriginalConfig> originals = history.forNode(node.id()).originalConfigs();
+    return !originals.isEmpty()
+            && node.configDiff().toOptional().filter(diff -> !diff.compared()).isPresent()
+        ? Observed.missing("configuration.file is no longer set")
+        : node.configDiff().map(diff -> diff.restoring(originals));
+  }
+
+  /** A rollback restarts only failed nodes, and restores the dynamic configs of all nodes. */
+  private RequiredAction rollbackAction(
+      NodeStatus node,
+      NodeState state,
+      Observed<ConfigDiff> configDiff,
+      RestartStatus restartStatus) {
+    NodeHistory nodeHistory = history.forNode(node.id());
+    RequiredAction restore =
+        switch (configDiff) {
+          case Known<ConfigDiff>(ConfigDiff diff, _) when !diff.operations().isEmpty() ->
+              new RequiredAction.Reconfigure(diff.operations());
+          case Missing<ConfigDiff>(String reason) when !nodeHistory.originalConfigs().isEmpty() ->
+              new RequiredAction.Undetermined("cannot compare the configuration: " + reason);
+          default -> new RequiredAction.None();
+        };
+    // A dynamic config would outlive the restart, so it goes first if the node can take an update.
+    boolean restoresFirst =
+        state.isServing()
+            && (nodeHistory.hasPendingUpdate()
+                ? !(restore instanceof RequiredAction.None)
+                : restore instanceof RequiredAction.Reconfigure
+                    && nodeHistory.reconfigurations() < RollPolicy.MAX_ATTEMPTS);
+    boolean restarts =
+        restartStatus == RestartStatus.NEEDS_REPAIR
+            && history.maintenance().rollbackCauses().containsKey(node.id());
+    return restarts && !restoresFirst
+        ? new RequiredAction.Restart(List.of(new RestartReason.Rollback()))
+        : restore;
   }
 
   private NodeState classify(NodeStatus node, NodeHistory nodeHistory) {
@@ -116,6 +217,9 @@ final class NodeClassifier {
       case Known<PlatformStatus>(PlatformStatus platform, _)
           when !platform.isRunning() && expectsDowntime(node) ->
           new NodeState.NotRunning("stopped by this roll", platform.since());
+      case Known<PlatformStatus>(PlatformStatus platform, _)
+          when platform.isStopped() && history.maintenance().awaitsRollback(node.id()) ->
+          new NodeState.NotRunning(reasonOrDefault(platform.reason()), platform.since());
       case Missing<PlatformStatus>(String reason) ->
           new NodeState.Unknown("cannot read the process status: " + reason);
       case Known<PlatformStatus>(PlatformStatus platform, _) when hasClockSkew(platform) ->
@@ -340,8 +444,34 @@ final class NodeClassifier {
             : platform.localSince().isAfter(request.requestedAt()));
   }
 
-  private RestartStatus restartStatus(NodeStatus node, NodeState state) {
+  /** An incomplete update is left to be retried. After a halt, that may also correct a bad one. */
+  private RestartStatus updateStatus(
+      NodeStatus node, NodeState state, Observed<ConfigDiff> configDiff, boolean faulty) {
     NodeHistory nodeHistory = history.forNode(node.id());
+    if (hasOperations(configDiff)) {
+      boolean correctable = nodeHistory.hasFailed() && !policy.skippedNodes().contains(node.id());
+      return faulty && !correctable ? RestartStatus.FAILED : RestartStatus.NONE;
+    }
+    if (state instanceof NodeState.Ready) {
+      return RestartStatus.COMPLETED;
+    }
+    // A restart would load the change that a rollback has not undone on this node.
+    return unreadyStatus(
+        state,
+        RestartProgress.after(nodeHistory.progress(), state, now),
+        faulty,
+        nodeHistory.hasFailed() && !history.maintenance().isRollingBack());
+  }
+
+  private RestartStatus restartStatus(
+      NodeStatus node, NodeState state, Observed<ConfigDiff> configDiff, boolean faulty) {
+    NodeHistory nodeHistory = history.forNode(node.id());
+    if (history.maintenance().awaitsRollback(node.id())) {
+      return RestartStatus.NEEDS_REPAIR;
+    }
+    if (nodeHistory.hasPendingUpdate()) {
+      return updateStatus(node, state, configDiff, faulty);
+    }
     if (nodeHistory.pendingRestart().isEmpty()) {
       return RestartStatus.NONE;
     }
@@ -377,13 +507,24 @@ final class NodeClassifier {
         && catchingUp.healthySince().isPresent()) {
       return RestartStatus.IN_PROGRESS;
     }
-    Instant lastProgressAt =
-        (replaced
-                ? RestartProgress.after(nodeHistory.progress(), state, now)
-                : nodeHistory.progress())
-            .map(RestartProgress::reachedAt)
-            .orElse(now);
-    if (nodeHistory.hasFailed()) {
+    return unreadyStatus(
+        state,
+        replaced
+            ? RestartProgress.after(nodeHistory.progress(), state, now)
+            : nodeHistory.progress(),
+        faulty,
+        nodeHistory.hasFailed());
+  }
+
+  /**
+   * Returns the status of a changed node that is not ready.
+   *
+   * @param repairable whether a halt has reported the failure, so that a restart may follow
+   */
+  private RestartStatus unreadyStatus(
+      NodeState state, Optional<RestartProgress> progress, boolean faulty, boolean repairable) {
+    Instant lastProgressAt = progress.map(RestartProgress::reachedAt).orElse(now);
+    if (repairable) {
       boolean broken =
           state instanceof NodeState.Faulty
               || state instanceof NodeState.NotRunning
@@ -392,8 +533,7 @@ final class NodeClassifier {
           ? RestartStatus.NEEDS_REPAIR
           : RestartStatus.IN_PROGRESS;
     }
-    return state instanceof NodeState.Faulty
-            || hasElapsed(lastProgressAt, timeouts.restartProgressTimeout())
+    return faulty || hasElapsed(lastProgressAt, timeouts.restartProgressTimeout())
         ? RestartStatus.FAILED
         : RestartStatus.IN_PROGRESS;
   }

@@ -34,6 +34,10 @@ import java.util.TreeSet;
  *       under the configuration that the restart loads. A missing observation blocks.
  *   <li>The next node stops only after {@link RestartVerifier} has accepted the previous ones. A
  *       node that it rejects halts the roll, and is the first that a later run restarts.
+ *   <li>A change reaches one node of each combination of roles first. No other node is changed
+ *       until {@link ClientVerifier} finds that clients can use that node as before.
+ *   <li>Once {@link MaintenancePlanner} has begun a rollback, the roll only restores the cluster.
+ *       It is never done, and rolls no node back twice.
  *   <li>A roll is done only if it has itself restarted every requested node, and {@link
  *       HealthTracker} has seen no unannounced harm and finds the cluster as healthy as before.
  *   <li>A serving node is changed only while the roller holds the cluster's lock.

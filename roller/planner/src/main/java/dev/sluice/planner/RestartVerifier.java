@@ -28,7 +28,8 @@ import java.util.Set;
  * Decides whether a restarted node, which responds and is unfenced, has done its whole job.
  *
  * <p>Rejoining the ISR proves only that the node can fetch from others. It must also lead, because
- * only then do the other brokers have to reach it.
+ * only then do the other brokers have to reach it. Its listeners are checked before it is asked to
+ * lead, so that clients are not sent to a node that they cannot use.
  */
 final class RestartVerifier {
   private final ClusterSnapshot snapshot;
@@ -36,6 +37,7 @@ final class RestartVerifier {
   private final RollHistory history;
   private final RollPolicy policy;
   private final Set<Integer> activeIds;
+  private final ClientVerifier clients;
 
   /**
    * Creates a verifier.
@@ -49,12 +51,17 @@ final class RestartVerifier {
     this.history = history;
     this.policy = policy;
     this.activeIds = activeIds;
+    this.clients = new ClientVerifier(snapshot, history, policy);
   }
 
   /** Returns the node's defect, the first condition that it does not meet yet, or ready. */
   NodeState verify(NodeStatus node, PlatformStatus process) {
     Optional<NodeState> problem =
-        checkVersion(node, policy).or(() -> checkLogDirs(node)).or(() -> checkQuorum(node));
+        checkVersion(node, policy)
+            .filter(_ -> !history.maintenance().rollbackCauses().containsKey(node.id()))
+            .or(() -> clients.checkListeners(node))
+            .or(() -> checkLogDirs(node))
+            .or(() -> checkQuorum(node));
     if (problem.isPresent()) {
       return problem.get();
     }
@@ -175,9 +182,13 @@ final class RestartVerifier {
 
   private NodeState awaitReadyTime(NodeStatus node, Duration readyTime) {
     Instant since = history.forNode(node.id()).healthySince().orElse(snapshot.now());
-    return snapshot.now().isBefore(since.plus(readyTime))
-        ? CatchingUp.healthySince(since)
-        : new NodeState.Ready();
+    return clients
+        .checkClients(node)
+        .orElseGet(
+            () ->
+                snapshot.now().isBefore(since.plus(readyTime))
+                    ? CatchingUp.healthySince(since)
+                    : clients.soak(node));
   }
 
   private NodeHistory.Restart restartOf(NodeStatus node) {

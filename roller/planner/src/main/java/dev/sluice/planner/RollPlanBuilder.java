@@ -146,7 +146,21 @@ final class RollPlanBuilder {
       addSteps(RollStage.BROKER, allowed);
       return Optional.empty();
     }
-    PartitionSafety partitions = safety.partitions().get();
+    int trialCount = planner.needsTrialBroker() ? 1 : 0;
+    addSteps(RollStage.BROKER, allowed.subList(0, trialCount));
+    return allowed.size() == trialCount
+        ? Optional.empty()
+        : addParallelSteps(allowed.subList(trialCount, allowed.size()))
+            .map(
+                hint ->
+                    new ParallelismHint(
+                        hint.maxParallel(),
+                        hint.brokerCount() + trialCount,
+                        hint.batchCount() + trialCount));
+  }
+
+  private Optional<ParallelismHint> addParallelSteps(List<NodeAssessment> allowed) {
+    PartitionSafety partitions = safety.partitions().orElseThrow();
     List<Integer> ids = allowed.stream().map(NodeAssessment::nodeId).toList();
     List<int[]> batches = predictBatches(partitions, ids, policy.maxParallel());
     List<List<BatchConflict>> conflicts =

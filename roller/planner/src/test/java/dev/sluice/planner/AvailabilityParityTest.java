@@ -168,7 +168,9 @@ class AvailabilityParityTest {
             .brokers(0, 1, 2, 3)
             .allOutdated()
             .topic("a", 2, replicas(0, 1, 2, 3), 0, 1, 2, 3);
-    assertThat(RollTestDriver.run(cluster, RollPolicy.DEFAULT.withMaxParallel(9)).batches)
+    assertThat(
+            RollTestDriver.runAfterFirstBroker(cluster, RollPolicy.DEFAULT.withMaxParallel(9))
+                .batches)
         .containsExactly(List.of(0, 1), List.of(2, 3));
   }
 }

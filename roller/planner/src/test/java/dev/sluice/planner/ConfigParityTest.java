@@ -310,8 +310,13 @@ class ConfigParityTest {
     allowOverwrite(key);
     assertThat(withDesired(key, "/a").brokerDiff().operations())
         .containsExactly(set(key, ConfigUpdateMode.PER_BROKER, "/a"));
-    assertThat(withCurrent(key, "/a", Source.DYNAMIC_BROKER).brokerDiff())
+    ConfigDiff unchanged = withCurrent(key, "/a", Source.DYNAMIC_BROKER).brokerDiff();
+    assertThat(unchanged)
+        .usingRecursiveComparison()
+        .ignoringFields("stored")
         .isEqualTo(ConfigDiff.NONE);
+    assertThat(unchanged.stored())
+        .containsExactly(new ConfigOperation.Set(key, ConfigUpdateMode.PER_BROKER, "/a", false));
     desired.clear();
     assertThat(brokerDiff().operations())
         .containsExactly(new ConfigOperation.Delete(key, ConfigUpdateMode.PER_BROKER));

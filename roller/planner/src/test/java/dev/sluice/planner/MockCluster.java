@@ -2,9 +2,16 @@ package dev.sluice.planner;
 
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
+import dev.sluice.planner.history.NodeHistory;
+import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.RequiredAction;
+import dev.sluice.planner.model.RestartReason;
 import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.snapshot.CanaryStatus;
+import dev.sluice.planner.snapshot.ClientChecks;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.ListenerProperty;
+import dev.sluice.planner.snapshot.ListenerReport;
 import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.NodeStatus;
@@ -37,12 +44,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /** A mutable cluster fixture in which actions take effect immediately. */
 public final class MockCluster {
 
   static final Instant START = Instant.parse("2026-03-01T00:00:00Z");
   static final Duration FETCH_TIMEOUT = Duration.ofSeconds(2);
+  private static final int FIRST_BROKER_ID = 99;
 
   private static final class MockNode {
     int id;
@@ -68,6 +77,12 @@ public final class MockCluster {
     Optional<String> version = Optional.of("4.4");
     Optional<List<String>> offlineLogDirs = Optional.of(List.of());
     ReplicationStatus replication = ReplicationStatus.ADVANCING;
+    Set<String> brokenListeners = Set.of();
+    boolean listenersUnavailable;
+    Optional<Instant> checkedAt = Optional.empty();
+    Optional<Instant> canaryFailingSince = Optional.empty();
+    boolean leadsCanary = true;
+    Optional<String> hookFailure = Optional.empty();
   }
 
   /**
@@ -92,6 +107,8 @@ public final class MockCluster {
   private StartupConfig startupConfig = StartupConfig.UNCHANGED;
   private Optional<QuorumStatus> quorum = Optional.empty();
   private boolean partitionsUnavailable;
+  private boolean hasCanary;
+  private boolean hasVerifyHook;
   Instant now = START;
 
   private MockCluster() {}
@@ -395,6 +412,85 @@ public final class MockCluster {
     return this;
   }
 
+  /** Sets which of the node's listeners, CLIENT and INTERNAL, refuse connections. */
+  MockCluster brokenListeners(int id, String... names) {
+    node(id).brokenListeners = Set.of(names);
+    return this;
+  }
+
+  MockCluster listenersUnavailable(boolean unavailable, int id) {
+    node(id).listenersUnavailable = unavailable;
+    return this;
+  }
+
+  /**
+   * Makes the results of the node's client checks date from the given time, however much time
+   * passes.
+   */
+  MockCluster checkedAt(Instant time, int id) {
+    node(id).checkedAt = Optional.of(time);
+    return this;
+  }
+
+  MockCluster withCanary() {
+    hasCanary = true;
+    return this;
+  }
+
+  MockCluster canaryFails(boolean fails, int id) {
+    node(id).canaryFailingSince = Optional.of(now).filter(_ -> fails);
+    return this;
+  }
+
+  MockCluster leadsCanary(boolean leads, int id) {
+    node(id).leadsCanary = leads;
+    return this;
+  }
+
+  MockCluster withVerifyHook() {
+    hasVerifyHook = true;
+    return this;
+  }
+
+  MockCluster hookFails(boolean fails, int id) {
+    node(id).hookFailure = Optional.of("exited with status 1").filter(_ -> fails);
+    return this;
+  }
+
+  MockCluster permanentError(String error) {
+    obstacles = obstacles.plusErrors(List.of(), List.of(error));
+    return this;
+  }
+
+  /**
+   * Adds a broker without partitions, and returns a history in which it went first and passed, so
+   * that the other brokers can be batched. Call this after making nodes outdated.
+   */
+  RollHistory passFirstBroker() {
+    brokers(FIRST_BROKER_ID);
+    var reason = new RestartReason.RevisionChanged("0", "1");
+    var restart = new NodeHistory.Restart(START, Optional.empty(), List.of(reason), true);
+    var passed =
+        new NodeHistory(
+            Optional.empty(),
+            Optional.empty(),
+            new TreeMap<>(Map.of(reason.kind(), 1)),
+            Optional.of(restart),
+            0,
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            List.of());
+    return RollHistory.EMPTY.withNodes(Map.of(FIRST_BROKER_ID, passed), Optional.empty());
+  }
+
+  /** Replaces the node's process with one of the desired revision. */
+  MockCluster restart(int id) {
+    restart(node(id));
+    return this;
+  }
+
   public MockCluster advanceTime(Duration duration) {
     now = now.plus(duration);
     return this;
@@ -477,7 +573,36 @@ public final class MockCluster {
             node.offlineLogDirs
                 .map(dirs -> Observed.known(dirs, now))
                 .orElseGet(() -> Observed.missing("DescribeLogDirs failed"))),
-        startupConfig);
+        startupConfig,
+        clientChecks(node));
+  }
+
+  private ClientChecks clientChecks(MockNode node) {
+    Instant checkedAt = node.checkedAt.orElse(now);
+    List<ListenerReport.Check> checks =
+        Stream.of("CLIENT", "INTERNAL")
+            .map(
+                name ->
+                    new ListenerReport.Check(
+                        new ListenerProperty(name, ListenerProperty.Kind.CONNECTS, ""),
+                        "kafka-" + node.id + ":9092",
+                        Optional.of("connection refused")
+                            .filter(_ -> node.brokenListeners.contains(name))))
+            .toList();
+    var canary =
+        new CanaryStatus(
+            "client.properties",
+            node.canaryFailingSince.orElse(checkedAt),
+            node.leadsCanary && node.canaryFailingSince.isEmpty(),
+            true,
+            node.canaryFailingSince.map(_ -> "cannot produce: not authorized"));
+    return new ClientChecks(
+        node.listenersUnavailable
+            ? Observed.missing("DescribeConfigs timed out")
+            : Observed.known(new ListenerReport(checks, Optional.empty()), checkedAt),
+        hasCanary && node.roles.contains(NodeRole.BROKER) ? List.of(canary) : List.of(),
+        Optional.of(Observed.known(new ClientChecks.HookResult(node.hookFailure), checkedAt))
+            .filter(_ -> hasVerifyHook));
   }
 
   private QuorumStatus quorumStatus() {

@@ -80,10 +80,16 @@ class NodeStateDocsTest {
         cluster -> cluster.configUnreadable(true, 0));
 
     RESTART_SCENARIOS.put(
+        "Restarted, and a listener has just failed its check",
+        cluster -> cluster.brokenListeners(0, "CLIENT"));
+    RESTART_SCENARIOS.put(
         "Restarted, but not yet back in the ISR", cluster -> cluster.shrinkIsr("a", 0));
     RESTART_SCENARIOS.put(
         "Restarted, but not yet leading its preferred partitions",
         cluster -> cluster.leader("a", 1));
+    RESTART_SCENARIOS.put(
+        "Restarted, but not yet serving the canary",
+        cluster -> cluster.withCanary().leadsCanary(false, 0));
     RESTART_SCENARIOS.put("Restarted and leading for less than `minReadyTime`", cluster -> cluster);
     RESTART_SCENARIOS.put(
         "Restarted with an offline log directory", cluster -> cluster.offlineLogDirs(0, "/data/b"));

@@ -30,11 +30,8 @@ class OutageTest {
 
   @Test
   void shouldListOutagesOfEveryStepAndKeepReplicatedPartitionOnline() {
-    var plan =
-        Planner.plan(
-            cluster.controllers(7).allOutdated().snapshot(),
-            RollHistory.EMPTY,
-            RollPolicy.DEFAULT.withMaxParallel(2));
+    RollHistory history = cluster.controllers(7).allOutdated().passFirstBroker();
+    var plan = Planner.plan(cluster.snapshot(), history, RollPolicy.DEFAULT.withMaxParallel(2));
 
     assertThat(plan.isBlocked()).isFalse();
     assertThat(plan.steps())

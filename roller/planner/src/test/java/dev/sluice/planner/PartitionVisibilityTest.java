@@ -28,6 +28,7 @@ class PartitionVisibilityTest {
           Set.of(new Exemption(0, SafetyRule.VISIBILITY), new Exemption(1, SafetyRule.VISIBILITY)));
 
   private final MockCluster cluster = MockCluster.create().brokers(0, 1, 2).outdated(0, 1);
+
   private final PartitionTable.Builder partitions = PartitionTable.builder();
 
   @Test
@@ -58,7 +59,8 @@ class PartitionVisibilityTest {
 
   @Test
   void shouldRestartExemptBrokersOneAtATime() {
-    var action = (RollDecision.Execute) Planner.decide(snapshot(DENIED), RollHistory.EMPTY, EXEMPT);
+    RollHistory history = cluster.passFirstBroker();
+    var action = (RollDecision.Execute) Planner.decide(snapshot(DENIED), history, EXEMPT);
     assertThat(action.targets()).hasSize(1);
     assertThat(action.exempted())
         .extracting(blocked -> blocked.reason().rule())

@@ -109,7 +109,8 @@ class PlannerOracleTest {
   private static int extraBatches(ModelCluster model, long seed) {
     RollPolicy policy =
         TestPolicies.withContinueWithNodesDown(RollPolicy.DEFAULT.withMaxParallel(MAX_NODES));
-    RollPlan plan = Planner.plan(model.cluster().snapshot(), RollHistory.EMPTY, policy);
+    RollHistory history = model.cluster().passFirstBroker();
+    RollPlan plan = Planner.plan(model.cluster().snapshot(), history, policy);
     int candidates = 0;
     for (int id = 0; id < model.nodeCount(); id++) {
       candidates |= !model.down().contains(id) && model.isSafe(1 << id) ? 1 << id : 0;

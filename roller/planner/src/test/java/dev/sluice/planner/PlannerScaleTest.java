@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PlannerScaleTest {
 
   private static final int BROKERS = 100;
+  private static final int FIRST_BROKER = 0;
   private static final int PARTITIONS = 100_000;
   private static final RollPolicy PARALLEL = RollPolicy.DEFAULT.withMaxParallel(BROKERS);
 
@@ -33,7 +34,7 @@ class PlannerScaleTest {
     ReplicaPlacementGenerator generator = new ReplicaPlacementGenerator(BROKERS, 1);
     RollPlan plan =
         plan(generator, generator.rackAware(PARTITIONS, racks, replicationFactor, minIsr, 0));
-    assertThat(plan.steps()).hasSize(batches);
+    assertThat(batchesAfterFirstBroker(plan)).isEqualTo(batches);
     assertThat(restartedNodes(plan)).hasSize(BROKERS);
   }
 
@@ -43,7 +44,7 @@ class PlannerScaleTest {
     ReplicaPlacementGenerator generator = new ReplicaPlacementGenerator(BROKERS, 1);
     RollPlan plan = plan(generator, generator.random(PARTITIONS, 3, 1));
 
-    assertThat(plan.steps().size()).isLessThanOrEqualTo(24);
+    assertThat(batchesAfterFirstBroker(plan)).isLessThanOrEqualTo(24);
     assertThat(restartedNodes(plan)).hasSize(BROKERS);
   }
 
@@ -57,7 +58,7 @@ class PlannerScaleTest {
     RollPlan plan = plan(generator, partitions);
     int optimal = optimalBatchCount(partitions);
 
-    assertThat(plan.steps().size()).isEqualTo(optimal).isLessThanOrEqualTo(8);
+    assertThat(batchesAfterFirstBroker(plan)).isEqualTo(optimal).isLessThanOrEqualTo(8);
     List<BatchConflict> conflicts =
         plan.steps().stream()
             .flatMap(step -> step.conflicts().stream())
@@ -94,6 +95,11 @@ class PlannerScaleTest {
     return Planner.plan(generator.snapshot(partitions), RollHistory.EMPTY, PARALLEL);
   }
 
+  private static int batchesAfterFirstBroker(RollPlan plan) {
+    assertThat(plan.steps().getFirst().targets()).containsOnlyKeys(FIRST_BROKER);
+    return plan.steps().size() - 1;
+  }
+
   /**
    * A rack needs as many batches as the largest number of replicas that one partition has in it.
    */
@@ -104,7 +110,8 @@ class PlannerScaleTest {
           int[] inRack = new int[3];
           for (int i = 0; i < partition.replicaCount(); i++) {
             int rack = partition.replica(i) % 3;
-            batches[rack] = Math.max(batches[rack], ++inRack[rack]);
+            inRack[rack] += partition.replica(i) == FIRST_BROKER ? 0 : 1;
+            batches[rack] = Math.max(batches[rack], inRack[rack]);
           }
         });
     return batches[0] + batches[1] + batches[2];

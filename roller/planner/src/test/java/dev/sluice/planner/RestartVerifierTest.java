@@ -37,7 +37,10 @@ class RestartVerifierTest {
           .outdated(1, 2);
 
   @ParameterizedTest
-  @EnumSource(value = Phase.class, mode = EnumSource.Mode.EXCLUDE, names = "MIN_READY_TIME")
+  @EnumSource(
+      value = Phase.class,
+      mode = EnumSource.Mode.EXCLUDE,
+      names = {"VERIFY_HOOK", "MIN_READY_TIME", "SOAK"})
   void shouldWaitAndThenHaltWhileConditionIsNotMet(Phase phase) {
     var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
     violate(phase);
@@ -62,7 +65,10 @@ class RestartVerifierTest {
       case LEADERSHIP -> cluster.leader("a", 2);
       case FOLLOWERS -> cluster.shrinkIsr("a", 3);
       case REPLICATION -> cluster.replication(1, ReplicationStatus.STALLED);
-      case MIN_READY_TIME -> throw new IllegalArgumentException("Time cannot be stopped");
+      case LISTENERS -> cluster.checkedAt(MockCluster.START, 1);
+      case CANARY -> cluster.withCanary().leadsCanary(false, 1);
+      case VERIFY_HOOK -> throw new IllegalArgumentException("A failed hook halts sooner");
+      case MIN_READY_TIME, SOAK -> throw new IllegalArgumentException("Time cannot be stopped");
     };
   }
 

@@ -102,7 +102,7 @@ class RollPlanTest {
     var rackAware = generator.snapshot(generator.rackAware(600, 3, 3, 2, 0));
     var random = generator.snapshot(generator.random(600, 3, 2));
 
-    assertThat(hint(rackAware, RollPolicy.DEFAULT)).contains(new RollPlan.ParallelismHint(2, 6, 3));
+    assertThat(hint(rackAware, RollPolicy.DEFAULT)).contains(new RollPlan.ParallelismHint(2, 6, 4));
     assertThat(hint(rackAware, PARALLEL)).isEmpty();
     assertThat(hint(random, RollPolicy.DEFAULT)).isEmpty();
   }
@@ -203,21 +203,18 @@ class RollPlanTest {
   void shouldFailRecheckWhenBatchBecomesUnsafe() {
     MockCluster cluster = MockCluster.create().brokers(0, 1, 2, 3).allOutdated();
     cluster.topic("a", 2, replicas(0, 1, 2, 3), 0, 1, 2, 3);
+    RollHistory history = cluster.passFirstBroker();
     RollDecision.Execute action =
-        (RollDecision.Execute) Planner.decide(cluster.snapshot(), RollHistory.EMPTY, PARALLEL);
+        (RollDecision.Execute) Planner.decide(cluster.snapshot(), history, PARALLEL);
     assertThat(action.targets()).containsOnlyKeys(0, 1);
-    assertThat(Planner.recheck(action, cluster.snapshot(), RollHistory.EMPTY, PARALLEL)).isEmpty();
-    assertThat(
-            Planner.recheck(
-                action, cluster.shrinkIsr("a", 3).snapshot(), RollHistory.EMPTY, PARALLEL))
+    assertThat(Planner.recheck(action, cluster.snapshot(), history, PARALLEL)).isEmpty();
+    assertThat(Planner.recheck(action, cluster.shrinkIsr("a", 3).snapshot(), history, PARALLEL))
         .hasSize(2)
         .allMatch(blocked -> blocked.reason() instanceof BlockReason.InsufficientIsr);
-    assertThat(
-            Planner.recheck(
-                action, cluster.shrinkIsr("a", 2).snapshot(), RollHistory.EMPTY, PARALLEL))
+    assertThat(Planner.recheck(action, cluster.shrinkIsr("a", 2).snapshot(), history, PARALLEL))
         .hasSize(2)
         .allMatch(blocked -> blocked.reason() instanceof BlockReason.InsufficientIsr);
-    assertThat(Planner.recheck(action, cluster.notReady(0).snapshot(), RollHistory.EMPTY, PARALLEL))
+    assertThat(Planner.recheck(action, cluster.notReady(0).snapshot(), history, PARALLEL))
         .extracting(BlockedNode::message)
         .containsExactly("node 0 changed state after the decision to restart brokers");
   }

@@ -12,6 +12,7 @@ import dev.sluice.planner.model.WaitReason;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -49,6 +50,11 @@ final class RollTestDriver {
     return run(cluster, policy, RollHistory.EMPTY, (_, _) -> {});
   }
 
+  /** Runs the rest of a roll whose first broker has already passed. */
+  static RollTestDriver runAfterFirstBroker(MockCluster cluster, RollPolicy policy) {
+    return run(cluster, policy, cluster.passFirstBroker(), (_, _) -> {});
+  }
+
   static RollTestDriver run(MockCluster cluster) {
     return run(cluster, RollPolicy.DEFAULT);
   }
@@ -84,6 +90,15 @@ final class RollTestDriver {
       }
     }
     throw new AssertionError("The roll did not finish; last decision: " + lastMessage());
+  }
+
+  /** Makes decisions for the given time, none of which may end the roll. */
+  RollTestDriver runFor(Duration duration) {
+    Instant end = cluster.now.plus(duration);
+    while (cluster.now.isBefore(end)) {
+      assertThat(step()).isNotInstanceOfAny(RollDecision.Done.class, RollDecision.Halt.class);
+    }
+    return this;
   }
 
   /** Makes and executes one decision. */

@@ -386,7 +386,7 @@ class RollerProposalParityTest {
             .brokers(3, 4, 5, 6, 7, 8)
             .allOutdated();
     addRackAwareTopics(cluster);
-    assertThat(RollTestDriver.run(cluster, PARALLEL).batches)
+    assertThat(RollTestDriver.runAfterFirstBroker(cluster, PARALLEL).batches)
         .containsExactly(
             List.of(0), List.of(2), List.of(1), List.of(3, 6), List.of(4, 7), List.of(5, 8));
   }
@@ -407,7 +407,8 @@ class RollerProposalParityTest {
     MockCluster cluster = MockCluster.create().brokers(3, 4, 5, 6, 7, 8).allOutdated();
     addRackAwareTopics(cluster);
     RollTestDriver roll =
-        RollTestDriver.run(cluster.topic("thin", 2, replicas(3, 4, 5), 3, 4), PARALLEL);
+        RollTestDriver.runAfterFirstBroker(
+            cluster.topic("thin", 2, replicas(3, 4, 5), 3, 4), PARALLEL);
     assertThat(roll.restartOrder()).containsExactlyInAnyOrder(5, 6, 7, 8);
     assertThat(roll.batches.getFirst()).containsExactly(5, 8);
     assertThat(roll.lastMessage())
@@ -423,11 +424,14 @@ class RollerProposalParityTest {
   void shouldBatchReplicasOfOnePartitionOnlyWithSlack() {
     MockCluster withoutSlack = MockCluster.create().brokers(0, 1, 2).allOutdated();
     assertThat(
-            RollTestDriver.run(withoutSlack.topic("a", 1, replicas(0, 1), 0, 1), PARALLEL).batches)
+            RollTestDriver.runAfterFirstBroker(
+                    withoutSlack.topic("a", 1, replicas(0, 1), 0, 1), PARALLEL)
+                .batches)
         .containsExactly(List.of(0, 2), List.of(1));
     MockCluster withSlack = MockCluster.create().brokers(0, 1, 2).allOutdated();
     assertThat(
-            RollTestDriver.run(withSlack.topic("a", 1, replicas(0, 1, 2), 0, 1, 2), PARALLEL)
+            RollTestDriver.runAfterFirstBroker(
+                    withSlack.topic("a", 1, replicas(0, 1, 2), 0, 1, 2), PARALLEL)
                 .batches)
         .containsExactly(List.of(0, 1), List.of(2));
   }
@@ -437,7 +441,8 @@ class RollerProposalParityTest {
   void shouldAddBrokerWithoutReplicasToLargestBatch() {
     MockCluster cluster = MockCluster.create().brokers(0, 1, 2).allOutdated();
     assertThat(
-            RollTestDriver.run(cluster.topic("a", 1, replicas(0, 1), 0, 1), PARALLEL)
+            RollTestDriver.runAfterFirstBroker(
+                    cluster.topic("a", 1, replicas(0, 1), 0, 1), PARALLEL)
                 .batches
                 .getFirst())
         .contains(2);

@@ -212,21 +212,19 @@ class StopCheckTest {
     for (int seed = 0; seed < SEEDS; seed++) {
       var random = new SplittableRandom(seed);
       MockCluster generated = randomCluster(random);
+      RollHistory history = seed % 5 == 0 ? RollHistory.EMPTY : generated.passFirstBroker();
       // Brokers are batched only when no controller is left to restart.
       var snapshot = (seed % 2 == 0 ? generated : generated.upToDate(0, 1, 2)).snapshot();
       RollPolicy policy = randomPolicy(random).withMaxParallel(3);
 
-      if (Planner.decide(snapshot, RollHistory.EMPTY, policy)
-          instanceof RollDecision.Execute batch) {
+      if (Planner.decide(snapshot, history, policy) instanceof RollDecision.Execute batch) {
         Set<Integer> ids = batch.targets().keySet();
         StopCheckResult check = Planner.checkStop(ids, snapshot, policy);
-        RollPlan plan = Planner.plan(snapshot, RollHistory.EMPTY, policy);
+        RollPlan plan = Planner.plan(snapshot, history, policy);
 
         assertThat(check.blocked()).as("seed %d", seed).isEmpty();
         assertThat(check.outages()).as("seed %d", seed).isEqualTo(batch.outages());
-        assertThat(Planner.recheck(batch, snapshot, RollHistory.EMPTY, policy))
-            .as("seed %d", seed)
-            .isEmpty();
+        assertThat(Planner.recheck(batch, snapshot, history, policy)).as("seed %d", seed).isEmpty();
         assertThat(plan.steps().getFirst().targets())
             .as("seed %d", seed)
             .isEqualTo(batch.targets());

@@ -23,7 +23,8 @@ final class TestPolicies {
         policy.exemptions(),
         policy.maintenanceWindows(),
         policy.configApprovals(),
-        policy.expectedVersion());
+        policy.expectedVersion(),
+        policy.verify());
   }
 
   static RollPolicy withContinueWithNodesDown(RollPolicy policy) {
@@ -37,7 +38,8 @@ final class TestPolicies {
         policy.exemptions(),
         policy.maintenanceWindows(),
         policy.configApprovals(),
-        policy.expectedVersion());
+        policy.expectedVersion(),
+        policy.verify());
   }
 
   static RollPolicy withExemptions(RollPolicy policy, Set<Exemption> exemptions) {
@@ -51,7 +53,8 @@ final class TestPolicies {
         exemptions,
         policy.maintenanceWindows(),
         policy.configApprovals(),
-        policy.expectedVersion());
+        policy.expectedVersion(),
+        policy.verify());
   }
 
   static RollPolicy withMaintenanceWindows(
@@ -66,7 +69,8 @@ final class TestPolicies {
         policy.exemptions(),
         maintenanceWindows,
         policy.configApprovals(),
-        policy.expectedVersion());
+        policy.expectedVersion(),
+        policy.verify());
   }
 
   static RollPolicy exempting(int nodeId, SafetyRule rule) {

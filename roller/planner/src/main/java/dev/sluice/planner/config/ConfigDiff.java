@@ -1,5 +1,7 @@
 package dev.sluice.planner.config;
 
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,6 +19,7 @@ import java.util.Set;
  *     desired file
  * @param fingerprint the unreported values of the running process, if they are known
  * @param compared false if the node has no desired configuration
+ * @param stored the dynamic values that Kafka has stored, except secrets
  */
 public record ConfigDiff(
     List<ConfigOperation> operations,
@@ -26,7 +29,8 @@ public record ConfigDiff(
     Map<String, String> desiredClusterDefaults,
     List<String> rejectedAtStartup,
     Optional<NodeConfigFingerprint> fingerprint,
-    boolean compared) {
+    boolean compared,
+    List<ConfigOperation.Set> stored) {
 
   public static final ConfigDiff NONE = of(List.of(), List.of());
 
@@ -35,19 +39,36 @@ public record ConfigDiff(
     restartKeys = List.copyOf(restartKeys);
     changes = List.copyOf(changes);
     managed = Set.copyOf(managed);
+    stored = List.copyOf(stored);
     rejectedAtStartup = List.copyOf(rejectedAtStartup);
     desiredClusterDefaults = Map.copyOf(desiredClusterDefaults);
   }
 
   public static ConfigDiff of(List<ConfigOperation> operations, List<String> restartKeys) {
     return new ConfigDiff(
-        operations, restartKeys, List.of(), Set.of(), Map.of(), List.of(), Optional.empty(), true);
+        operations,
+        restartKeys,
+        List.of(),
+        Set.of(),
+        Map.of(),
+        List.of(),
+        Optional.empty(),
+        true,
+        List.of());
   }
 
   /** Returns the result for a node without a desired configuration, which keeps its overrides. */
   public static ConfigDiff notCompared(Set<ManagedConfig> managed) {
     return new ConfigDiff(
-        List.of(), List.of(), List.of(), managed, Map.of(), List.of(), Optional.empty(), false);
+        List.of(),
+        List.of(),
+        List.of(),
+        managed,
+        Map.of(),
+        List.of(),
+        Optional.empty(),
+        false,
+        List.of());
   }
 
   /**
@@ -95,7 +116,60 @@ public record ConfigDiff(
         desiredClusterDefaults,
         rejectedAtStartup,
         fingerprint,
-        compared);
+        compared,
+        stored);
+  }
+
+  /** Returns the value that an operation is about to replace. */
+  public OriginalConfig originalOf(ConfigOperation operation) {
+    Optional<String> value = storedValue(operation.key(), operation.scope());
+    return new OriginalConfig(
+        operation.key(),
+        operation.scope(),
+        value,
+        value
+            .filter(text -> managed.contains(new ManagedConfig(operation.key(), text)))
+            .isPresent());
+  }
+
+  /**
+   * Returns the difference from the original dynamic configs, ignoring the desired configuration.
+   */
+  public ConfigDiff restoring(List<OriginalConfig> originals) {
+    List<ConfigOperation> restores = new ArrayList<>();
+    Set<ManagedConfig> reclaimed = new HashSet<>(managed);
+    for (OriginalConfig original : originals) {
+      String key = original.key();
+      Optional<String> current = storedValue(key, original.scope());
+      if (!current.equals(original.value())) {
+        restores.add(
+            original
+                .value()
+                .map(value -> ThreadPoolResizeRule.step(key, current.orElse(null), value))
+                .<ConfigOperation>map(
+                    value -> new ConfigOperation.Set(key, original.scope(), value, false))
+                .orElseGet(() -> new ConfigOperation.Delete(key, original.scope())));
+      } else if (original.managed()) {
+        reclaimed.add(new ManagedConfig(key, original.value().orElseThrow()));
+      }
+    }
+    return new ConfigDiff(
+        restores,
+        List.of(),
+        List.of(),
+        reclaimed,
+        Map.of(),
+        List.of(),
+        fingerprint,
+        compared,
+        stored);
+  }
+
+  private Optional<String> storedValue(String key, ConfigUpdateMode scope) {
+    return stored.stream()
+        .filter(config -> config.key().equals(key) && config.scope() == scope)
+        .map(ConfigOperation.Set::value)
+        .findFirst();
   }
 
   /**

@@ -100,7 +100,32 @@ final class ConfigDiffCalculator {
         fileChanges instanceof ConfigFileChanges.Exact(_, var fingerprint)
             ? fingerprint
             : Optional.empty(),
-        true);
+        true,
+        storedConfigs());
+  }
+
+  private List<ConfigOperation.Set> storedConfigs() {
+    List<ConfigOperation.Set> stored = new ArrayList<>();
+    actual
+        .entries()
+        .forEach(
+            (key, entry) -> {
+              if (!entry.sensitive() && isDynamic(key) && !catalog.mayBeSecret(key)) {
+                Optional.ofNullable(storedValue(key, Source.DYNAMIC_BROKER))
+                    .ifPresent(
+                        value ->
+                            stored.add(
+                                new ConfigOperation.Set(
+                                    key, ConfigUpdateMode.PER_BROKER, value, false)));
+                Optional.ofNullable(storedValue(key, Source.DYNAMIC_CLUSTER))
+                    .ifPresent(
+                        value ->
+                            stored.add(
+                                new ConfigOperation.Set(
+                                    key, ConfigUpdateMode.CLUSTER_WIDE, value, false)));
+              }
+            });
+    return stored;
   }
 
   private void compare(String key) {

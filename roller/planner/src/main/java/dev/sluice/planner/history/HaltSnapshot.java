@@ -65,8 +65,10 @@ public record HaltSnapshot(
     boolean blocked =
         reason instanceof HaltReason.BlockedTimeout
             || reason instanceof HaltReason.ClusterDegraded
+            || reason instanceof HaltReason.CanaryFailed
             || endsWithItsCause(reason);
-    return new HaltSnapshot(failedNodeId, failedProcess, blocked, requiredActions(decision));
+    return new HaltSnapshot(
+        failedNodeId, failedProcess, blocked, requiredActions(decision, failedNodeId));
   }
 
   /**
@@ -104,7 +106,7 @@ public record HaltSnapshot(
   /** A failed observation is not a change; otherwise every timeout would reset the retry limits. */
   private boolean requiredActionsChanged(RollDecision decision) {
     var before = new TreeMap<>(requiredActions);
-    var after = new TreeMap<>(requiredActions(decision));
+    var after = new TreeMap<>(requiredActions(decision, failedNodeId));
     for (NodeAssessment node : decision.nodes()) {
       if (node.requiredAction() instanceof RequiredAction.Undetermined
           || (node.isReady() && node.configDiff().isEmpty())) {
@@ -117,11 +119,20 @@ public record HaltSnapshot(
 
   /** Returns the codes of the required actions by node ID, omitting nodes that require none. */
   public static SortedMap<Integer, String> requiredActions(RollDecision decision) {
+    return requiredActions(decision, Optional.empty());
+  }
+
+  /**
+   * That the failed node does not serve is the failure itself, even if it shows only after the
+   * startup timeout.
+   */
+  private static SortedMap<Integer, String> requiredActions(
+      RollDecision decision, Optional<Integer> failedNodeId) {
     SortedMap<Integer, String> requiredActions = new TreeMap<>();
     for (NodeAssessment node : decision.nodes()) {
-      if (node.requiredAction() instanceof RequiredAction.Restart
-          || node.requiredAction() instanceof RequiredAction.Reconfigure) {
-        requiredActions.put(node.nodeId(), code(node.requiredAction()));
+      String code = code(node.requiredAction(), failedNodeId.equals(Optional.of(node.nodeId())));
+      if (!code.isEmpty()) {
+        requiredActions.put(node.nodeId(), code);
       }
     }
     if (decision instanceof RollDecision.Halt(_, _, HaltReason.ConfigRejected _)) {
@@ -139,10 +150,13 @@ public record HaltSnapshot(
   }
 
   /** The codes are persisted, so they must not depend on wording or contain secrets. */
-  private static String code(RequiredAction action) {
+  private static String code(RequiredAction action, boolean failed) {
     Stream<String> codes =
         switch (action) {
-          case RequiredAction.Restart(var reasons) -> reasons.stream().map(HaltSnapshot::code);
+          case RequiredAction.Restart(var reasons) ->
+              reasons.stream()
+                  .filter(reason -> !(failed && reason instanceof RestartReason.NotServing))
+                  .map(HaltSnapshot::code);
           case RequiredAction.Reconfigure(var operations) ->
               operations.stream().map(HaltSnapshot::code);
           case RequiredAction.None _, RequiredAction.Undetermined _ -> Stream.empty();
@@ -160,7 +174,7 @@ public record HaltSnapshot(
           case RestartReason.ReconfigurationFailed(var keys) ->
               String.join(",", new TreeSet<>(keys));
           case RestartReason.Requested(_, _, Instant at) -> at.toString();
-          case RestartReason.NotServing _, RestartReason.Repair _ -> "";
+          case RestartReason.NotServing _, RestartReason.Repair _, RestartReason.Rollback _ -> "";
         };
   }
 

@@ -1,5 +1,6 @@
 package dev.sluice.planner.history;
 
+import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.MaintenanceStep;
 import java.util.Collections;
 import java.util.List;
@@ -36,6 +37,27 @@ public record MaintenanceState(
 
   public boolean awaitsBatch(int nodeId) {
     return forNode(nodeId).filter(NodeMaintenance::awaitsBatch).isPresent();
+  }
+
+  public boolean awaitsRollback(int nodeId) {
+    return forNode(nodeId).filter(NodeMaintenance::awaitsRollback).isPresent();
+  }
+
+  /** Returns how each node failed that was or is being rolled back, by node ID. */
+  public SortedMap<Integer, String> rollbackCauses() {
+    SortedMap<Integer, String> causes = new TreeMap<>();
+    nodes.forEach((id, node) -> node.rollbackCause().ifPresent(cause -> causes.put(id, cause)));
+    return causes;
+  }
+
+  /** Returns whether the roll has given up its change, and only restores the cluster. */
+  public boolean isRollingBack() {
+    return nodes.values().stream().anyMatch(node -> node.rollbackCause().isPresent());
+  }
+
+  /** Adds to the reason for a halt that it leaves a rollback unfinished, if it does. */
+  public HaltReason explain(HaltReason reason) {
+    return isRollingBack() ? new HaltReason.RollbackIncomplete(rollbackCauses(), reason) : reason;
   }
 
   /** Returns the state that still matters after the operator has asked to discard the roll. */

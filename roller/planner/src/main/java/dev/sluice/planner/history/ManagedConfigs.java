@@ -40,6 +40,11 @@ public record ManagedConfigs(
    * deleted.
    */
   public ManagedConfigs after(RollDecision decision) {
+    return after(decision, true);
+  }
+
+  /** A rollback does not claim what it sets, because an original value may be the operator's. */
+  ManagedConfigs after(RollDecision decision, boolean claimsUpdates) {
     Map<Integer, Set<ManagedConfig>> next = new TreeMap<>();
     Map<Integer, NodeConfigFingerprint> nextFingerprints = new TreeMap<>();
     for (NodeAssessment node : decision.nodes()) {
@@ -50,7 +55,8 @@ public record ManagedConfigs(
       Set<ManagedConfig> configs = forNode(node.nodeId());
       if (node.configDiff().isPresent()) {
         Set<ManagedConfig> retained = toBeSet(node.configDiff().get().operations());
-        if (!(decision instanceof RollDecision.Execute action
+        if (!(claimsUpdates
+            && decision instanceof RollDecision.Execute action
             && action.targets().get(node.nodeId()) instanceof RequiredAction.Reconfigure)) {
           retained.retainAll(configs); // An earlier update may not have reached the node yet.
         }

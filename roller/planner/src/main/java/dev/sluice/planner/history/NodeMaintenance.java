@@ -14,6 +14,7 @@ import java.util.stream.Stream;
  * @param since when the step entered this status; identifies the run of a command
  * @param restart the node's state before it was stopped; empty until a stop is attempted
  * @param message describes the latest transition
+ * @param rollbackCause how the node failed, if these are the steps of its rollback
  */
 public record NodeMaintenance(
     int nodeId,
@@ -21,7 +22,8 @@ public record NodeMaintenance(
     Status status,
     Instant since,
     Optional<NodeHistory.Restart> restart,
-    String message) {
+    String message,
+    Optional<String> rollbackCause) {
 
   /** The status of a step. The names are journaled. */
   public enum Status {
@@ -56,6 +58,13 @@ public record NodeMaintenance(
     return !isRunning() && remaining.stream().anyMatch(MaintenanceStep::stopsNode);
   }
 
+  /** Returns whether the node is being rolled back and has yet to be stopped for that. */
+  public boolean awaitsRollback() {
+    return rollbackCause.isPresent()
+        && !isComplete()
+        && (step() == MaintenanceStep.ROLLBACK || awaitsBatch());
+  }
+
   /** Returns whether no stop was attempted and no hook is running. */
   public boolean canBeAbandoned() {
     return awaitsBatch() && restart.isEmpty();
@@ -67,7 +76,7 @@ public record NodeMaintenance(
         && switch (step()) {
           case STOP, RESTART -> isRunning();
           case WHILE_STOPPED, START -> true;
-          case BEFORE_STOP, AWAIT_READY, AFTER_READY -> false;
+          case ROLLBACK, BEFORE_STOP, AWAIT_READY, AFTER_READY -> false;
         };
   }
 
@@ -100,7 +109,8 @@ public record NodeMaintenance(
         status,
         since,
         restart,
-        message);
+        message,
+        rollbackCause);
   }
 
   private NodeMaintenance with(
@@ -111,6 +121,7 @@ public record NodeMaintenance(
         newStatus,
         now,
         restart,
-        "the %s of node %d %s".formatted(step().description(), nodeId, event));
+        "the %s of node %d %s".formatted(step().description(), nodeId, event),
+        rollbackCause);
   }
 }

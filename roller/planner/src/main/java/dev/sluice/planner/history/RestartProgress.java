@@ -40,6 +40,11 @@ public record RestartProgress(int stage, long remaining, Instant reachedAt) {
     return stage >= CATCHING_UP_STAGE;
   }
 
+  /** Returns whether the node has met all conditions before the given one. */
+  public boolean hasReached(NodeState.CatchingUp.Phase phase) {
+    return stage >= stage(new NodeState.CatchingUp(phase, 0));
+  }
+
   @SuppressWarnings("EnumOrdinal") // The phases are declared in the order of progress.
   private static int stage(NodeState state) {
     return switch (state) {

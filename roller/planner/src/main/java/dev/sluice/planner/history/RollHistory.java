@@ -1,5 +1,7 @@
 package dev.sluice.planner.history;
 
+import dev.sluice.planner.config.ConfigUpdateMode;
+import dev.sluice.planner.config.OriginalConfig;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.NodeAssessment;
@@ -106,15 +108,12 @@ public record RollHistory(
   }
 
   /**
-   * Returns the history that a different roll starts with. It inherits the restarts that were never
+   * Returns the history that a different roll starts with. It inherits the changes that were never
    * verified, so that it stops no other node while one of them is still broken.
    */
   public RollHistory forNextRoll() {
     var inherited = new TreeMap<>(nodes);
-    inherited.replaceAll(
-        (_, node) ->
-            NodeHistory.EMPTY.withRestarts(
-                node.pendingRestart(), node.failedProcess(), Optional.empty()));
+    inherited.replaceAll((_, node) -> node.forNextRoll());
     return EMPTY.withManagedConfigs(managedConfigs).withNodes(inherited, Optional.empty());
   }
 
@@ -139,6 +138,10 @@ public record RollHistory(
     var next = new TreeMap<>(nodes);
     if (node.remaining().contains(MaintenanceStep.AWAIT_READY)) {
       next.put(node.nodeId(), forNode(node.nodeId()).afterStep(node));
+    }
+    if (node.rollbackCause().isPresent() && !maintenance.isRollingBack()) {
+      // Restoring a config gets as many attempts as changing it.
+      next.replaceAll((_, history) -> history.withReconfigurations(0, Optional.empty()));
     }
     return new RollHistory(
         next,
@@ -166,7 +169,9 @@ public record RollHistory(
           after.hasProgressedSince(before) || node.restartStatus() == RestartStatus.COMPLETED;
       if (decision instanceof RollDecision.Execute action
           && action.targets().containsKey(node.nodeId())) {
-        after = after.afterAction(node, action.actionFor(node.nodeId()), decision.time());
+        after =
+            after.afterAction(
+                node, action.actionFor(node.nodeId()), decision.time(), clusterWideOriginals());
       }
       if (decision instanceof RollDecision.Halt halt && mayHaveCaused(node, halt.reason())) {
         after = after.afterHaltDecision(node);
@@ -193,7 +198,7 @@ public record RollHistory(
         next,
         newLastActionAt,
         blocked || halted ? blockedSince.or(() -> Optional.of(decision.time())) : Optional.empty(),
-        managedConfigs.after(decision),
+        managedConfigs.after(decision, !maintenance.isRollingBack()),
         maintenance,
         failures,
         changesBlindly
@@ -202,12 +207,35 @@ public record RollHistory(
             : health);
   }
 
+  private List<OriginalConfig> clusterWideOriginals() {
+    return nodes.values().stream()
+        .flatMap(node -> node.originalConfigs().stream())
+        .filter(original -> original.scope() == ConfigUpdateMode.CLUSTER_WIDE)
+        .toList();
+  }
+
   /** A node that was merely catching up when something else failed needs no repair. */
   private static boolean mayHaveCaused(NodeAssessment node, HaltReason reason) {
     return node.restartStatus() == RestartStatus.FAILED
         || node.needsRepair()
         || reason.condition() instanceof HaltReason.PermanentErrors
         || reason.condition() instanceof HaltReason.MissingAcls;
+  }
+
+  /**
+   * Returns whether a node has passed verification after a restart by this roll. A halt voids that
+   * proof, because the operator may then alter the change.
+   */
+  public boolean hasProvenRestart(int nodeId) {
+    NodeHistory node = forNode(nodeId);
+    return !node.restarts().isEmpty()
+        && node.pendingRestart().isEmpty()
+        && node.lastRestart().filter(NodeHistory.Restart::replacesHealthyProcess).isPresent();
+  }
+
+  /** Like {@link #hasProvenRestart}, for a dynamic config update. */
+  public boolean hasProvenUpdate(int nodeId) {
+    return forNode(nodeId).reconfigurations() > 0 && forNode(nodeId).verification().isEmpty();
   }
 
   /** Returns when this roll restarted a node that now runs the given process. */

@@ -274,6 +274,19 @@ public sealed interface BlockReason {
     }
   }
 
+  /** A change to the node could not be verified, because a check does not work before it. */
+  record Unverifiable(String reason) implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.UNKNOWN;
+    }
+
+    @Override
+    public String message() {
+      return "is blocked until a change can be verified: " + reason;
+    }
+  }
+
   /** A dynamic config update has not had time to take effect. */
   record ReconfigurationInProgress() implements BlockReason {
     @Override

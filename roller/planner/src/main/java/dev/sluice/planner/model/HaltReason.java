@@ -21,6 +21,8 @@ public sealed interface HaltReason {
   default List<Integer> nodeIds() {
     return switch (this) {
       case ActionsFailed failed -> failed.condition().nodeIds();
+      case RolledBack rolledBack -> List.copyOf(rolledBack.causes().keySet());
+      case RollbackIncomplete incomplete -> List.copyOf(incomplete.causes().keySet());
       case RestartFailed failed -> List.of(failed.nodeId());
       case RestartLoop loop -> List.of(loop.nodeId());
       case TooManyRestarts limit -> List.of(limit.nodeId());
@@ -85,17 +87,87 @@ public sealed interface HaltReason {
     }
   }
 
-  /** A restarted node is faulty, or stopped making progress before it became ready. */
+  /** A changed node is faulty, or stopped making progress before it became ready. */
   record RestartFailed(int nodeId, NodeState state, Duration stalledFor) implements HaltReason {
+    /** Describes the failure without a remedy. */
+    public String problem() {
+      return state instanceof NodeState.Faulty(String defect)
+          ? "node %d failed verification: %s".formatted(nodeId, defect)
+          : "node %d did not become ready after its restart (no progress for %s); it is %s"
+              .formatted(nodeId, PlannerMessageFormat.duration(stalledFor), state.message());
+    }
+
     @Override
     public String message() {
-      String problem =
-          state instanceof NodeState.Faulty(String defect)
-              ? "node %d failed verification: %s".formatted(nodeId, defect)
-              : "node %d did not become ready after its restart (no progress for %s); it is %s"
-                  .formatted(nodeId, PlannerMessageFormat.duration(stalledFor), state.message());
-      return problem
+      return problem()
           + ". Fix the cause, and run a roll that includes the node to restart it again.";
+    }
+  }
+
+  /** The canary does not work on a cluster that the roll has yet to change. */
+  record CanaryFailed(String problem) implements HaltReason {
+    @Override
+    public String message() {
+      return problem + ". No healthy node is changed while the canary fails.";
+    }
+  }
+
+  /**
+   * Failed nodes were rolled back, and the cluster is as healthy as before the roll. This ends the
+   * roll; it cannot be resumed.
+   *
+   * @param causes how each rolled back node had failed, by node ID
+   * @param restoredConfigs whether dynamic configs were restored
+   * @param changedNodeIds the other nodes that the roll restarted or ran a hook on
+   */
+  record RolledBack(
+      SortedMap<Integer, String> causes, boolean restoredConfigs, List<Integer> changedNodeIds)
+      implements HaltReason {
+    @Override
+    public String message() {
+      return "%s. Rolled back %s%s, and the cluster is as healthy as before the roll. %s Revert the change wherever else it is waiting for a restart."
+          .formatted(
+              String.join("; ", causes.values()),
+              PlannerMessageFormat.nodes(causes.keySet()),
+              restoredConfigs ? ", restored the dynamic configs" : "",
+              changedNodeIds.isEmpty()
+                  ? "No other node was restarted."
+                  : "The roll had already changed "
+                      + PlannerMessageFormat.nodes(changedNodeIds)
+                      + ", which it did not roll back.");
+    }
+  }
+
+  /**
+   * A rollback halted. Running the same command continues it.
+   *
+   * @param causes how each node of the rollback had failed, by node ID
+   */
+  record RollbackIncomplete(SortedMap<Integer, String> causes, HaltReason obstacle)
+      implements HaltReason {
+    @Override
+    public HaltReason condition() {
+      return obstacle.condition();
+    }
+
+    @Override
+    public String message() {
+      return "%s. The rollback of %s did not complete: %s"
+          .formatted(
+              String.join("; ", causes.values()),
+              PlannerMessageFormat.nodes(causes.keySet()),
+              describeObstacle());
+    }
+
+    private String describeObstacle() {
+      if (!(obstacle instanceof RestartFailed failure) || !causes.containsKey(failure.nodeId())) {
+        return obstacle.message();
+      }
+      return "its command succeeded and will not run again, but %s. Fix the cause, and run the same command to restart the node."
+          .formatted(
+              failure.problem().equals(causes.get(failure.nodeId()))
+                  ? "the node still fails in the same way"
+                  : failure.problem());
     }
   }
 

@@ -14,7 +14,8 @@ public record Incident(Type type, List<Integer> nodeIds, String message) {
     OFFLINE,
     UNDER_MIN_ISR,
     QUORUM_LOST,
-    UNCLEAN_SHUTDOWN
+    UNCLEAN_SHUTDOWN,
+    CANARY_ERRORS
   }
 
   public Incident {

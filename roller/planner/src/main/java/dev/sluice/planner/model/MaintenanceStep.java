@@ -2,6 +2,8 @@ package dev.sluice.planner.model;
 
 /** The steps of a restart that takes several commands, in order. The names are journaled. */
 public enum MaintenanceStep {
+  /** Undoes a failed change. Only a rollback has this step. */
+  ROLLBACK("rollback hook"),
   BEFORE_STOP("beforeStop hook"),
   /** Replaces {@link #STOP} and {@link #START} if one command does both. */
   RESTART("restart command"),
@@ -23,7 +25,7 @@ public enum MaintenanceStep {
   }
 
   public boolean isHook() {
-    return this == BEFORE_STOP || this == WHILE_STOPPED || this == AFTER_READY;
+    return this == ROLLBACK || this == BEFORE_STOP || this == WHILE_STOPPED || this == AFTER_READY;
   }
 
   public boolean stopsNode() {

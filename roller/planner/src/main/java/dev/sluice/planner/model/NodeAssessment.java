@@ -4,6 +4,7 @@ import dev.sluice.planner.config.ConfigChange;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.model.NodeState.Ready;
+import dev.sluice.planner.snapshot.ClientChecks;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.ServerInfo;
 import java.time.Instant;
@@ -21,7 +22,8 @@ import java.util.Set;
  *     restart to tell whether the restart has begun.
  * @param outOfSyncCount the number of the node's replicas that are not in the ISR
  * @param fenced whether the broker is known to be fenced
- * @param restartStatus the status of the roller's pending restart of this node
+ * @param restartStatus the status of the roller's unverified restart or config update of this node
+ * @param failedCheck why a check of the changed node fails now; only a lasting failure is a defect
  */
 public record NodeAssessment(
     int nodeId,
@@ -34,9 +36,11 @@ public record NodeAssessment(
     int outOfSyncCount,
     boolean fenced,
     RestartStatus restartStatus,
-    ServerInfo server) {
+    ServerInfo server,
+    ClientChecks checks,
+    Optional<String> failedCheck) {
 
-  /** The status of a restart that the roller initiated. */
+  /** The status of a restart that the roller initiated, or of a config update that took effect. */
   public enum RestartStatus {
     /** No restart is pending. */
     NONE,
@@ -44,7 +48,9 @@ public record NodeAssessment(
     IN_PROGRESS,
     /** The node is faulty, or made no progress within the timeout. */
     FAILED,
-    /** The restart failed and halted an earlier run, and the node has not recovered since. */
+    /**
+     * The restart halted an earlier run and the node has not recovered, or it is being rolled back.
+     */
     NEEDS_REPAIR,
     /** The restart was recorded but never started, for example because the roller crashed. */
     NOT_STARTED,
@@ -82,9 +88,27 @@ public record NodeAssessment(
     return state instanceof Ready;
   }
 
+  /** Returns whether the changed node passes every check, and is only being watched for longer. */
+  public boolean isSoaking() {
+    return state instanceof NodeState.CatchingUp(var phase, _, _)
+        && phase == NodeState.CatchingUp.Phase.SOAK;
+  }
+
   /** Returns whether the node is known not to be serving. False if its state is unknown. */
   public boolean isConfirmedDown() {
     return state instanceof NodeState.NotRunning || state instanceof NodeState.NotReady;
+  }
+
+  /** Describes the state in a clause, with the check that keeps the node from being ready. */
+  public String stateMessage() {
+    if (state instanceof NodeState.CatchingUp waiting
+        && (isSoaking() || waiting.healthySince().isPresent())) {
+      return isSoaking() ? waiting.condition() : "healthy, but not yet for minReadyTime";
+    }
+    return failedCheck
+        .filter(_ -> !(state instanceof NodeState.Faulty))
+        .map("failing a check: %s"::formatted)
+        .orElseGet(state::message);
   }
 
   /** Describes the required action, and says so if the roll excludes the node. */

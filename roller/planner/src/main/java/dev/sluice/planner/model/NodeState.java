@@ -123,14 +123,17 @@ public sealed interface NodeState {
    * The node responds to requests but has not fully rejoined the cluster.
    *
    * @param phase the first condition that it does not meet
-   * @param remaining the number of partitions or replicas that do not meet the condition
-   * @param healthySince when the node became healthy, if only the minimum ready time remains
+   * @param remaining the number of partitions or replicas that do not meet the condition, or the
+   *     seconds that are left of the soak
+   * @param healthySince when the node became healthy, if only the minimum ready time or the soak
+   *     remains
    */
   record CatchingUp(Phase phase, int remaining, Optional<Instant> healthySince)
       implements NodeState {
     /** The conditions for being ready, in the order in which a node meets them. */
     public enum Phase {
       FENCED,
+      LISTENERS,
       QUORUM,
       LOG_DIRECTORIES_UNKNOWN,
       PARTITIONS_UNKNOWN,
@@ -139,7 +142,10 @@ public sealed interface NodeState {
       LEADERSHIP,
       FOLLOWERS,
       REPLICATION,
-      MIN_READY_TIME
+      CANARY,
+      VERIFY_HOOK,
+      MIN_READY_TIME,
+      SOAK
     }
 
     public CatchingUp(Phase phase, int remaining) {
@@ -155,6 +161,7 @@ public sealed interface NodeState {
       String partitions = PlannerMessageFormat.count(remaining, "partition");
       return switch (phase) {
         case FENCED -> "still fenced";
+        case LISTENERS -> "its listeners are not verified yet";
         case QUORUM -> "not yet caught up with the metadata quorum";
         case LOG_DIRECTORIES_UNKNOWN -> "its log directories cannot be described";
         case PARTITIONS_UNKNOWN -> "ISR membership unknown";
@@ -165,6 +172,10 @@ public sealed interface NodeState {
             PlannerMessageFormat.count(remaining, "follower replica")
                 + " of its partitions out of sync";
         case REPLICATION -> "its followers do not fetch new records";
+        case CANARY -> "it has not served the canary as a leader yet";
+        case VERIFY_HOOK -> "the verify hook has not passed yet";
+        case SOAK ->
+            "soaking for another " + PlannerMessageFormat.duration(Duration.ofSeconds(remaining));
         case MIN_READY_TIME ->
             "healthy since " + healthySince.orElseThrow() + ", waiting for minReadyTime";
       };
@@ -177,7 +188,7 @@ public sealed interface NodeState {
   }
 
   /**
-   * A restarted node serves, but has a defect that waiting does not resolve.
+   * A changed node runs, but has a defect that waiting does not resolve.
    *
    * @param defect a clause that starts with "it" or "its"
    */

@@ -25,6 +25,12 @@ public final class PlannerMessageFormat {
     return count + " " + noun + (count == 1 ? "" : "s");
   }
 
+  /** Returns "node 1" or "nodes 1, 2". */
+  public static String nodes(Collection<Integer> ids) {
+    return (ids.size() == 1 ? "node " : "nodes ")
+        + ids.stream().map(String::valueOf).collect(Collectors.joining(", "));
+  }
+
   static String set(Collection<Integer> ids) {
     return ids.stream().map(String::valueOf).collect(Collectors.joining(", ", "{", "}"));
   }

@@ -21,6 +21,7 @@ public sealed interface RestartReason {
       case Requested _ -> "requested";
       case NotServing _ -> "not_serving";
       case Repair _ -> "repair";
+      case Rollback _ -> "rollback";
     };
   }
 
@@ -37,7 +38,7 @@ public sealed interface RestartReason {
           previous instanceof ReconfigurationFailed(List<String> previousKeys)
               && !Collections.disjoint(keys, previousKeys);
       // The node served in between, so this is not a loop. The restart limit still applies.
-      case NotServing _, Repair _ -> false;
+      case NotServing _, Repair _, Rollback _ -> false;
       case RevisionChanged _, Requested _ -> equals(previous);
     };
   }
@@ -105,6 +106,14 @@ public sealed interface RestartReason {
     @Override
     public String message() {
       return "repair after a failed restart";
+    }
+  }
+
+  /** The rollback hook has undone a change that the node failed. */
+  record Rollback() implements RestartReason {
+    @Override
+    public String message() {
+      return "rollback";
     }
   }
 }

@@ -127,7 +127,8 @@ public sealed interface RollDecision {
 
     @Override
     public String message() {
-      return "halted: " + reason.message();
+      return (reason instanceof HaltReason.RolledBack ? "rolled back: " : "halted: ")
+          + reason.message();
     }
   }
 }

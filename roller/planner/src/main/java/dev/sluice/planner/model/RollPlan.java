@@ -28,9 +28,13 @@ public record RollPlan(
     blocked = List.copyOf(blocked);
   }
 
-  /** Returns whether the roll would halt now, or a selected node is blocked or unknown. */
+  /**
+   * Returns whether the roll would halt now, a changed node fails a check, or a selected node is
+   * blocked or unknown.
+   */
   public boolean isBlocked() {
     return nextDecision instanceof RollDecision.Halt
+        || nextDecision.nodes().stream().anyMatch(node -> node.failedCheck().isPresent())
         || (nextDecision instanceof RollDecision.Wait wait && wait.reason().isBlocked())
         || blocked.stream().anyMatch(node -> !(node.reason() instanceof BlockReason.Skipped));
   }

@@ -33,7 +33,7 @@ public sealed interface WaitReason {
                           + node.nodeId()
                           + (node.isReady()
                               ? " has not stopped yet"
-                              : " is " + node.state().message()))
+                              : " is " + node.stateMessage()))
               .collect(Collectors.joining("; "));
     }
   }

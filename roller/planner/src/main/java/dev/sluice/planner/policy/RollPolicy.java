@@ -35,7 +35,8 @@ public record RollPolicy(
     Set<Exemption> exemptions,
     List<MaintenanceWindow> maintenanceWindows,
     ConfigApprovals configApprovals,
-    Optional<String> expectedVersion) {
+    Optional<String> expectedVersion,
+    VerifyPolicy verify) {
   /** The maximum number of config updates per node, and of restarts per node and kind of reason. */
   public static final int MAX_ATTEMPTS = 3;
 
@@ -50,7 +51,8 @@ public record RollPolicy(
           Set.of(),
           List.of(),
           ConfigApprovals.NONE,
-          Optional.empty());
+          Optional.empty(),
+          VerifyPolicy.DEFAULT);
 
   public RollPolicy {
     if (maxParallel < 1 || minIsrMargin < 0) {
@@ -74,7 +76,8 @@ public record RollPolicy(
         exemptions,
         maintenanceWindows,
         configApprovals,
-        expectedVersion);
+        expectedVersion,
+        verify);
   }
 
   public RollPolicy withSkippedNodes(Set<Integer> nodeIds) {
@@ -88,7 +91,8 @@ public record RollPolicy(
         exemptions,
         maintenanceWindows,
         configApprovals,
-        expectedVersion);
+        expectedVersion,
+        verify);
   }
 
   public RollPolicy withConfigApprovals(ConfigApprovals approvals) {
@@ -102,7 +106,8 @@ public record RollPolicy(
         exemptions,
         maintenanceWindows,
         approvals,
-        expectedVersion);
+        expectedVersion,
+        verify);
   }
 
   public RollPolicy withOutagesForbidden() {
@@ -116,7 +121,8 @@ public record RollPolicy(
         exemptions,
         maintenanceWindows,
         configApprovals,
-        expectedVersion);
+        expectedVersion,
+        verify);
   }
 
   public RollPolicy withExpectedVersion(Optional<String> version) {
@@ -130,7 +136,23 @@ public record RollPolicy(
         exemptions,
         maintenanceWindows,
         configApprovals,
-        version);
+        version,
+        verify);
+  }
+
+  public RollPolicy withVerify(VerifyPolicy newVerify) {
+    return new RollPolicy(
+        timeouts,
+        maxParallel,
+        minIsrMargin,
+        continueWithNodesDown,
+        forbidOutages,
+        skippedNodes,
+        exemptions,
+        maintenanceWindows,
+        configApprovals,
+        expectedVersion,
+        newVerify);
   }
 
   public boolean isExempt(int nodeId, SafetyRule rule) {

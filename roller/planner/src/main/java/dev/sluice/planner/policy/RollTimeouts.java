@@ -45,6 +45,11 @@ public record RollTimeouts(
     return observationTimeout.multipliedBy(3);
   }
 
+  /** Returns how long a client check may keep failing. The default outlasts a change of leader. */
+  public Duration checkTimeout() {
+    return observationTimeout.multipliedBy(3);
+  }
+
   /** Returns how long a dynamic config update may take to become visible. */
   public Duration reconfigurationTimeout() {
     return observationTimeout;

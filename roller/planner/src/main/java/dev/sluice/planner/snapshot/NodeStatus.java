@@ -28,7 +28,32 @@ public record NodeStatus(
     Observed<Boolean> fenced,
     Observed<ConfigDiff> configDiff,
     ServerInfo server,
-    StartupConfig startupConfig) {
+    StartupConfig startupConfig,
+    ClientChecks checks) {
+
+  /** Creates a status without client checks, which only a roll and its plan add. */
+  public NodeStatus(
+      int id,
+      Set<NodeRole> roles,
+      Observed<PlatformStatus> platform,
+      Observed<LogRecoveryStatus> recovery,
+      Observed<Boolean> responsive,
+      Observed<Boolean> fenced,
+      Observed<ConfigDiff> configDiff,
+      ServerInfo server,
+      StartupConfig startupConfig) {
+    this(
+        id,
+        roles,
+        platform,
+        recovery,
+        responsive,
+        fenced,
+        configDiff,
+        server,
+        startupConfig,
+        ClientChecks.NONE);
+  }
 
   public NodeStatus {
     if (id < 0 || roles.isEmpty()) {
@@ -41,6 +66,20 @@ public record NodeStatus(
     Objects.requireNonNull(responsive, "responsive");
     Objects.requireNonNull(fenced, "fenced");
     Objects.requireNonNull(configDiff, "configDiff");
+  }
+
+  public NodeStatus withChecks(ClientChecks newChecks) {
+    return new NodeStatus(
+        id,
+        roles,
+        platform,
+        recovery,
+        responsive,
+        fenced,
+        configDiff,
+        server,
+        startupConfig,
+        newChecks);
   }
 
   /** Returns whether the listener is known to respond. */
@@ -72,6 +111,7 @@ public record NodeStatus(
         fenced.expireBefore(cutoff),
         configDiff.expireBefore(cutoff),
         server,
-        startupConfig);
+        startupConfig,
+        checks);
   }
 }

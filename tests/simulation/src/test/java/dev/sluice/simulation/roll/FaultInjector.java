@@ -54,6 +54,10 @@ final class FaultInjector {
       cluster.configs.get().changeAsOperator(node);
       return;
     }
+    if (cluster.clients.isPresent() && random.oneIn(8)) {
+      cluster.clients.get().injectFault(node);
+      return;
+    }
     switch (random.between(0, 15)) {
       case 0, 1 -> maybeCrash(node);
       case 2 -> maybeFailAgent(node, now);
@@ -209,6 +213,7 @@ final class FaultInjector {
     if (faults.badRevisions() && random.oneIn(3)) {
       cluster.badRevision = cluster.desiredRevision;
     }
+    cluster.clients.ifPresent(SimClients::onRevisionDeployed);
   }
 
   private void maybeIgnoreUpdates(SimNode node) {
@@ -220,7 +225,9 @@ final class FaultInjector {
   void heal() {
     enabled = false;
     Instant now = time.now();
-    if (cluster.desiredRevision.equals(cluster.badRevision)) {
+    cluster.clients.ifPresent(SimClients::heal);
+    if (cluster.desiredRevision.equals(cluster.badRevision)
+        || cluster.clients.filter(model -> model.isBad(cluster.desiredRevision)).isPresent()) {
       cluster.setDesiredRevision("r" + ++revision);
     }
     cluster.missingVoters = 0;

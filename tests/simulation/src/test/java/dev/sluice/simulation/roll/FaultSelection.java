@@ -3,6 +3,7 @@ package dev.sluice.simulation.roll;
 import dev.sluice.planner.config.ConfigApprovals;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.RollTimeouts;
+import dev.sluice.planner.policy.VerifyPolicy;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.roll.SimNode.Defect;
 import java.time.Duration;
@@ -99,7 +100,8 @@ record FaultSelection(
             Set.of(),
             List.of(),
             ConfigApprovals.NONE,
-            Optional.of(SimKafkaCluster.VERSION)));
+            Optional.of(SimKafkaCluster.VERSION),
+            VerifyPolicy.DEFAULT));
   }
 
   int nodeCount() {

@@ -10,6 +10,8 @@ import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.policy.Exemption;
 import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.policy.VerifyPolicy;
+import dev.sluice.planner.snapshot.ClientChecks;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeStatus;
@@ -29,6 +31,7 @@ import dev.sluice.planner.snapshot.StartupConfig;
 import dev.sluice.simulation.Mutant;
 import dev.sluice.simulation.roll.PlannerUnderTest.Input;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -144,6 +147,33 @@ final class PlannerMutants {
             Set.of(RollInvariant.RESTARTED_NODES_ARE_VERIFIED),
             () -> mutateHistory(node -> node.hasFailed() ? NodeHistory.EMPTY : node)),
         new Mutant<>(
+            "ignores the listeners",
+            Set.of(RollInvariant.BAD_CHANGE_REACHES_ONE_NODE),
+            () ->
+                mutatePolicy(
+                    policy ->
+                        policy.withVerify(
+                            new VerifyPolicy(
+                                policy.verify().soak(), Set.of(SimClients.LISTENER))))),
+        new Mutant<>(
+            "ignores the canary",
+            Set.of(RollInvariant.BAD_CHANGE_REACHES_ONE_NODE),
+            () ->
+                mutateNodes(
+                    node ->
+                        node.withChecks(
+                            new ClientChecks(
+                                node.checks().listeners(), List.of(), Optional.empty())))),
+        new Mutant<>(
+            "does not verify dynamic updates",
+            Set.of(RollInvariant.BAD_CHANGE_REACHES_ONE_NODE),
+            () ->
+                mutateHistory(node -> node.hasPendingUpdate() ? withoutVerification(node) : node)),
+        new Mutant<>(
+            "takes any up-to-date broker for one that has passed",
+            Set.of(RollInvariant.FIRST_BROKER_GOES_ALONE),
+            () -> PlannerMutants::withUntouchedNodesPassed),
+        new Mutant<>(
             "ignores an uncontrolled shutdown",
             Set.of(RollInvariant.UNCONTROLLED_SHUTDOWN_HALTS),
             () -> exemptAll(SafetyRule.CONTROLLED_SHUTDOWN)),
@@ -246,7 +276,8 @@ final class PlannerMutants {
                         node.fenced(),
                         node.configDiff().map(mutation),
                         node.server(),
-                        node.startupConfig())));
+                        node.startupConfig(),
+                        node.checks())));
   }
 
   private static ConfigDiff deleteDrift(ConfigDiff diff) {
@@ -272,6 +303,41 @@ final class PlannerMutants {
         List.of());
   }
 
+  private static NodeHistory withoutVerification(NodeHistory nodeHistory) {
+    return new NodeHistory(
+        nodeHistory.pendingRestart(),
+        Optional.empty(),
+        nodeHistory.restarts(),
+        nodeHistory.lastRestart(),
+        nodeHistory.reconfigurations(),
+        nodeHistory.reconfiguredAt(),
+        nodeHistory.progress(),
+        nodeHistory.healthySince(),
+        Optional.empty(),
+        nodeHistory.originalConfigs());
+  }
+
+  private static Input withUntouchedNodesPassed(Input input) {
+    var restart = new NodeHistory.Restart(Instant.EPOCH, Optional.empty(), List.of(), true);
+    var passed =
+        new NodeHistory(
+            Optional.empty(),
+            Optional.empty(),
+            new TreeMap<>(Map.of("imagined", 1)),
+            Optional.of(restart),
+            0,
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            List.of());
+    RollHistory history = input.history();
+    SortedMap<Integer, NodeHistory> nodes = new TreeMap<>(history.nodes());
+    input.snapshot().nodes().keySet().forEach(id -> nodes.putIfAbsent(id, passed));
+    return new Input(
+        input.snapshot(), history.withNodes(nodes, history.lastActionAt()), input.policy());
+  }
+
   private static NodeHistory withoutReconfigurations(NodeHistory nodeHistory) {
     return new NodeHistory(
         nodeHistory.pendingRestart(),
@@ -281,7 +347,9 @@ final class PlannerMutants {
         0,
         nodeHistory.reconfiguredAt(),
         nodeHistory.progress(),
-        nodeHistory.healthySince());
+        nodeHistory.healthySince(),
+        nodeHistory.verification(),
+        nodeHistory.originalConfigs());
   }
 
   private static PlannerUnderTest mutateSnapshot(UnaryOperator<ClusterSnapshot> mutation) {
@@ -374,7 +442,8 @@ final class PlannerMutants {
                           refreshTimestamp(node.fenced(), current),
                           refreshTimestamp(node.configDiff(), current),
                           node.server(),
-                          node.startupConfig())));
+                          node.startupConfig(),
+                          node.checks())));
       return new ClusterSnapshot(
           current.now(),
           nodes,
@@ -533,7 +602,8 @@ final class PlannerMutants {
         node.fenced(),
         node.configDiff(),
         node.server(),
-        node.startupConfig());
+        node.startupConfig(),
+        node.checks());
   }
 
   private static NodeStatus withoutStartupConfig(NodeStatus node) {
@@ -546,7 +616,8 @@ final class PlannerMutants {
         node.fenced(),
         node.configDiff(),
         node.server(),
-        StartupConfig.UNCHANGED);
+        StartupConfig.UNCHANGED,
+        node.checks());
   }
 
   private static NodeHistory withoutPastRestarts(NodeHistory nodeHistory) {
@@ -558,7 +629,9 @@ final class PlannerMutants {
         nodeHistory.reconfigurations(),
         nodeHistory.reconfiguredAt(),
         nodeHistory.progress(),
-        nodeHistory.healthySince());
+        nodeHistory.healthySince(),
+        nodeHistory.verification(),
+        nodeHistory.originalConfigs());
   }
 
   private static NodeHistory withoutPendingRestart(NodeHistory nodeHistory) {
@@ -570,7 +643,9 @@ final class PlannerMutants {
         nodeHistory.reconfigurations(),
         nodeHistory.reconfiguredAt(),
         nodeHistory.progress(),
-        nodeHistory.healthySince());
+        nodeHistory.healthySince(),
+        nodeHistory.verification(),
+        nodeHistory.originalConfigs());
   }
 
   private static ClusterSnapshot withQuorum(

@@ -37,6 +37,15 @@ public enum RollInvariant {
    * led their preferred partitions for the minimum ready time.
    */
   RESTARTED_NODES_ARE_VERIFIED,
+  /**
+   * A revision or dynamic update that breaks clients is given to one working broker, and no other
+   * working node is changed while that broker has it.
+   */
+  BAD_CHANGE_REACHES_ONE_NODE,
+  /**
+   * Serving brokers stop together only after one has passed, since the request and the last halt.
+   */
+  FIRST_BROKER_GOES_ALONE,
   /** A roll does not continue after the stop command has visibly killed a broker. */
   UNCONTROLLED_SHUTDOWN_HALTS,
   /** A roll that completes has itself restarted every requested node. */

@@ -84,6 +84,7 @@ final class RollInvariantChecker {
       }
     }
     checkNoOtherRestartPending(action);
+    cluster.clients.ifPresent(model -> model.beforeAction(action, outcomeChecker::isUnderRepair));
     stopped.forEach(node -> outcomeChecker.beforeStop(node, action.targets().keySet()));
     checkQuorum(stopped);
     checkDesiredVoters(stopped);
@@ -109,6 +110,7 @@ final class RollInvariantChecker {
       }
     }
     checkMinIsrDuringRestart();
+    cluster.clients.ifPresent(SimClients::afterEvent);
   }
 
   private void checkRestart(SimNode node, List<RestartReason> reasons) {
@@ -157,6 +159,7 @@ final class RollInvariantChecker {
               || node.state == State.DOWN
               || !isBeforeRaceWindow(node.processStartedAt);
       case RestartReason.Repair _ -> outcomeChecker.isUnderRepair(node.id);
+      case RestartReason.Rollback _ -> false; // This simulation has no rollback hook.
     };
   }
 

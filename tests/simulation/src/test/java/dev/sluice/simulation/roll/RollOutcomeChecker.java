@@ -6,6 +6,7 @@ import static dev.sluice.simulation.roll.RollInvariantChecker.RACE_WINDOW;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeAssessment.RestartStatus;
 import dev.sluice.planner.model.RequiredAction;
+import dev.sluice.planner.model.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.policy.RollPolicy;
@@ -70,6 +71,9 @@ final class RollOutcomeChecker {
   private final SimKafkaCluster cluster;
   private final Map<Integer, Restart> unverified = new TreeMap<>();
   private final Set<Integer> restartedForRequest = new TreeSet<>();
+  private final Set<Integer> unverifiedUpdates = new TreeSet<>();
+  private final Set<Integer> haltedUpdates = new TreeSet<>();
+  private boolean firstBrokerPassed;
   private boolean restartsRequested;
   private boolean acted;
   private boolean sawLeader;
@@ -86,6 +90,7 @@ final class RollOutcomeChecker {
   void onRequest(boolean requestsRestarts) {
     restartsRequested = requestsRestarts;
     restartedForRequest.clear();
+    firstBrokerPassed = false;
     unverified.values().forEach(restart -> restart.forThisRequest = false);
     acted = false;
     journaledHarm = Harm.NONE;
@@ -145,7 +150,11 @@ final class RollOutcomeChecker {
       if (node.restartStatus() == RestartStatus.NOT_STARTED) {
         unverified.remove(node.nodeId());
       } else if (node.restartStatus() == RestartStatus.COMPLETED) {
+        unverifiedUpdates.remove(node.nodeId());
+        haltedUpdates.remove(node.nodeId());
         Restart restart = unverified.remove(node.nodeId());
+        firstBrokerPassed |=
+            restart != null && restart.forThisRequest && restart.wasServing && !node.isController();
         if (restart != null
             && restart.forThisRequest
             && cluster.nodes.get(node.nodeId()).processStartedAt.isAfter(restart.decidedAt)) {
@@ -155,13 +164,17 @@ final class RollOutcomeChecker {
     }
     switch (decision) {
       case RollDecision.Execute batch -> onBatch(batch);
-      case RollDecision.Halt _ -> unverified.values().forEach(restart -> restart.halted = true);
+      case RollDecision.Halt _ -> {
+        unverified.values().forEach(restart -> restart.halted = true);
+        haltedUpdates.addAll(unverifiedUpdates);
+      }
       case RollDecision.Done _ -> checkSuccess(policy);
       case RollDecision.Wait _ -> {}
     }
   }
 
   void onHaltReported() {
+    firstBrokerPassed = false;
     journaledHarm = Harm.NONE;
   }
 
@@ -177,18 +190,30 @@ final class RollOutcomeChecker {
       before = SimHealth.of(cluster).unavailablePartitionsOnly();
     }
     acted = true;
+    long servingBrokers =
+        batch.targets().keySet().stream()
+            .map(cluster.nodes::get)
+            .filter(node -> !node.controller && (servingAtDecision & node.bit()) != 0)
+            .count();
+    RollInvariant.FIRST_BROKER_GOES_ALONE.require(
+        servingBrokers <= 1 || firstBrokerPassed, batch::message);
     batch
         .targets()
         .forEach(
             (id, action) -> {
-              if (action instanceof RequiredAction.Restart) {
+              boolean updateHalted = haltedUpdates.remove(id);
+              if (action instanceof RequiredAction.Reconfigure) {
+                unverifiedUpdates.add(id);
+              } else if (action instanceof RequiredAction.Restart(var reasons)) {
+                unverifiedUpdates.remove(id);
                 Restart earlier = unverified.get(id);
                 unverified.put(
                     id,
                     new Restart(
                         batch.time(),
                         (servingAtDecision & (1 << id)) != 0,
-                        earlier != null && (earlier.halted || earlier.repair),
+                        (earlier != null && (earlier.halted || earlier.repair))
+                            || (updateHalted && reasons.contains(new RestartReason.Repair())),
                         cluster.partitions.stream()
                             .filter(partition -> partition.preferredLeader == id)
                             .filter(partition -> partition.replicaCount() > 1)

@@ -26,6 +26,9 @@ public final class RollSimulation implements Simulation {
   /** Comparing configs is slow, so only one in this many seeds models them in full. */
   private static final int CONFIG_SEED_INTERVAL = 10;
 
+  /** One in this many seeds has client checks, and changes that break clients. */
+  private static final int CLIENT_SEED_INTERVAL = 5;
+
   /** Each condition that needs an operator occurs in one of this many seeds. */
   private static final int HALT_SEED_INTERVAL = 50;
 
@@ -51,6 +54,10 @@ public final class RollSimulation implements Simulation {
     var outcomeChecker = new RollOutcomeChecker(cluster);
     checker = new RollInvariantChecker(cluster, outcomeChecker);
     roller = new SimRoller(cluster, planner, checker, outcomeChecker, onDecision);
+    if (seed % CLIENT_SEED_INTERVAL == 2) {
+      cluster.clients = Optional.of(new SimClients(cluster));
+      roller.soakFor(Duration.ofSeconds(random.oneIn(3) ? 30 : 0));
+    }
     switch (Math.floorMod(seed, HALT_SEED_INTERVAL)) {
       case 24 -> cluster.hasUnmanagedNode = true;
       case 36 ->
@@ -107,6 +114,7 @@ public final class RollSimulation implements Simulation {
                 node ->
                     node.state == State.UP
                         && node.defect == SimNode.Defect.NONE
+                        && cluster.clients.filter(model -> model.isBroken(node)).isEmpty()
                         && node.runningRevision.equals(cluster.desiredRevision));
   }
 }

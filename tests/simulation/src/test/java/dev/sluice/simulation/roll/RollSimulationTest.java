@@ -88,6 +88,9 @@ class RollSimulationTest {
       covered.add(node.state().getClass().getSimpleName());
       covered.add(node.requiredAction().getClass().getSimpleName());
       covered.add(node.restartStatus().name());
+      if (node.isSoaking()) {
+        covered.add("soaking");
+      }
       if (node.state() instanceof NodeState.Recovering recovering
           && recovering.stalledFor().isPresent()) {
         covered.add("stalled");
@@ -152,6 +155,7 @@ class RollSimulationTest {
         List.of(
             HaltReason.RestartFailed.class.getSimpleName(),
             HaltReason.Incidents.class.getSimpleName(),
+            HaltReason.CanaryFailed.class.getSimpleName(),
             HaltReason.MissingAcls.class.getSimpleName(),
             HaltReason.PermanentErrors.class.getSimpleName(),
             HaltReason.UnmanagedNodes.class.getSimpleName(),
@@ -169,6 +173,7 @@ class RollSimulationTest {
             RestartReason.Repair.class.getSimpleName(),
             RestartReason.NotServing.class.getSimpleName(),
             RestartReason.ReconfigurationFailed.class.getSimpleName(),
+            "soaking",
             "BROKER together",
             "NOT_RUNNING together"));
     return expected;

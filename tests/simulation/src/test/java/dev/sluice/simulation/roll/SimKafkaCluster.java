@@ -32,6 +32,7 @@ final class SimKafkaCluster {
   final VirtualTime time;
   final Trace trace;
   Optional<SimConfigs> configs = Optional.empty();
+  Optional<SimClients> clients = Optional.empty();
   boolean hasUnmanagedNode;
   boolean rejectsCredentials;
   String desiredRevision = "r0";

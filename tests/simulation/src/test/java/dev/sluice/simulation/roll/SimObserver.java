@@ -5,6 +5,7 @@ import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.ClientChecks;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeStatus;
@@ -60,11 +61,13 @@ final class SimObserver {
 
   private final SimKafkaCluster cluster;
   private final List<RestartRequest> requests;
+  private final Optional<SimClients.Observer> clients;
   private final Map<Integer, ReplicationSample> replicationSamples = new HashMap<>();
 
   SimObserver(SimKafkaCluster cluster, List<RestartRequest> requests) {
     this.cluster = cluster;
     this.requests = requests;
+    this.clients = cluster.clients.map(model -> model.new Observer());
   }
 
   Observation start(RollHistory history, RollPolicy policy) {
@@ -193,7 +196,8 @@ final class SimObserver {
         responsive ? serverInfo(node, now) : ServerInfo.UNKNOWN,
         cluster.faults.missingVoters()
             ? new StartupConfig(Optional.of(desiredVoters()), List.of())
-            : StartupConfig.UNCHANGED);
+            : StartupConfig.UNCHANGED,
+        clients.map(observer -> observer.observe(node)).orElse(ClientChecks.NONE));
   }
 
   private static ServerInfo serverInfo(SimNode node, Instant now) {

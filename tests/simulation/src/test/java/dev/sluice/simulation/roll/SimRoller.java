@@ -13,6 +13,7 @@ import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.policy.Exemption;
 import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.policy.VerifyPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Obstacles;
@@ -22,6 +23,7 @@ import dev.sluice.planner.snapshot.PlatformStatus.RestartTrigger;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.VirtualTime;
 import dev.sluice.simulation.roll.PlannerUnderTest.Input;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -77,6 +79,10 @@ final class SimRoller {
 
   void forbidOutages() {
     policy = policy.withOutagesForbidden();
+  }
+
+  void soakFor(Duration duration) {
+    policy = policy.withVerify(new VerifyPolicy(duration, Set.of()));
   }
 
   void start() {
@@ -150,6 +156,9 @@ final class SimRoller {
       if (node.defect != SimNode.Defect.NONE
           && journal.forNode(node.id).pendingRestart().isEmpty()) {
         cluster.restartByHand(node);
+      }
+      if (journal.forNode(node.id).activeVerification().isEmpty()) {
+        cluster.clients.ifPresent(model -> model.repairByHand(node));
       }
     }
   }
@@ -300,7 +309,10 @@ final class SimRoller {
   }
 
   private void executeOnNode(SimNode node, RequiredAction requiredAction) {
-    node.pendingConfigUpdate &= node.rejectsConfigUpdates;
+    if (node.pendingConfigUpdate && !node.rejectsConfigUpdates) {
+      node.pendingConfigUpdate = false;
+      cluster.clients.ifPresent(model -> model.onUpdateApplied(node));
+    }
     switch (requiredAction) {
       case RequiredAction.Restart _ -> cluster.restart(node);
       case RequiredAction.Reconfigure _ -> {}
@@ -387,6 +399,7 @@ final class SimRoller {
         exemptions,
         policy.maintenanceWindows(),
         policy.configApprovals(),
-        policy.expectedVersion());
+        policy.expectedVersion(),
+        policy.verify());
   }
 }

@@ -36,6 +36,7 @@ public class PlannerBenchmark {
   private static final RollPolicy MAX_PARALLEL_POLICY =
       RollPolicy.DEFAULT.withMaxParallel(CLUSTER.brokers());
 
+  private final RollHistory history = CLUSTER.history();
   private final long usedBefore = usedBytes();
   private final ClusterSnapshot snapshot = CLUSTER.snapshot();
   private final long retainedBytes = usedBytes() - usedBefore;
@@ -43,13 +44,13 @@ public class PlannerBenchmark {
   /** Plans the next batch, as each iteration of a roll does. */
   @Benchmark
   public RollDecision next() {
-    return Planner.decide(snapshot, RollHistory.EMPTY, MAX_PARALLEL_POLICY);
+    return Planner.decide(snapshot, history, MAX_PARALLEL_POLICY);
   }
 
   /** Plans all batches and their limits, as {@code sluice roll plan} does. */
   @Benchmark
   public RollPlan forecast() {
-    return Planner.plan(snapshot, RollHistory.EMPTY, MAX_PARALLEL_POLICY);
+    return Planner.plan(snapshot, history, MAX_PARALLEL_POLICY);
   }
 
   /** Prints the snapshot size after the last iteration, where it is easy to find. */

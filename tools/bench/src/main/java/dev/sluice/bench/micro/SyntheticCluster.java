@@ -1,6 +1,9 @@
 package dev.sluice.bench.micro;
 
 import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.history.NodeHistory;
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.RestartReason;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeRole;
@@ -18,6 +21,8 @@ import dev.sluice.planner.snapshot.StartupConfig;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SortedMap;
@@ -25,8 +30,8 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * Generates a healthy cluster in which every broker needs a restart. Each partition has one replica
- * in each of three racks and a minimum ISR of two.
+ * Generates a healthy cluster in which every broker but the first needs a restart. Each partition
+ * has one replica in each of three racks and a minimum ISR of two.
  *
  * @param brokers the number of brokers, at least 3; the rack is the node ID modulo 3
  * @param partitions the total number of partitions, 100 per topic
@@ -43,7 +48,7 @@ record SyntheticCluster(int brokers, int partitions, long seed) {
   ClusterSnapshot snapshot() {
     SortedMap<Integer, NodeStatus> statuses = new TreeMap<>();
     for (int id = 0; id < brokers; id++) {
-      statuses.put(id, outdatedBroker(id));
+      statuses.put(id, broker(id));
     }
     Replica voter = new Replica(CONTROLLER_ID, QuorumStatus.NO_DIRECTORY_ID, NOW.toEpochMilli());
     QuorumStatus quorum =
@@ -58,14 +63,33 @@ record SyntheticCluster(int brokers, int partitions, long seed) {
         Obstacles.NONE);
   }
 
-  private static NodeStatus outdatedBroker(int id) {
+  /** Returns a history in which the first broker has passed, so that the others are batched. */
+  RollHistory history() {
+    var reason = new RestartReason.RevisionChanged("running-revision", "desired-revision");
+    var restart = new NodeHistory.Restart(NOW, Optional.empty(), List.of(reason), true);
+    var passed =
+        new NodeHistory(
+            Optional.empty(),
+            Optional.empty(),
+            new TreeMap<>(Map.of(reason.kind(), 1)),
+            Optional.of(restart),
+            0,
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            List.of());
+    return RollHistory.EMPTY.withNodes(Map.of(0, passed), Optional.empty());
+  }
+
+  private static NodeStatus broker(int id) {
     PlatformStatus running =
         new PlatformStatus(
             ProcessState.RUNNING,
             NOW.minus(Duration.ofDays(1)),
             true,
             "",
-            "running-revision",
+            id == 0 ? "desired-revision" : "running-revision",
             "desired-revision",
             List.of());
     return new NodeStatus(

@@ -87,7 +87,7 @@ final class LargeClusterBenchmark {
         StubCluster.BROKER_IDS.stream()
             .collect(Collectors.groupingBy(StubCluster::rack, Collectors.toSet()));
     // The command also succeeds if it could not observe the partitions.
-    if (!result.plannedBatches().containsAll(racks.values())
+    if (!RackRollBenchmark.isRolledByRack(result.plannedBatches(), racks.values())
         || cluster.describedPartitions() < PARTITIONS) {
       throw new IOException(
           "expected one batch per rack from all partitions, but got %s from %d; first blocked node: %s"

@@ -7,6 +7,7 @@ import dev.sluice.localcluster.config.LocalClusterConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -27,7 +28,9 @@ final class RackRollBenchmark {
   private static final String TOPIC = "orders";
   private static final int PARTITIONS = 60;
   private static final int RECORD_BYTES = 100_000;
-  private static final double MAX_TIME_RATIO = 0.6;
+
+  /** The parallel roll has four batches instead of six. */
+  private static final double MAX_TIME_RATIO = 0.75;
 
   private RackRollBenchmark() {}
 
@@ -57,14 +60,28 @@ final class RackRollBenchmark {
     double ratio = parallel.seconds() / serial.seconds();
     var targets = new TargetReport();
     targets.add(
-        "one batch per rack",
-        parallel.batches().size() == RACKS && parallel.batches().containsAll(racks.values()));
+        "one broker, and then one batch per rack",
+        isRolledByRack(parallel.batches(), racks.values()));
     targets.add("both rolls executed their plan", parallel.asPlanned() && serial.asPlanned());
     targets.add(
         "the roller saw no partition below min ISR", parallel.keptMinIsr() && serial.keptMinIsr());
     targets.add(
         "time ratio %.3f, limit %s".formatted(ratio, MAX_TIME_RATIO), ratio <= MAX_TIME_RATIO);
     System.exit(targets.exitStatus());
+  }
+
+  /** Returns whether one broker goes first, and then the other brokers of each rack together. */
+  static boolean isRolledByRack(List<Set<Integer>> batches, Collection<Set<Integer>> racks) {
+    if (batches.size() != 1 + racks.size() || batches.getFirst().size() != 1) {
+      return false;
+    }
+    return racks.stream()
+        .map(
+            rack ->
+                rack.stream()
+                    .filter(id -> !batches.getFirst().contains(id))
+                    .collect(Collectors.toSet()))
+        .allMatch(batches::contains);
   }
 
   /**

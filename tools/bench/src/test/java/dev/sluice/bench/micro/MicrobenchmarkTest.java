@@ -3,7 +3,7 @@ package dev.sluice.bench.micro;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.planner.Planner;
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.protocol.MalformedFrameException;
@@ -19,12 +19,11 @@ class MicrobenchmarkTest {
     RollPlan plan =
         Planner.plan(
             cluster.snapshot(),
-            RollHistory.EMPTY,
+            cluster.history(),
             RollPolicy.DEFAULT.withMaxParallel(cluster.brokers()));
     assertThat(plan.blocked()).isEmpty();
-    assertThat(plan.steps())
-        .extracting(step -> step.targets().size())
-        .containsExactlyInAnyOrder(11, 10, 10);
+    assertThat(plan.steps()).extracting(step -> step.targets().size()).containsExactly(10, 10, 10);
+    assertThat(((RollDecision.Execute) plan.nextDecision()).targets()).hasSize(10);
   }
 
   @Test

@@ -1,0 +1,67 @@
+package dev.sluice.planner.model;
+
+import dev.sluice.planner.snapshot.ListenerReport;
+import dev.sluice.planner.snapshot.Observed;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Names the listeners that a roll cannot verify, or can verify only in part. */
+public final class UnverifiedListeners {
+
+  /** What the same finding on several nodes has in common. */
+  private record Finding(String subject, String problem) {}
+
+  private UnverifiedListeners() {}
+
+  /** Returns one clause for each finding about the selected nodes. Nodes share equal findings. */
+  public static List<String> describe(List<NodeAssessment> nodes) {
+    Map<Finding, List<Integer>> nodeIds = new LinkedHashMap<>();
+    Map<Finding, String> examples = new HashMap<>();
+    for (NodeAssessment node : nodes.stream().filter(NodeAssessment::selected).toList()) {
+      findings(node.checks().listeners())
+          .forEach(
+              (finding, detail) -> {
+                nodeIds.computeIfAbsent(finding, _ -> new ArrayList<>()).add(node.nodeId());
+                examples.putIfAbsent(finding, detail);
+              });
+    }
+    List<String> clauses = new ArrayList<>();
+    nodeIds.forEach(
+        (finding, ids) ->
+            clauses.add(
+                "%s of %s: %s%s"
+                    .formatted(
+                        finding.subject(),
+                        PlannerMessageFormat.nodes(ids),
+                        finding.problem(),
+                        examples.get(finding))));
+    return clauses;
+  }
+
+  /** Returns the first failure of each listener, with the details that differ between nodes. */
+  private static Map<Finding, String> findings(Observed<ListenerReport> listeners) {
+    ListenerReport report =
+        switch (listeners) {
+          case Observed.Known<ListenerReport>(ListenerReport known, _) -> known;
+          case Observed.Missing<ListenerReport>(String reason) -> ListenerReport.unlisted(reason);
+        };
+    Map<Finding, String> findings = new LinkedHashMap<>();
+    report.obstacle().ifPresent(reason -> findings.put(new Finding("the listeners", reason), ""));
+    Set<String> named = new HashSet<>();
+    for (ListenerReport.Check check : report.checks()) {
+      String listener = check.property().listener();
+      if (check.failure().isPresent() && named.add(listener)) {
+        findings.put(
+            new Finding(
+                "listener " + listener, "cannot confirm that it " + check.property().predicate()),
+            " (%s: %s)".formatted(check.address(), check.failure().get()));
+      }
+    }
+    return findings;
+  }
+}

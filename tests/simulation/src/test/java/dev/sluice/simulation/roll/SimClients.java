@@ -1,0 +1,205 @@
+package dev.sluice.simulation.roll;
+
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.RollStage;
+import dev.sluice.planner.snapshot.CanaryStatus;
+import dev.sluice.planner.snapshot.ClientChecks;
+import dev.sluice.planner.snapshot.ListenerProperty;
+import dev.sluice.planner.snapshot.ListenerReport;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.simulation.SeededRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.IntPredicate;
+
+/**
+ * Models revisions and dynamic updates that break only the clients of a broker, and checks how far
+ * they spread.
+ */
+final class SimClients {
+
+  static final String LISTENER = "CLIENT";
+
+  private static final ListenerProperty CONNECTS =
+      new ListenerProperty(LISTENER, ListenerProperty.Kind.CONNECTS, "");
+
+  /** Covers the time that a started broker stays fenced, and the age of an observation. */
+  private static final Duration SETTLE_TIME = RollInvariantChecker.RACE_WINDOW.multipliedBy(2);
+
+  private enum Symptom {
+    LISTENER_REFUSES,
+    CANARY_FAILS
+  }
+
+  private final SimKafkaCluster cluster;
+  private final SeededRandom random;
+  private final boolean hasCanary;
+
+  /** The revisions and updates that break clients, by name. */
+  private final Map<String, Symptom> badChanges = new HashMap<>();
+
+  private final Map<Integer, String> appliedUpdates = new HashMap<>();
+  private final Map<Integer, Instant> canaryOutageEnds = new HashMap<>();
+
+  /** The bad change that the roller gave to each broker whose clients had always worked. */
+  private final Map<Integer, String> victims = new TreeMap<>();
+
+  private final Set<Integer> everBroken = new TreeSet<>();
+  private String desiredUpdate = "u0";
+  private int updates;
+
+  SimClients(SimKafkaCluster cluster) {
+    this.cluster = cluster;
+    this.random = cluster.random;
+    this.hasCanary = !random.oneIn(3);
+  }
+
+  void onRevisionDeployed() {
+    maybeMakeBad(cluster.desiredRevision);
+  }
+
+  void injectFault(SimNode node) {
+    if (random.oneIn(2)) {
+      deployUpdate();
+      maybeMakeBad(desiredUpdate);
+    } else {
+      canaryOutageEnds.put(node.id, cluster.time.now().plus(random.durationMs(2_000, 60_000)));
+    }
+  }
+
+  private void maybeMakeBad(String change) {
+    if (random.oneIn(2)) {
+      badChanges.put(
+          change, hasCanary && random.oneIn(2) ? Symptom.CANARY_FAILS : Symptom.LISTENER_REFUSES);
+    }
+  }
+
+  private void deployUpdate() {
+    desiredUpdate = "u" + ++updates;
+    cluster.nodes.forEach(node -> node.pendingConfigUpdate |= node.broker);
+  }
+
+  boolean isBad(String change) {
+    return badChanges.containsKey(change);
+  }
+
+  void heal() {
+    canaryOutageEnds.clear();
+    if (isBad(desiredUpdate)) {
+      deployUpdate();
+    }
+  }
+
+  /** Undoes the changes that have broken a node which the roll does not track. */
+  void repairByHand(SimNode node) {
+    if (isBad(appliedUpdate(node))) {
+      appliedUpdates.remove(node.id);
+    }
+    if (isBroken(node) && node.isServing()) {
+      cluster.restartByHand(node);
+    }
+  }
+
+  void onUpdateApplied(SimNode node) {
+    appliedUpdates.put(node.id, desiredUpdate);
+  }
+
+  boolean isBroken(SimNode node) {
+    return has(node, Symptom.LISTENER_REFUSES) || has(node, Symptom.CANARY_FAILS);
+  }
+
+  private boolean has(SimNode node, Symptom symptom) {
+    return node.broker
+        && (badChanges.get(node.runningRevision) == symptom
+            || badChanges.get(appliedUpdate(node)) == symptom);
+  }
+
+  private String appliedUpdate(SimNode node) {
+    return appliedUpdates.getOrDefault(node.id, "u0");
+  }
+
+  void afterEvent() {
+    cluster.nodes.stream().filter(this::isBroken).forEach(node -> everBroken.add(node.id));
+  }
+
+  /**
+   * Checks an action against {@link RollInvariant#BAD_CHANGE_REACHES_ONE_NODE}.
+   *
+   * @param underRepair the nodes that an earlier run has already changed
+   */
+  void beforeAction(RollDecision.Execute action, IntPredicate underRepair) {
+    Instant settled = cluster.time.now().minus(SETTLE_TIME);
+    victims
+        .entrySet()
+        .removeIf(victim -> !carries(cluster.nodes.get(victim.getKey()), victim.getValue()));
+    List<SimNode> healthy =
+        action.targets().keySet().stream()
+            .map(cluster.nodes::get)
+            .filter(node -> node.isServing() && node.stateChangedAt.isBefore(settled))
+            .filter(node -> !everBroken.contains(node.id) && !underRepair.test(node.id))
+            .toList();
+    RollInvariant.BAD_CHANGE_REACHES_ONE_NODE.require(
+        healthy.isEmpty() || victims.isEmpty(),
+        () -> "changed %s after breaking %s".formatted(healthy, victims));
+
+    boolean update = action.stage() == RollStage.RECONFIGURE;
+    String change = update ? desiredUpdate : cluster.desiredRevision;
+    if (isBad(change) && (update || cluster.desiredSince.isBefore(settled))) {
+      List<SimNode> brokers = healthy.stream().filter(node -> node.broker).toList();
+      // A first broker that was already broken cannot reveal the change.
+      RollInvariant.BAD_CHANGE_REACHES_ONE_NODE.require(
+          brokers.size() <= 1 || !everBroken.isEmpty(),
+          () -> "gave %s to %s".formatted(change, brokers));
+      brokers.stream()
+          .filter(node -> !(update && node.rejectsConfigUpdates))
+          .forEach(node -> victims.put(node.id, change));
+    }
+  }
+
+  private boolean carries(SimNode node, String change) {
+    return node.runningRevision.equals(change) || appliedUpdate(node).equals(change);
+  }
+
+  /** Observes the clients for one run, as {@code ClientObserver} does. */
+  final class Observer {
+
+    private final Map<Integer, Instant> failingSince = new HashMap<>();
+    private final Set<Integer> succeeded = new TreeSet<>();
+
+    ClientChecks observe(SimNode node) {
+      var check =
+          new ListenerReport.Check(
+              CONNECTS,
+              "kafka-" + node.id + ":9092",
+              Optional.of("connection refused").filter(_ -> has(node, Symptom.LISTENER_REFUSES)));
+      return new ClientChecks(
+          node.isServing()
+              ? Observed.known(
+                  new ListenerReport(List.of(check), Optional.empty()), cluster.time.now())
+              : Observed.missing("the node is not serving"),
+          hasCanary && node.broker ? List.of(canary(node)) : List.of(),
+          Optional.empty());
+    }
+
+    /** Another broker leads the canary's partition while the node does not serve. */
+    private CanaryStatus canary(SimNode node) {
+      Instant now = cluster.time.now();
+      if ((node.isServing() && has(node, Symptom.CANARY_FAILS))
+          || now.isBefore(canaryOutageEnds.getOrDefault(node.id, now))) {
+        Instant since = failingSince.computeIfAbsent(node.id, _ -> now);
+        return new CanaryStatus(
+            "client", since, false, succeeded.contains(node.id), Optional.of("cannot produce"));
+      }
+      failingSince.remove(node.id);
+      succeeded.add(node.id);
+      return new CanaryStatus("client", now, node.isServing(), true, Optional.empty());
+    }
+  }
+}
