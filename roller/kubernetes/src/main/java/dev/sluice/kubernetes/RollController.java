@@ -12,6 +12,7 @@ import dev.sluice.planner.model.RollPlan;
 import dev.sluice.roller.JournalEntry;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollCancellation;
+import dev.sluice.roller.RollJournal;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollOutcome;
@@ -186,7 +187,9 @@ public final class RollController {
       }
     }
     var unfinished = journal.unfinishedRoll();
-    if (decision instanceof RollDecision.Done && (unfinished.isEmpty() || journal.isHalted())) {
+    boolean mustResume =
+        unfinished.isPresent() && (!journal.isHalted() || hasUnverifiedChange(unfinished.get()));
+    if (decision instanceof RollDecision.Done && !mustResume) {
       // Without fingerprints, the next edit of a dynamic config would restart the nodes.
       var managedConfigs = journal.managedConfigs().after(decision);
       if (!managedConfigs.equals(journal.managedConfigs())) {
@@ -212,6 +215,14 @@ public final class RollController {
       journal.append(
           new JournalEntry.Halt(after.time(), HaltSnapshot.of(halted.halt().reason(), after)));
     }
+  }
+
+  /**
+   * Only a roll runs the client checks, so a node that failed them is not proven by being ready.
+   */
+  private static boolean hasUnverifiedChange(RollJournal.UnfinishedRoll roll) {
+    return roll.history().nodes().values().stream()
+        .anyMatch(node -> node.activeVerification().isPresent());
   }
 
   /** Keeps reporting a halt, because without the roll's history a failed node may look ready. */

@@ -68,6 +68,11 @@ public final class RollControllerHealth implements RollListener {
   }
 
   @Override
+  public void onObservation(Duration duration) {
+    resetLivenessTimeout(Duration.ZERO); // A batch has several observations between two decisions.
+  }
+
+  @Override
   public void onDecision(Observation observation, RollDecision decision) {
     reportLeading(decision.message());
   }

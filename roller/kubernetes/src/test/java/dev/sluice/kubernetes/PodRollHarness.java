@@ -168,6 +168,7 @@ final class PodRollHarness {
         policy.exemptions(),
         policy.maintenanceWindows(),
         policy.configApprovals(),
-        policy.expectedVersion());
+        policy.expectedVersion(),
+        policy.verify());
   }
 }

@@ -6,10 +6,17 @@ import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.coordination.ConfigMapJournal;
 import dev.sluice.planner.Planner;
 import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.config.ConfigOperation;
+import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.CanaryStatus;
+import dev.sluice.planner.snapshot.ClientChecks;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.ListenerProperty;
+import dev.sluice.planner.snapshot.ListenerReport;
 import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.NodeStatus;
@@ -25,6 +32,7 @@ import dev.sluice.planner.snapshot.StartupConfig;
 import dev.sluice.roller.JournalEntry;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollActionExecutor;
+import dev.sluice.roller.RollActionExecutor.ActionResult;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollLoop;
 import dev.sluice.roller.RollLoopConfig;
@@ -45,6 +53,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -54,11 +63,17 @@ class RollControllerHaltTest {
   private static final int[] BROKER_IDS = {0, 1, 2};
   private static final int CONTROLLER_ID = 100;
   private static final RollPolicy POLICY = RollPolicy.DEFAULT;
+  private static final String DEFAULT_LIMIT = "1000000";
+  private static final String TINY_LIMIT = "100";
 
   /** Defects with which a node looks ready to a planner that does not know of its restart. */
   enum Defect {
     OFFLINE_LOG_DIRECTORY,
-    UNKNOWN_LOG_DIRECTORIES
+    UNKNOWN_LOG_DIRECTORIES,
+    DEAD_LISTENER,
+    CANARY_ERRORS,
+    FAILING_HOOK,
+    UNREACHABLE
   }
 
   private record Pod(Instant startedAt, String revision, Optional<Defect> defect) {}
@@ -68,8 +83,14 @@ class RollControllerHaltTest {
   private final RollStatusTracker tracker = new RollStatusTracker();
   private final Map<Integer, Pod> pods = new HashMap<>();
   private final List<Integer> restartedIds = new ArrayList<>();
+
+  /** The dynamic value of {@code message.max.bytes}, by node ID. */
+  private final Map<Integer, String> limits = new HashMap<>();
+
   private Instant now = Instant.parse("2026-01-01T00:00:00Z");
   private String desiredRevision = "b";
+  private String desiredLimit = DEFAULT_LIMIT;
+  private boolean canaryDenied;
   private Optional<Defect> defectOfNewPods = Optional.empty();
 
   @AfterEach
@@ -84,16 +105,18 @@ class RollControllerHaltTest {
     defectOfNewPods = Optional.of(defect);
 
     reconcileRepeatedly();
+    now = now.plus(POLICY.timeouts().startupTimeout());
+    reconcileRepeatedly();
 
     assertThat(restartedIds).containsExactly(0);
-    assertThat(tracker.status().orElseThrow().decision().message()).startsWith("halted: node 0 ");
+    assertThat(decision().message()).startsWith("halted: node 0 ");
 
     defectOfNewPods = Optional.empty();
     replacePod(0);
     reconcileRepeatedly();
 
     assertThat(restartedIds).containsExactly(0, 1, 2);
-    assertThat(tracker.status().orElseThrow().decision()).isInstanceOf(RollDecision.Done.class);
+    assertThat(decision()).isInstanceOf(RollDecision.Done.class);
   }
 
   @ParameterizedTest
@@ -114,9 +137,76 @@ class RollControllerHaltTest {
     assertThat(restartedIds).containsExactly(0, 0, 0, 1, 2);
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void shouldRestartOnlyFailedPodWhenRolloutIsUndone(Defect defect) throws Exception {
+    defectOfNewPods = Optional.of(defect);
+    reconcileRepeatedly();
+
+    desiredRevision = "a";
+    defectOfNewPods = Optional.empty();
+    reconcileRepeatedly();
+
+    assertThat(restartedIds).containsExactly(0, 0);
+    assertThat(decision()).isInstanceOf(RollDecision.Done.class);
+  }
+
+  @Test
+  void shouldVerifyReplacedPodAlthoughNoOtherIsOutdated() throws Exception {
+    defectOfNewPods = Optional.of(Defect.DEAD_LISTENER);
+    reconcileRepeatedly();
+
+    desiredRevision = "a";
+    replacePod(0);
+    reconcileRepeatedly();
+
+    assertThat(decision().message()).startsWith("halted: node 0 ").contains("listener EXTERNAL");
+    assertThat(restartedIds).as("one attempt at a repair").containsExactly(0, 0);
+  }
+
+  @Test
+  void shouldUpdateOnlyFailedNodeWhenConfigIsReverted() throws Exception {
+    desiredRevision = "a";
+    desiredLimit = TINY_LIMIT;
+    reconcileRepeatedly();
+
+    assertThat(limits).isEqualTo(Map.of(0, TINY_LIMIT));
+    assertThat(decision().message()).startsWith("halted: node 0 ").contains("canary");
+
+    desiredLimit = DEFAULT_LIMIT;
+    reconcileRepeatedly();
+
+    assertThat(limits).isEqualTo(Map.of(0, DEFAULT_LIMIT));
+    assertThat(restartedIds).isEmpty();
+    assertThat(decision()).isInstanceOf(RollDecision.Done.class);
+  }
+
+  @Test
+  void shouldRetryFailingCanaryAndRollOnceItWorks() throws Exception {
+    canaryDenied = true;
+    reconcileRepeatedly();
+
+    assertThat(restartedIds).isEmpty();
+    assertThat(decision().message()).startsWith("halted: the canary ");
+    assertThat(openJournal().entries()).filteredOn(JournalEntry.Halt.class::isInstance).hasSize(1);
+
+    canaryDenied = false;
+    reconcileRepeatedly();
+
+    assertThat(restartedIds).containsExactly(0, 1, 2);
+  }
+
+  private RollDecision decision() {
+    return tracker.status().orElseThrow().decision();
+  }
+
+  private ConfigMapJournal openJournal() throws Exception {
+    return ConfigMapJournal.open(new NamespacedApi(client, SimKubelet.NAMESPACE), "c");
+  }
+
   private void reconcileRepeatedly() throws Exception {
     for (int i = 0; i < 3; i++) {
-      var journal = ConfigMapJournal.open(new NamespacedApi(client, SimKubelet.NAMESPACE), "c");
+      var journal = openJournal();
       RollController.reconcile(
           journal, new SimRoller(journal), tracker, new RollControllerHealth(() -> now));
     }
@@ -127,11 +217,11 @@ class RollControllerHaltTest {
   }
 
   /** Advances the clock, so that the policy's timeouts expire without a wait. */
-  private Observation observe() {
+  private Observation observe(boolean rolling) {
     now = now.plusSeconds(20);
     var nodes = new TreeMap<Integer, NodeStatus>();
     for (int id : BROKER_IDS) {
-      nodes.put(id, nodeStatus(id));
+      nodes.put(id, rolling ? nodeStatus(id).withChecks(clientChecks(id)) : nodeStatus(id));
     }
     var voter =
         new QuorumStatus.Replica(CONTROLLER_ID, QuorumStatus.NO_DIRECTORY_ID, now.toEpochMilli());
@@ -150,8 +240,44 @@ class RollControllerHaltTest {
             Obstacles.NONE));
   }
 
+  private Pod pod(int id) {
+    return pods.getOrDefault(id, new Pod(Instant.ofEpochSecond(1), "a", Optional.empty()));
+  }
+
+  private Optional<String> failure(int id, Defect defect) {
+    return pod(id).defect().filter(defect::equals).map(Defect::name);
+  }
+
+  private ClientChecks clientChecks(int id) {
+    var listener =
+        new ListenerReport.Check(
+            new ListenerProperty("EXTERNAL", ListenerProperty.Kind.CONNECTS, ""),
+            "kafka:9094",
+            failure(id, Defect.DEAD_LISTENER));
+    var error =
+        canaryDenied || TINY_LIMIT.equals(limits.get(id))
+            ? Optional.of("rejected")
+            : failure(id, Defect.CANARY_ERRORS);
+    var since = error.isPresent() ? pod(id).startedAt() : now;
+    return new ClientChecks(
+        Observed.known(new ListenerReport(List.of(listener), Optional.empty()), now),
+        List.of(
+            new CanaryStatus("client.properties", since, error.isEmpty(), !canaryDenied, error)),
+        Optional.of(
+            Observed.known(new ClientChecks.HookResult(failure(id, Defect.FAILING_HOOK)), now)));
+  }
+
+  private ConfigDiff configDiff(int id) {
+    var update =
+        new ConfigOperation.Set(
+            "message.max.bytes", ConfigUpdateMode.PER_BROKER, desiredLimit, false);
+    return limits.getOrDefault(id, DEFAULT_LIMIT).equals(desiredLimit)
+        ? ConfigDiff.NONE
+        : ConfigDiff.of(List.of(update), List.of());
+  }
+
   private NodeStatus nodeStatus(int id) {
-    var pod = pods.getOrDefault(id, new Pod(Instant.ofEpochSecond(1), "a", Optional.empty()));
+    var pod = pod(id);
     var process =
         new PlatformStatus(
             ProcessState.RUNNING,
@@ -164,15 +290,16 @@ class RollControllerHaltTest {
     Observed<List<String>> offlineLogDirs =
         pod.defect().equals(Optional.of(Defect.UNKNOWN_LOG_DIRECTORIES))
             ? Observed.missing("timed out")
-            : Observed.known(pod.defect().map(_ -> "/data").stream().toList(), now);
+            : Observed.known(
+                failure(id, Defect.OFFLINE_LOG_DIRECTORY).map(_ -> "/data").stream().toList(), now);
     return new NodeStatus(
         id,
         Set.of(NodeRole.BROKER),
         Observed.known(process, now),
         Observed.known(LogRecoveryStatus.NOT_RECOVERING, now),
-        Observed.known(true, now),
+        Observed.known(failure(id, Defect.UNREACHABLE).isEmpty(), now),
         Observed.known(false, now),
-        Observed.known(ConfigDiff.NONE, now),
+        Observed.known(configDiff(id), now),
         new ServerInfo(Optional.empty(), offlineLogDirs),
         StartupConfig.UNCHANGED);
   }
@@ -186,7 +313,7 @@ class RollControllerHaltTest {
 
     @Override
     public RollDecision nextDecision(RollListener observer) {
-      var observation = observe();
+      var observation = observe(false);
       var decision = Planner.decide(observation.snapshot(), RollHistory.EMPTY, POLICY);
       observer.onDecision(observation, decision);
       return decision;
@@ -201,15 +328,20 @@ class RollControllerHaltTest {
             new JournalEntry.Request(now, options.reason(), options.nodeIds(), Map.of()));
       }
       var config = new RollLoopConfig(Duration.ZERO, Optional.empty());
-      return new RollLoop((_, _) -> observe(), this, journal, tracker, config).run(history, POLICY);
+      return new RollLoop((_, _) -> observe(true), this, journal, tracker, config)
+          .run(history, POLICY);
     }
 
     @Override
     public List<ActionResult> execute(RollDecision.Execute batch) {
       var results = new ArrayList<ActionResult>();
       for (int id : batch.targets().keySet()) {
-        restartedIds.add(id);
-        replacePod(id);
+        if (batch.stage() == RollStage.RECONFIGURE) {
+          limits.put(id, desiredLimit);
+        } else {
+          restartedIds.add(id);
+          replacePod(id);
+        }
         results.add(new ActionResult(id, Optional.empty()));
       }
       return results;

@@ -65,6 +65,15 @@ class RollControllerTest {
     assertThat(health.isAlive()).as("the normal timeout applies after the wait").isFalse();
   }
 
+  @Test
+  void shouldStayAliveWhileObservationsComplete() {
+    now.set(Instant.EPOCH.plus(RollControllerHealth.LIVENESS_TIMEOUT));
+
+    health.onObservation(Duration.ofMinutes(1));
+
+    assertThat(health.isAlive()).isTrue();
+  }
+
   /** Creates a runner that cannot refresh its nodes, so that reconciliation needs no brokers. */
   private static RollRunner createRunner(KubernetesRollContext cluster, AdminClients adminClients)
       throws Exception {

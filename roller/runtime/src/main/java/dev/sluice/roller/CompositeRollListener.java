@@ -55,4 +55,14 @@ public record CompositeRollListener(List<RollListener> listeners) implements Rol
   public void onNodeEvent(Instant time, String message) {
     listeners.forEach(listener -> listener.onNodeEvent(time, message));
   }
+
+  @Override
+  public void onCanaryStats(CanaryStats stats) {
+    listeners.forEach(listener -> listener.onCanaryStats(stats));
+  }
+
+  @Override
+  public void onRollbackStarted(int nodeId, String cause) {
+    listeners.forEach(listener -> listener.onRollbackStarted(nodeId, cause));
+  }
 }

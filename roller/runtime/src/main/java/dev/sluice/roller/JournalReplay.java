@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 public final class JournalReplay implements Consumer<JournalEntry> {
   private Optional<UnfinishedRoll> roll = Optional.empty();
 
-  /** Returns the latest roll unless it finished. */
+  /** Returns the latest roll unless it finished or was rolled back. */
   public Optional<UnfinishedRoll> unfinishedRoll() {
     return roll;
   }
@@ -26,7 +26,8 @@ public final class JournalReplay implements Consumer<JournalEntry> {
                       RollHistory.EMPTY.withNodes(inherited, Optional.empty()),
                       time));
           case JournalEntry.Outcome outcome
-              when outcome.result().equals(RollOutcome.Finished.LABEL) ->
+              when outcome.result().equals(RollOutcome.Finished.LABEL)
+                  || outcome.result().equals(RollOutcome.Halted.ROLLED_BACK_LABEL) ->
               Optional.empty();
           default ->
               roll.map(

@@ -14,6 +14,9 @@ public interface RollListener {
   /** Called after each observation with its duration. */
   default void onObservation(Duration duration) {}
 
+  /** Called after each observation with what the canary has experienced since the previous one. */
+  default void onCanaryStats(CanaryStats stats) {}
+
   /**
    * Called before each decision with the plan for the rest of the roll.
    *
@@ -33,6 +36,9 @@ public interface RollListener {
   /** Called after a batch is executed. Its nodes may not be ready yet. */
   default void onBatchExecuted(
       RollDecision.Execute batch, List<RollActionExecutor.ActionResult> results) {}
+
+  /** Called when the rollback of a failed node begins. */
+  default void onRollbackStarted(int nodeId, String cause) {}
 
   /** Called when a maintenance step starts or ends, or an action fails in the background. */
   default void onNodeEvent(Instant time, String message) {}

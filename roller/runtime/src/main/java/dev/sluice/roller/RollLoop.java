@@ -48,6 +48,10 @@ public final class RollLoop {
   private final MaintenanceRunner maintenance;
   private final ExternalRestartDetector externalRestartDetector = new ExternalRestartDetector();
   private final CountDownLatch stopLatch = new CountDownLatch(1);
+
+  /** The logs of failed processes, from before their rollback replaced them. */
+  private final SortedMap<Integer, List<String>> rolledBackLogs = new TreeMap<>();
+
   private volatile String stopReason = "";
 
   public RollLoop(
@@ -89,10 +93,12 @@ public final class RollLoop {
       var stepResults = maintenance.poll(history);
       Observation observation = observe(history, policy);
       history = Planner.track(observation.snapshot(), history, policy);
+      RollHistory beforeSteps = history;
       history = maintenance.advance(stepResults, observation.snapshot(), history, policy);
+      reportRollbacks(beforeSteps, history);
       history = recordLateFailures(history, observation.snapshot().now());
       RollDecision decision =
-          haltIfActionWasDenied(Planner.decide(observation.snapshot(), history, policy));
+          haltIfActionWasDenied(Planner.decide(observation.snapshot(), history, policy), history);
       publishPlan(observation, history, policy);
       listener.onDecision(observation, decision);
       maybeElectPreferredLeaders(observation, decision);
@@ -100,6 +106,7 @@ public final class RollLoop {
         history = history.after(decision);
         save(history, decision.time());
       }
+      boolean rollingBack = history.maintenance().isRollingBack();
       switch (decision) {
         case RollDecision.Done done -> {
           return complete(new RollOutcome.Finished(done), decision.time());
@@ -110,11 +117,12 @@ public final class RollLoop {
                   halt, collectLogTails(halt.reason().condition()), history.health().incidents()),
               decision.time());
         }
-        case RollDecision.Wait hold when canStop(hold) && shouldStop(decision.time()) -> {
+        case RollDecision.Wait hold
+            when canStop(hold) && shouldStop(decision.time(), rollingBack) -> {
           return complete(stopped(history), decision.time());
         }
         case RollDecision.Wait _ -> awaitNextPoll(startNanos);
-        case RollDecision.Execute _ when shouldStop(decision.time()) -> {
+        case RollDecision.Execute _ when shouldStop(decision.time(), rollingBack) -> {
           save(history, decision.time());
           return complete(stopped(history), decision.time());
         }
@@ -131,17 +139,31 @@ public final class RollLoop {
     }
   }
 
+  private void reportRollbacks(RollHistory before, RollHistory after) {
+    after
+        .maintenance()
+        .rollbackCauses()
+        .forEach(
+            (nodeId, cause) -> {
+              if (!before.maintenance().rollbackCauses().containsKey(nodeId)) {
+                listener.onRollbackStarted(nodeId, cause);
+                rolledBackLogs.put(nodeId, executor.logTail(nodeId));
+              }
+            });
+  }
+
   /** Otherwise the planner would retry a denied config update and then restart the node. */
-  private RollDecision haltIfActionWasDenied(RollDecision decision) {
+  private RollDecision haltIfActionWasDenied(RollDecision decision, RollHistory history) {
     List<String> acls = executor.pollMissingAcls();
-    return acls.isEmpty()
-        ? decision
-        : new RollDecision.Halt(
-            decision.time(),
-            decision.nodes(),
-            new HaltReason.ConfigRejected(
-                "cannot update dynamic configs because the Kafka principal lacks these ACLs: "
-                    + String.join("; ", acls)));
+    if (acls.isEmpty()) {
+      return decision;
+    }
+    var denial =
+        new HaltReason.ConfigRejected(
+            "cannot update dynamic configs because the Kafka principal lacks these ACLs: "
+                + String.join("; ", acls));
+    return new RollDecision.Halt(
+        decision.time(), decision.nodes(), history.maintenance().explain(denial));
   }
 
   private void publishPlan(Observation observation, RollHistory history, RollPolicy policy) {
@@ -152,6 +174,7 @@ public final class RollLoop {
     long startNanos = System.nanoTime();
     Observation observation = observer.observe(history, policy);
     listener.onObservation(Duration.ofNanos(System.nanoTime() - startNanos));
+    observation.canary().ifPresent(listener::onCanaryStats);
     return observation.withSnapshot(
         externalRestartDetector.detect(
             observation.snapshot(), history, policy.timeouts().idleReadyTime()));
@@ -165,15 +188,16 @@ public final class RollLoop {
       RollDecision.Execute batch, ClusterSnapshot fresh, RollHistory history, RollPolicy policy) {
     // The observation can take long enough for a stop request or a deadline to intervene.
     Instant now = fresh.now();
+    boolean rollingBack = history.maintenance().isRollingBack();
     if (fresh.obstacles().concurrentRoll().isPresent()
-        || !MaintenanceWindow.permits(policy.maintenanceWindows(), now)) {
+        || !(rollingBack || MaintenanceWindow.permits(policy.maintenanceWindows(), now))) {
       return false;
     }
     List<BlockedNode> blockedNodes = Planner.recheck(batch, fresh, history, policy);
     if (!blockedNodes.isEmpty()) {
       listener.onBatchDropped(batch, blockedNodes);
     }
-    return blockedNodes.isEmpty() && !shouldStop(now);
+    return blockedNodes.isEmpty() && !shouldStop(now, rollingBack);
   }
 
   private RollHistory executeBatch(RollDecision.Execute batch, RollHistory before)
@@ -277,17 +301,24 @@ public final class RollLoop {
     executor.electPreferredLeaders(partitions);
   }
 
-  /** Defers a stop until restarted nodes have returned. */
+  /**
+   * Defers a stop until restarted nodes have returned. A resumed roll repeats an unfinished soak.
+   */
   private static boolean canStop(RollDecision.Wait hold) {
-    return !(hold.reason() instanceof WaitReason.RestartInProgress
-        || hold.reason() instanceof WaitReason.MaintenanceInProgress);
+    return switch (hold.reason()) {
+      case WaitReason.RestartInProgress(var nodes) ->
+          nodes.stream().allMatch(NodeAssessment::isSoaking);
+      case WaitReason.MaintenanceInProgress _ -> false;
+      default -> true;
+    };
   }
 
-  private boolean shouldStop(Instant now) {
+  /** A rollback is part of the batch that failed, so the deadline does not apply to it. */
+  private boolean shouldStop(Instant now, boolean rollingBack) {
     if (stopLatch.getCount() == 0) {
       return true;
     }
-    if (config.deadline().isPresent() && !now.isBefore(config.deadline().get())) {
+    if (config.deadline().isPresent() && !rollingBack && !now.isBefore(config.deadline().get())) {
       stopReason = "reached the deadline " + config.deadline().get();
       return true;
     }
@@ -305,7 +336,7 @@ public final class RollLoop {
   }
 
   private SortedMap<Integer, List<String>> collectLogTails(HaltReason reason) {
-    SortedMap<Integer, List<String>> logTails = new TreeMap<>();
+    SortedMap<Integer, List<String>> logTails = new TreeMap<>(rolledBackLogs);
     if (reason instanceof HaltReason.RestartFailed
         || reason instanceof HaltReason.UpToDateNodeDown) {
       reason.nodeIds().forEach(nodeId -> logTails.put(nodeId, executor.logTail(nodeId)));

@@ -44,6 +44,9 @@ public sealed interface RollOutcome {
       implements RollOutcome {
     public static final String LABEL = "halted";
 
+    /** The label of a halt that ends the roll, because its change was rolled back. */
+    public static final String ROLLED_BACK_LABEL = "rolled_back";
+
     public Halted {
       logTails = Collections.unmodifiableSortedMap(new TreeMap<>(logTails));
     }
@@ -60,7 +63,7 @@ public sealed interface RollOutcome {
 
     @Override
     public String label() {
-      return LABEL;
+      return halt.reason() instanceof HaltReason.RolledBack ? ROLLED_BACK_LABEL : LABEL;
     }
   }
 

@@ -7,10 +7,14 @@ import dev.sluice.planner.history.ManagedConfigs;
 import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.MaintenanceStep;
+import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.StepResult;
 import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.ClientChecks;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.ListenerProperty;
+import dev.sluice.planner.snapshot.ListenerReport;
 import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.NodeStatus;
@@ -25,6 +29,8 @@ import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.Reassignments;
 import dev.sluice.planner.snapshot.ServerInfo;
 import dev.sluice.planner.snapshot.StartupConfig;
+import dev.sluice.roller.RollActionExecutor.ActionResult;
+import dev.sluice.roller.RollJournal.UnfinishedRoll;
 import dev.sluice.roller.store.JournalCodec;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -48,7 +54,8 @@ import org.apache.kafka.common.TopicPartition;
 /**
  * Runs the real roll loop and journal codec against simulated nodes and commands. The roller can
  * crash around every journal write, every command can fail or die with the roller, and a node can
- * come back with a defect that only another restart repairs.
+ * come back with a defect that only another restart repairs. With a rollback hook, the roll may
+ * also update dynamic configs, and break one node by that.
  *
  * <p>Nodes 1 to 3 are combined and nodes 4 to 9 are brokers. Each group of three shares a
  * partition.
@@ -64,23 +71,36 @@ final class MaintenanceSimulation
   private final List<SimulatedNode> nodes = new ArrayList<>();
   private final JournalReplay replay = new JournalReplay();
   private final Mutant mutant;
+  private final boolean defectsAreLate;
   private final Instant requestedAt = Instant.parse("2026-01-01T00:00:00Z");
   private Instant now = requestedAt;
   private int observations;
   private int faultsLeft = 12;
   private int leader = 1;
+  private Optional<SimulatedConfigs> configs = Optional.empty();
+  private ManagedConfigs managedConfigs = ManagedConfigs.NONE;
+
+  /** The node whose listener the dynamic update breaks, if there is such a node. */
+  private int brokenByUpdate;
+
+  private String lastOutcome = "";
 
   /** A deliberate bug that an invariant must detect. */
   enum Mutant {
     NONE,
     STARTS_COMMAND_WITHOUT_JOURNAL_ENTRY,
-    FORGETS_COMMAND_OF_EARLIER_ROLLER
+    FORGETS_COMMAND_OF_EARLIER_ROLLER,
+    FORGETS_ROLLBACK,
+    REPEATS_ROLLBACK_HOOK,
+    FORGETS_ORIGINAL_CONFIGS
   }
 
   private enum Defect {
     OFFLINE_LOG_DIR,
     /** The node is the only in-sync replica of its partition, until a healthy process leads it. */
-    UNREACHABLE_FOR_FOLLOWERS
+    UNREACHABLE_FOR_FOLLOWERS,
+    BROKEN_LISTENER,
+    CANNOT_START
   }
 
   private static final class RollerCrashException extends RuntimeException {
@@ -97,6 +117,8 @@ final class MaintenanceSimulation
     boolean haltedSinceDefect;
     boolean repairing;
     boolean lostFollowers;
+    boolean startFailed;
+    boolean rollbackBegan;
     Instant since = Instant.parse("2025-01-01T00:00:00Z");
     Instant inSyncAt = since;
     Instant reachableAt = since;
@@ -108,6 +130,14 @@ final class MaintenanceSimulation
       this.id = id;
     }
 
+    boolean isRolledBack() {
+      return succeeded.contains(MaintenanceStep.ROLLBACK);
+    }
+
+    boolean has(Defect expected) {
+      return defect.equals(Optional.of(expected));
+    }
+
     Optional<MaintenanceStep> runningStep() {
       return command.filter(_ -> result.isEmpty()).map(NodeMaintenance::step);
     }
@@ -115,7 +145,9 @@ final class MaintenanceSimulation
 
   MaintenanceSimulation(long seed, Mutant mutant) {
     this.mutant = mutant;
+    this.defectsAreLate = seed % 5 == 0;
     random = new Random(new SplittableRandom(seed).nextLong());
+    steps.remove(MaintenanceStep.ROLLBACK);
     steps.removeAll(
         oneIn(3)
             ? List.of(MaintenanceStep.STOP, MaintenanceStep.WHILE_STOPPED, MaintenanceStep.START)
@@ -123,6 +155,16 @@ final class MaintenanceSimulation
     boolean noHooks = oneIn(3);
     steps.removeIf(step -> step.isHook() && (noHooks || oneIn(4)));
     IntStream.rangeClosed(1, 9).mapToObj(SimulatedNode::new).forEach(nodes::add);
+  }
+
+  MaintenanceSimulation withRollback() {
+    steps.addFirst(MaintenanceStep.ROLLBACK);
+    if (oneIn(2)) {
+      configs = Optional.of(new SimulatedConfigs(nodes.size(), random));
+      managedConfigs = configs.get().initiallyManaged;
+      brokenByUpdate = oneIn(2) ? 1 + random.nextInt(nodes.size()) : 0;
+    }
+    return this;
   }
 
   void run() throws InterruptedException {
@@ -141,9 +183,13 @@ final class MaintenanceSimulation
       try {
         var outcome =
             new RollLoop(this, this, this, listener, config)
-                .run(recoverHistory(), RollPolicy.DEFAULT.withMaxParallel(2));
-        if (outcome instanceof RollOutcome.Halted) {
-          checkHalt(outcome.message());
+                .run(
+                    recoverHistory(),
+                    RollPolicy.DEFAULT
+                        .withMaxParallel(2)
+                        .withConfigApprovals(SimulatedConfigs.APPROVALS));
+        if (outcome instanceof RollOutcome.Halted halted && unfinishedRoll().isPresent()) {
+          checkHalt(halted);
         }
       } catch (RollerCrashException _) {
         if (oneIn(2)) {
@@ -155,13 +201,57 @@ final class MaintenanceSimulation
       }
       now = now.plusSeconds(oneIn(2) ? 1 : 7_200);
     }
+    if (isRollingBack()) {
+      checkRolledBack();
+      return;
+    }
+    assertThat(lastOutcome).isEqualTo(RollOutcome.Finished.LABEL);
+    covered.add(lastOutcome);
+    assertThat(nodes).as("healthy at the end").noneMatch(this::isBroken);
     for (SimulatedNode node : nodes) {
       assertThat(node.succeeded.stream().filter(MaintenanceStep::isHook).toList())
           .as("hooks of node %d", node.id)
           .isEqualTo(hooks());
-      assertThat(node.stops).as("stops of node %d", node.id).isEqualTo(1 + node.defects);
+      assertThat(node.stops)
+          .as("stops of node %d", node.id)
+          .isEqualTo(canRollBack() ? 1 : 1 + node.defects);
       assertThat(node.running).isTrue();
     }
+  }
+
+  private boolean canRollBack() {
+    return steps.contains(MaintenanceStep.ROLLBACK);
+  }
+
+  private boolean isRollingBack() {
+    return nodes.stream().anyMatch(node -> node.rollbackBegan);
+  }
+
+  private boolean isBroken(SimulatedNode node) {
+    return node.defect.isPresent() || isBrokenByUpdate(node);
+  }
+
+  private boolean isBrokenByUpdate(SimulatedNode node) {
+    return node.id == brokenByUpdate && configs.orElseThrow().isUpdated(node.id);
+  }
+
+  private void checkRolledBack() {
+    assertThat(lastOutcome)
+        .as("outcome after a rollback")
+        .isEqualTo(RollOutcome.Halted.ROLLED_BACK_LABEL);
+    configs.ifPresent(model -> model.assertRestored(managedConfigs));
+    for (SimulatedNode node : nodes) {
+      assertThat(isInSync(node) && !isBroken(node)).as("node %d is healthy", node.id).isTrue();
+      assertThat(node.isRolledBack()).isEqualTo(node.rollbackBegan);
+      if (node.succeeded.stream().anyMatch(MaintenanceStep::stopsNode)
+          && node.id != brokenByUpdate
+          && steps.contains(MaintenanceStep.AFTER_READY)) {
+        assertThat(node.succeeded)
+            .as("steps of node %d", node.id)
+            .containsOnlyOnce(MaintenanceStep.AFTER_READY);
+      }
+    }
+    covered.add("rollback of " + nodes.stream().filter(SimulatedNode::isRolledBack).count());
   }
 
   private RollHistory recoverHistory() {
@@ -171,15 +261,40 @@ final class MaintenanceSimulation
         history = history.afterStep(step.pending(now));
       }
     }
+    for (int id : history.maintenance().rollbackCauses().keySet()) {
+      NodeMaintenance step = history.maintenance().forNode(id).orElseThrow();
+      if (mutant == Mutant.FORGETS_ROLLBACK && step.isComplete()) {
+        history =
+            history.afterStep(
+                new NodeMaintenance(
+                    id,
+                    step.remaining(),
+                    step.status(),
+                    step.since(),
+                    step.restart(),
+                    step.message(),
+                    Optional.empty()));
+      } else if (mutant == Mutant.REPEATS_ROLLBACK_HOOK && step.awaitsBatch()) {
+        history = history.afterStep(step.rewoundTo(MaintenanceStep.ROLLBACK));
+      }
+    }
+    if (mutant == Mutant.FORGETS_ORIGINAL_CONFIGS) {
+      history = history.withoutNodes(Set.of(nodes.size()));
+    }
     return history;
   }
 
   private List<MaintenanceStep> hooks() {
-    return steps.stream().filter(MaintenanceStep::isHook).toList();
+    return steps.stream()
+        .filter(step -> step.isHook() && step != MaintenanceStep.ROLLBACK)
+        .toList();
   }
 
-  private void checkHalt(String message) {
-    var causes = new ArrayList<>(List.of("injected failure", "after 3 attempts"));
+  private void checkHalt(RollOutcome.Halted halted) {
+    String message = halted.message();
+
+    var causes =
+        new ArrayList<>(List.of("injected failure", "after 3 attempts", "reconfigured 3 times"));
     for (SimulatedNode node : nodes) {
       if (node.defect.isPresent()) {
         causes.add("node " + node.id + " failed verification");
@@ -189,10 +304,11 @@ final class MaintenanceSimulation
         causes.add("dropped below min.insync.replicas");
       }
     }
-    assertThat(message).containsAnyOf(causes.toArray(String[]::new));
+    assertThat(halted.halt().reason().condition().message())
+        .containsAnyOf(causes.toArray(String[]::new));
     for (SimulatedNode node : nodes) {
       assertThat(node.runningStep()).isEmpty();
-      if (!node.running) {
+      if (!node.running && !node.has(Defect.CANNOT_START)) {
         assertThat(message).contains("of node " + node.id + " injected failure");
       }
     }
@@ -213,7 +329,7 @@ final class MaintenanceSimulation
   }
 
   private void maybeCrash(String point) {
-    if (fault(40, "crash " + point)) {
+    if (fault(isRollingBack() ? 10 : 40, "crash " + point)) {
       throw new RollerCrashException();
     }
   }
@@ -243,20 +359,15 @@ final class MaintenanceSimulation
     assertThat(unfinishedRoll().orElseThrow().history().maintenance().forNode(node.id))
         .as("journal entry of the command")
         .contains(command);
-    if (node.defect.isPresent() && !node.repairing) {
-      assertThat(step).as("first step of a repair").isEqualTo(steps.getFirst());
-      assertThat(node.haltedSinceDefect).as("a halt precedes the repair").isTrue();
-      node.repairing = true;
-      node.succeeded.clear();
-      covered.add("repair of " + node.defect.get() + (steps.size() == 2 ? " by one command" : ""));
+    if (step == MaintenanceStep.ROLLBACK) {
+      beginRollback(node);
+    } else if (node.rollbackBegan) {
+      checkRollbackStep(node, step);
+    } else {
+      checkMaintenanceStep(node, step);
     }
-    if (step.stopsNode() && node.stops == 0) {
-      assertThat(nodes).as("repairs come first").allMatch(other -> other.defect.isEmpty());
-    }
-    assertThat(node.succeeded).doesNotContain(step);
-    assertThat(node.succeeded.stream().filter(MaintenanceStep::isHook).toList())
-        .isEqualTo(hooks().stream().filter(hook -> hook.compareTo(step) < 0).toList());
     switch (step) {
+      case ROLLBACK -> {}
       case BEFORE_STOP ->
           assertThat(nodes)
               .as("earlier batches are complete")
@@ -280,9 +391,52 @@ final class MaintenanceSimulation
     maybeCrash("during " + (steps.size() == 2 ? "the only command" : step));
   }
 
+  private void beginRollback(SimulatedNode node) {
+    assertThat(node.isRolledBack()).as("second rollback").isFalse();
+    if (!node.rollbackBegan) {
+      assertThat(isBroken(node) || node.startFailed)
+          .as("only a failed node is rolled back")
+          .isTrue();
+      covered.add(
+          "rollback after "
+              + node.defect.map(Defect::name).orElse(node.startFailed ? "failed start" : "update"));
+    }
+    node.rollbackBegan = true;
+  }
+
+  private void checkRollbackStep(SimulatedNode node, MaintenanceStep step) {
+    assertThat(node.isRolledBack()).as("the rollback hook comes first").isTrue();
+    assertThat(step)
+        .as("step of a rollback")
+        .isNotIn(MaintenanceStep.BEFORE_STOP, MaintenanceStep.WHILE_STOPPED);
+    assertThat(isBrokenByUpdate(node)).as("restarted with the bad update").isFalse();
+  }
+
+  private void checkMaintenanceStep(SimulatedNode node, MaintenanceStep step) {
+    if (step == MaintenanceStep.BEFORE_STOP || (step.stopsNode() && node.running)) {
+      assertThat(isRollingBack()).as("another node is changed after a rollback").isFalse();
+    }
+    if (node.defect.isPresent() && !node.repairing && !canRollBack()) {
+      assertThat(step).as("first step of a repair").isEqualTo(steps.getFirst());
+      assertThat(node.haltedSinceDefect).as("a halt precedes the repair").isTrue();
+      node.repairing = true;
+      node.succeeded.clear();
+      covered.add("repair of " + node.defect.get() + (steps.size() == 2 ? " by one command" : ""));
+    }
+    if (step.stopsNode() && node.stops == 0) {
+      assertThat(nodes).as("repairs come first").noneMatch(this::isBroken);
+    }
+    assertThat(node.succeeded).doesNotContain(step);
+    assertThat(node.succeeded.stream().filter(MaintenanceStep::isHook).toList())
+        .isEqualTo(hooks().stream().filter(hook -> hook.compareTo(step) < 0).toList());
+  }
+
   private void endCommand(SimulatedNode node, MaintenanceStep step, StepResult result) {
     node.result = Optional.of(result);
     boolean success = result instanceof StepResult.Succeeded;
+    node.startFailed =
+        result instanceof StepResult.Failed
+            && (step == MaintenanceStep.START || step == MaintenanceStep.RESTART);
     if (success) {
       node.succeeded.add(step);
     } else if (oneIn(2)) {
@@ -316,7 +470,21 @@ final class MaintenanceSimulation
   private void maybeInjectDefect(SimulatedNode node) {
     boolean preferredLeader = node.id % 3 == 1;
     Defect defect = preferredLeader ? Defect.UNREACHABLE_FOR_FOLLOWERS : Defect.OFFLINE_LOG_DIR;
-    node.defect = Optional.of(defect).filter(_ -> fault(6, defect.name()));
+    if (canRollBack() && oneIn(2)) {
+      defect = oneIn(2) ? Defect.BROKEN_LISTENER : Defect.CANNOT_START;
+    }
+    // A defect that the first broker does not show can reach a whole batch.
+    boolean late = defectsAreLate && canRollBack();
+    boolean inParallelBatch = nodes.stream().filter(other -> other.stops > 0).count() > 4;
+    node.defect =
+        Optional.of(defect)
+            .filter(
+                candidate ->
+                    late ? inParallelBatch && !node.isRolledBack() : fault(6, candidate.name()));
+    node.running = !node.has(Defect.CANNOT_START);
+    if (node.isRolledBack() && node.defect.isPresent()) {
+      covered.add("rollback did not help");
+    }
     node.defects += node.defect.isPresent() ? 1 : 0;
     node.haltedSinceDefect = false;
     node.repairing = false;
@@ -353,12 +521,12 @@ final class MaintenanceSimulation
                           ? new StepResult.Failed("injected failure")
                           : new StepResult.Succeeded()));
     }
-    nodes.forEach(node -> statuses.put(node.id, status(node)));
+    nodes.forEach(node -> statuses.put(node.id, status(node, history)));
     var partitions = PartitionTable.builder().topic("orders", 2);
     for (int index = 0; index < 3; index++) {
       SimulatedNode first = replicas(index).getFirst();
       if (isInSync(first)) {
-        first.lostFollowers = first.defect.isPresent();
+        first.lostFollowers = first.has(Defect.UNREACHABLE_FOR_FOLLOWERS);
       }
       int[] ids = replicas(index).stream().mapToInt(node -> node.id).toArray();
       if (first.lostFollowers) {
@@ -391,18 +559,19 @@ final class MaintenanceSimulation
             Obstacles.NONE));
   }
 
-  private NodeStatus status(SimulatedNode node) {
+  private NodeStatus status(SimulatedNode node, RollHistory history) {
+    ProcessState stopped =
+        node.has(Defect.CANNOT_START) ? ProcessState.CANNOT_START : ProcessState.ABSENT;
     var platform =
         new PlatformStatus(
-            node.running ? ProcessState.RUNNING : ProcessState.ABSENT,
+            node.running ? ProcessState.RUNNING : stopped,
             node.since,
             node.running,
             "",
             "",
             "",
             List.of(new RestartRequest(RestartTrigger.ROLL, "patch", requestedAt)));
-    List<String> offlineLogDirs =
-        node.defect.equals(Optional.of(Defect.OFFLINE_LOG_DIR)) ? List.of("/data") : List.of();
+    List<String> offlineLogDirs = node.has(Defect.OFFLINE_LOG_DIR) ? List.of("/data") : List.of();
     return new NodeStatus(
         node.id,
         node.id <= 3 ? EnumSet.allOf(NodeRole.class) : Set.of(NodeRole.BROKER),
@@ -413,9 +582,28 @@ final class MaintenanceSimulation
         Observed.known(LogRecoveryStatus.NOT_RECOVERING, now),
         Observed.known(node.running, now),
         Observed.known(!isInSync(node), now),
-        Observed.known(ConfigDiff.NONE, now),
+        configs.isPresent() && !node.running
+            ? Observed.missing("no response")
+            : Observed.known(
+                configs.map(model -> model.compare(node.id, history)).orElse(ConfigDiff.NONE), now),
         new ServerInfo(Optional.empty(), Observed.known(offlineLogDirs, now)),
-        StartupConfig.UNCHANGED);
+        StartupConfig.UNCHANGED,
+        clientChecks(node));
+  }
+
+  private ClientChecks clientChecks(SimulatedNode node) {
+    var check =
+        new ListenerReport.Check(
+            new ListenerProperty("CLIENT", ListenerProperty.Kind.CONNECTS, ""),
+            "kafka-" + node.id + ":9092",
+            Optional.of("connection refused")
+                .filter(_ -> node.has(Defect.BROKEN_LISTENER) || isBrokenByUpdate(node)));
+    return new ClientChecks(
+        isInSync(node)
+            ? Observed.known(new ListenerReport(List.of(check), Optional.empty()), now)
+            : Observed.missing("the node is not serving"),
+        List.of(),
+        Optional.empty());
   }
 
   @Override
@@ -425,7 +613,16 @@ final class MaintenanceSimulation
 
   @Override
   public List<ActionResult> execute(RollDecision.Execute batch) {
-    throw new AssertionError("A restart bypassed the steps");
+    int id = batch.targets().firstKey();
+    if (!(batch.actionFor(id) instanceof RequiredAction.Reconfigure(var operations))) {
+      throw new AssertionError("A restart bypassed the steps");
+    }
+    assertThat(isRollingBack() || nodes.stream().noneMatch(this::isBroken))
+        .as("the last update was verified")
+        .isTrue();
+    operations.forEach(operation -> configs.orElseThrow().apply(id, operation));
+    maybeCrash(isRollingBack() ? "after restoring" : "after updating");
+    return List.of(new ActionResult(id, Optional.empty()));
   }
 
   @Override
@@ -443,11 +640,19 @@ final class MaintenanceSimulation
 
   @Override
   public ManagedConfigs managedConfigs() {
-    return ManagedConfigs.NONE;
+    return managedConfigs;
   }
 
   @Override
-  public void saveManagedConfigs(ManagedConfigs configs) {}
+  public void saveManagedConfigs(ManagedConfigs updated) {
+    maybeCrash("before write");
+    try {
+      managedConfigs = JournalCodec.decodeManagedConfigs(JournalCodec.encode(updated));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    maybeCrash("after write");
+  }
 
   @Override
   public void append(JournalEntry entry) {
@@ -465,7 +670,10 @@ final class MaintenanceSimulation
     switch (entry) {
       case JournalEntry.Step(_, var step) -> trace.add(now + " " + step.message());
       case JournalEntry.Batch batch -> trace.add(now + " batch " + batch.actions());
-      case JournalEntry.Outcome outcome -> trace.add(now + " " + outcome.message());
+      case JournalEntry.Outcome outcome -> {
+        lastOutcome = outcome.result();
+        trace.add(now + " " + outcome.message());
+      }
       default -> {}
     }
     maybeCrash("after write");

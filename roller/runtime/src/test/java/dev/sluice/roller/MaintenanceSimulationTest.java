@@ -9,6 +9,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.LongFunction;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,18 +20,7 @@ class MaintenanceSimulationTest {
 
   @Test
   void shouldRunEachHookAndStopEachNodeOnceUnlessItNeedsRepair() throws Exception {
-    Set<String> covered = new TreeSet<>();
-    for (long seed = 0; seed < SEED_COUNT; seed++) {
-      var simulation = new MaintenanceSimulation(seed, Mutant.NONE);
-      try {
-        simulation.run();
-      } catch (AssertionError | RuntimeException e) {
-        var tail =
-            simulation.trace.stream().skip(Math.max(0, simulation.trace.size() - 20)).toList();
-        throw new AssertionError("Seed " + seed + ": " + e + "\n" + String.join("\n", tail), e);
-      }
-      covered.addAll(simulation.covered);
-    }
+    Set<String> covered = runSeeds(seed -> new MaintenanceSimulation(seed, Mutant.NONE));
 
     assertThat(covered)
         .contains("crash before write", "crash after write", "crash during the only command")
@@ -39,9 +29,39 @@ class MaintenanceSimulationTest {
       assertThat(covered)
           .contains("repair of " + defect, "repair of " + defect + " by one command");
     }
-    for (var step : EnumSet.complementOf(EnumSet.of(MaintenanceStep.AWAIT_READY))) {
+    for (var step :
+        EnumSet.complementOf(EnumSet.of(MaintenanceStep.ROLLBACK, MaintenanceStep.AWAIT_READY))) {
       assertThat(covered).contains("crash during " + step, "failure of " + step);
     }
+  }
+
+  @Test
+  void shouldRollBackFailedNodesOnceAndRestoreCluster() throws Exception {
+    Set<String> covered =
+        runSeeds(seed -> new MaintenanceSimulation(seed, Mutant.NONE).withRollback());
+
+    assertThat(covered)
+        .contains("finished", "rollback of 1", "rollback of 2", "rollback did not help")
+        .contains("crash during ROLLBACK", "failure of ROLLBACK", "crash after restoring")
+        .contains("rollback after update", "rollback after failed start")
+        .contains("rollback after BROKEN_LISTENER", "rollback after CANNOT_START")
+        .contains("rollback after OFFLINE_LOG_DIR", "rollback after UNREACHABLE_FOR_FOLLOWERS");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "FORGETS_ROLLBACK, another node is changed after a rollback",
+    "REPEATS_ROLLBACK_HOOK, second rollback",
+    "FORGETS_ORIGINAL_CONFIGS, restored configs"
+  })
+  void shouldDetectRollbackMutant(Mutant mutant, String invariant) {
+    var failures =
+        LongStream.range(0, SEED_COUNT)
+            .mapToObj(
+                seed ->
+                    catchThrowable(new MaintenanceSimulation(seed, mutant).withRollback()::run));
+
+    assertThat(failures.anyMatch(failure -> String.valueOf(failure).contains(invariant))).isTrue();
   }
 
   @ParameterizedTest
@@ -55,5 +75,23 @@ class MaintenanceSimulationTest {
             .mapToObj(seed -> catchThrowable(new MaintenanceSimulation(seed, mutant)::run));
 
     assertThat(failures.anyMatch(failure -> String.valueOf(failure).contains(invariant))).isTrue();
+  }
+
+  /** Returns the faults and outcomes that occurred. */
+  private static Set<String> runSeeds(LongFunction<MaintenanceSimulation> factory)
+      throws InterruptedException {
+    Set<String> covered = new TreeSet<>();
+    for (long seed = 0; seed < SEED_COUNT; seed++) {
+      var simulation = factory.apply(seed);
+      try {
+        simulation.run();
+      } catch (AssertionError | RuntimeException e) {
+        var tail =
+            simulation.trace.stream().skip(Math.max(0, simulation.trace.size() - 20)).toList();
+        throw new AssertionError("Seed " + seed + ": " + e + "\n" + String.join("\n", tail), e);
+      }
+      covered.addAll(simulation.covered);
+    }
+    return covered;
   }
 }

@@ -10,6 +10,7 @@ import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.planner.policy.MaintenanceWindow;
 import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.roller.RollJournal.UnfinishedRoll;
 import dev.sluice.roller.store.FileJournal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -389,6 +390,7 @@ class RollLoopTest {
         policy.exemptions(),
         maintenanceWindows,
         policy.configApprovals(),
-        policy.expectedVersion());
+        policy.expectedVersion(),
+        policy.verify());
   }
 }

@@ -45,7 +45,7 @@ class PackageStructureTest {
 
           planner: . > safety history > policy > model > batching snapshot > config
 
-          roller: session > cluster platform recovery status store > cluster.partition > cluster.client > .
+          roller: session > cluster platform recovery status store > cluster.partition verify > cluster.client > .
 
           kubernetes: . > restart > observe coordination > client > model
 

@@ -166,6 +166,8 @@ public final class ConfigMapJournal implements RollJournal {
     if (entry instanceof JournalEntry.Request) {
       entries.clear();
     }
+    // Only a final snapshot is read. Each lists every node, and a halt can repeat indefinitely.
+    entries.removeIf(JournalEntry.Halt.class::isInstance);
     entries.add(entry);
     if (entries.size() > MAX_ENTRIES) {
       // Entry 0 holds the request.

@@ -35,6 +35,7 @@ import dev.sluice.roller.cluster.client.ParallelProbeRunner;
 import dev.sluice.roller.cluster.client.PermanentErrorDetector;
 import dev.sluice.roller.cluster.partition.PartitionProbe;
 import dev.sluice.roller.cluster.partition.ReplicationProbe;
+import dev.sluice.roller.verify.VerifySettings;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -112,8 +113,9 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
       List<RollNode> nodes,
       Optional<RollRequest> request,
       Duration timeout,
-      Map<Integer, String> unmanagedNodes) {
-    /** Creates a context without unmanaged nodes. */
+      Map<Integer, String> unmanagedNodes,
+      VerifySettings verify) {
+    /** Creates a context without unmanaged nodes or optional checks. */
     public Context(
         String clusterId,
         AdminClients adminClients,
@@ -132,7 +134,8 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
           nodes,
           request,
           timeout,
-          Map.of());
+          Map.of(),
+          VerifySettings.NONE);
     }
 
     public Context {
@@ -150,7 +153,8 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
           nodes,
           Optional.of(newRequest),
           timeout,
-          unmanagedNodes);
+          unmanagedNodes,
+          verify);
     }
   }
 
@@ -240,9 +244,11 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
                                 replicationProbes.computeIfAbsent(
                                     Map.entry(id, process.since()), _ -> new ReplicationProbe()))));
     replicationProbes.keySet().removeIf(key -> !probes.containsKey(key.getKey()));
+    // A failed node may refuse to answer, and its own settings end with its rollback.
     Set<Integer> respondingIds =
         snapshot.nodes().values().stream()
             .filter(NodeStatus::responds)
+            .filter(node -> !history.maintenance().awaitsRollback(node.id()))
             .map(NodeStatus::id)
             .collect(Collectors.toSet());
     // Any unfenced broker may answer for the whole cluster, so all of them must be up to date.

@@ -150,7 +150,8 @@ public final class ColdStart {
                   NodeMaintenance.Status.PENDING,
                   now,
                   Optional.of(start),
-                  "")
+                  "",
+                  Optional.empty())
               .started(now));
       journal.accept(steps.getLast());
       executor.start(steps.getLast());

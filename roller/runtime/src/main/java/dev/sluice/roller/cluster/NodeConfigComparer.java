@@ -19,8 +19,8 @@ import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.time.Clock;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -138,12 +138,17 @@ final class NodeConfigComparer {
         .valuesToFingerprint(current)
         .forEach((key, value) -> digests.put(key, digest(key, value.strip())));
     // On a node whose clock is ahead, an old process would seem to have loaded a newer file.
-Duration nodeClockLead = Collections.max(List.of(Duration.ZERO, Duration.between(process.localSince(), process.since())));
-return ConfigFileChanges.detect(
+    Duration nodeClockLead =
+        Collections.max(
+            List.of(Duration.ZERO, Duration.between(process.localSince(), process.since())));
+    return ConfigFileChanges.detect(
         new NodeConfigFingerprint(process.since(), digests),
         Optional.ofNullable(history.managedConfigs().fingerprints().get(nodeId)),
         // No restart could catch up with a time in the future.
-        desired.modifiedAt().filter(time -> !time.isAfter(clock.instant())).map(time -> time.plus(nodeClockLead)),
+        desired
+            .modifiedAt()
+            .filter(time -> !time.isAfter(clock.instant()))
+            .map(time -> time.plus(nodeClockLead)),
         history.restartedAt(nodeId, process.since()));
   }
 

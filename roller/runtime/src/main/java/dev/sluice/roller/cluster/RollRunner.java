@@ -6,6 +6,7 @@ import dev.sluice.planner.history.ManagedConfigs;
 import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.MaintenanceStep;
+import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.StopCheckResult;
@@ -25,6 +26,8 @@ import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollRequest;
 import dev.sluice.roller.RollStore;
 import dev.sluice.roller.StepExecutor;
+import dev.sluice.roller.verify.ClientObserver;
+import dev.sluice.roller.verify.VerifySettings;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
@@ -125,7 +128,9 @@ public final class RollRunner {
             .filter(roll -> options.resumes(roll.request()))
             .map(RollJournal.UnfinishedRoll::request)
             .orElseGet(() -> new RollRequest(clock.instant(), options.reason(), options.nodeIds()));
-    try (var observer = new ClusterObserver(context.withRequest(request), clock)) {
+    try (var cluster = new ClusterObserver(context.withRequest(request), clock);
+        // A plan changes nothing, so it runs neither the canary nor the hook.
+        var observer = withClientChecks(cluster, VerifySettings.NONE)) {
       var policy = effectivePolicy(request, options);
       var history =
           initialHistory(unfinished, options, basePolicy)
@@ -263,7 +268,8 @@ public final class RollRunner {
     }
     var listeners = new ArrayList<>(platformListeners);
     listeners.add(listener);
-    try (var observer = new ClusterObserver(context.withRequest(request), clock);
+    try (var cluster = new ClusterObserver(context.withRequest(request), clock);
+        var observer = withClientChecks(cluster, context.verify());
         var executor =
             new ClusterRollActionExecutor(
                 context.adminClients(),
@@ -284,6 +290,18 @@ public final class RollRunner {
       }
       return loop.run(history, effectivePolicy(request, options));
     }
+  }
+
+  private ClientObserver withClientChecks(ClusterObserver cluster, VerifySettings settings)
+      throws IOException {
+    return new ClientObserver(
+        cluster,
+        settings,
+        context.adminClients(),
+        context.clusterId(),
+        context.nodes(),
+        context.timeout(),
+        clock);
   }
 
   /** Returns the history that a roll with these options continues or inherits. */
@@ -377,6 +395,12 @@ public final class RollRunner {
             + (arguments.isEmpty()
                 ? "omit --reason, --node and --no-resume."
                 : "replace any --reason, --node and --no-resume with: " + arguments);
+    if (maintenance.isRollingBack() && !options.resumes(roll.request()) && !options.noResume()) {
+      return Optional.of(
+          "The rollback of %s is unfinished, so a new roll cannot start. %s"
+              .formatted(
+                  PlannerMessageFormat.nodes(maintenance.rollbackCauses().keySet()), advice));
+    }
     return (options.noResume() ? maintenance.withoutAbandonableNodes() : maintenance)
         .findConflict(options.resumes(roll.request()), includedIds)
         .map(conflict -> conflict + ". " + advice);

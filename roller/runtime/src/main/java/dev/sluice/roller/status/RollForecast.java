@@ -131,7 +131,11 @@ public record RollForecast(
               .filter(node -> !node.isBroker())
               .map(NodeAssessment::nodeId)
               .collect(Collectors.toSet());
-      completed = batches.stream().filter(batch -> batch.duration().isPresent()).toList();
+      completed =
+          batches.stream()
+              .filter(
+                  batch -> batch.stage() != RollStage.RECONFIGURE && batch.duration().isPresent())
+              .toList();
     }
 
     Optional<Duration> perBatch(Collection<Integer> nodeIds) {

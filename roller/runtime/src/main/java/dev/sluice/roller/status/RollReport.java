@@ -2,6 +2,7 @@ package dev.sluice.roller.status;
 
 import dev.sluice.planner.model.Outage;
 import dev.sluice.planner.model.RollStage;
+import dev.sluice.roller.CanaryStats;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -15,6 +16,7 @@ import java.util.Optional;
  * @param waitTimes the time spent waiting, by reason
  * @param underMinIsr partitions observed below min ISR whose replication factor exceeds min ISR
  * @param maxObservationTime the duration of the slowest observation
+ * @param canaryBaseline what the canary experienced before the first batch, if there is a canary
  */
 public record RollReport(
     Instant startedAt,
@@ -22,7 +24,8 @@ public record RollReport(
     List<Batch> batches,
     Map<String, Duration> waitTimes,
     List<String> underMinIsr,
-    Duration maxObservationTime) {
+    Duration maxObservationTime,
+    Optional<CanaryStats> canaryBaseline) {
 
   public RollReport {
     batches = List.copyOf(batches);
@@ -33,9 +36,14 @@ public record RollReport(
    * Actions that were executed together.
    *
    * @param actions the actions, ordered by node ID
+   * @param canary what the canary experienced from the start of this batch until the next one
    */
   public record Batch(
-      Instant startedAt, RollStage stage, List<NodeAction> actions, List<Outage> outages) {
+      Instant startedAt,
+      RollStage stage,
+      List<NodeAction> actions,
+      List<Outage> outages,
+      Optional<CanaryStats> canary) {
     public Batch {
       actions = List.copyOf(actions);
       outages = List.copyOf(outages);
@@ -52,8 +60,7 @@ public record RollReport(
   /**
    * An action on one node.
    *
-   * @param duration the time until the node was ready again; empty until then, and for config
-   *     updates
+   * @param duration the time until the node was ready again; empty until then
    * @param failure the error from the platform or Kafka, if any
    */
   public record NodeAction(

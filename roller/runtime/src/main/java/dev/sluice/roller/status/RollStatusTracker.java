@@ -6,6 +6,7 @@ import dev.sluice.planner.model.NodeAssessment.RestartStatus;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.WaitReason;
+import dev.sluice.roller.CanaryStats;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollActionExecutor;
 import dev.sluice.roller.RollListener;
@@ -47,6 +48,7 @@ public final class RollStatusTracker implements RollListener {
   private String waitReason = "";
   private Supplier<Optional<RollPlan>> planSupplier = Optional::empty;
   private Duration maxObservationTime = Duration.ZERO;
+  private Optional<CanaryStats> canaryBaseline = Optional.empty();
   private volatile @Nullable Status status;
 
   /**
@@ -97,6 +99,22 @@ public final class RollStatusTracker implements RollListener {
   @Override
   public void onObservation(Duration duration) {
     maxObservationTime = duration.compareTo(maxObservationTime) > 0 ? duration : maxObservationTime;
+  }
+
+  @Override
+  public void onCanaryStats(CanaryStats stats) {
+    if (batches.isEmpty()) {
+      canaryBaseline = Optional.of(canaryBaseline.orElse(CanaryStats.ZERO).plus(stats));
+      return;
+    }
+    Batch last = batches.removeLast();
+    batches.add(
+        new Batch(
+            last.startedAt(),
+            last.stage(),
+            last.actions(),
+            last.outages(),
+            Optional.of(last.canary().orElse(CanaryStats.ZERO).plus(stats))));
   }
 
   @Override
@@ -155,7 +173,8 @@ public final class RollStatusTracker implements RollListener {
               pendingSince.put(id, batch.time());
             });
     if (batches.size() < MAX_BATCHES) {
-      batches.add(new Batch(batch.time(), batch.stage(), actions, batch.outages()));
+      batches.add(
+          new Batch(batch.time(), batch.stage(), actions, batch.outages(), Optional.empty()));
     }
     publish(batch, Optional.empty());
   }
@@ -195,6 +214,7 @@ public final class RollStatusTracker implements RollListener {
     pendingSince.clear();
     waitTimes.clear();
     underMinIsr.clear();
+    canaryBaseline = Optional.empty();
   }
 
   private void onNodeReturned(int nodeId, Instant now) {
@@ -217,7 +237,9 @@ public final class RollStatusTracker implements RollListener {
             batch.actions().stream()
                 .map(action -> action.nodeId() == nodeId ? update.apply(action) : action)
                 .toList();
-        batches.set(i, new Batch(batch.startedAt(), batch.stage(), updated, batch.outages()));
+        batches.set(
+            i,
+            new Batch(batch.startedAt(), batch.stage(), updated, batch.outages(), batch.canary()));
         return;
       }
     }
@@ -262,7 +284,8 @@ public final class RollStatusTracker implements RollListener {
             batches,
             new LinkedHashMap<>(waitTimes),
             List.copyOf(underMinIsr),
-            maxObservationTime);
+            maxObservationTime,
+            canaryBaseline);
     status = new Status(decision, clusterNodes, report, outcome, planSupplier);
   }
 }

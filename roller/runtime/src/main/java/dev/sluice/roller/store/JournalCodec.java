@@ -92,7 +92,8 @@ public final class JournalCodec {
         name = "reconfiguration_failed"),
     @JsonSubTypes.Type(value = RestartReason.Requested.class, name = "requested"),
     @JsonSubTypes.Type(value = RestartReason.NotServing.class, name = "not_serving"),
-    @JsonSubTypes.Type(value = RestartReason.Repair.class, name = "repair")
+    @JsonSubTypes.Type(value = RestartReason.Repair.class, name = "repair"),
+    @JsonSubTypes.Type(value = RestartReason.Rollback.class, name = "rollback")
   })
   private interface RestartReasonTypes {}
 

@@ -18,6 +18,7 @@ import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
+import dev.sluice.planner.snapshot.ClientChecks;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.PlatformStatus;
@@ -51,7 +52,7 @@ class NodeConfigComparerTest {
   private Instant startedAt = START;
   private RollHistory history = RollHistory.EMPTY;
   private boolean described = true;
-private Duration nodeClockLead = Duration.ZERO;
+  private Duration nodeClockLead = Duration.ZERO;
 
   @Test
   void shouldRestartOnceForNewerFileEvenIfNodeClockIsBehind() {
@@ -217,7 +218,9 @@ private Duration nodeClockLead = Duration.ZERO;
             0,
             false,
             NodeAssessment.RestartStatus.NONE,
-            ServerInfo.UNKNOWN));
+            ServerInfo.UNKNOWN,
+            ClientChecks.NONE,
+            Optional.empty()));
   }
 
   private List<Action> actions() {
@@ -227,7 +230,17 @@ private Duration nodeClockLead = Duration.ZERO;
   private ConfigDiff compare() {
     var current =
         described ? CurrentConfig.of(entries, true, false) : CurrentConfig.UNDESCRIBED_CONTROLLER;
-    var process = new PlatformStatus(ProcessState.RUNNING, startedAt.plus(nodeClockLead), true, "", "", "", List.of(), Optional.empty(), startedAt);
+    var process =
+        new PlatformStatus(
+            ProcessState.RUNNING,
+            startedAt.plus(nodeClockLead),
+            true,
+            "",
+            "",
+            "",
+            List.of(),
+            Optional.empty(),
+            startedAt);
     var result =
         new NodeConfigComparer(
                 "cluster",

@@ -2,6 +2,7 @@ package dev.sluice.roller.cluster;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.roller.JournalEntry;
@@ -47,6 +48,38 @@ class RollRunnerTest {
           new JournalEntry.Request(Instant.EPOCH, Optional.of("patch"), Set.of(), Map.of()));
       journal.append(new JournalEntry.Outcome(lastEntryAt, "halted", "a test"));
     }
+    assertStart(store, reason, resume, expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "patch, IF_RECENT, resumed",
+    "upgrade, IF_RECENT, The rollback of node 1 is unfinished",
+    "upgrade, NEVER, new roll"
+  })
+  void shouldAbandonUnfinishedRollbackOnlyOnRequest(
+      String reason, RollOptions.Resume resume, String expected) throws Exception {
+    var store = new FileRollStore(dir, "cluster");
+    var now = Instant.now();
+    try (var journal = store.openJournal()) {
+      journal.append(new JournalEntry.Request(now, Optional.of("patch"), Set.of(), Map.of()));
+      journal.append(
+          JournalEntry.Step.of(
+              new NodeMaintenance(
+                  1,
+                  List.of(),
+                  NodeMaintenance.Status.PENDING,
+                  now,
+                  Optional.empty(),
+                  "",
+                  Optional.of("a test"))));
+    }
+    assertStart(store, reason, resume, expected);
+  }
+
+  private static void assertStart(
+      FileRollStore store, String reason, RollOptions.Resume resume, String expected)
+      throws Exception {
     var options =
         new RollOptions(
             Optional.of(reason), Set.of(), Optional.empty(), Optional.empty(), resume, true);

@@ -39,7 +39,8 @@ class CommandPlatformTest {
           NodeMaintenance.Status.RUNNING,
           Instant.now(),
           Optional.empty(),
-          "");
+          "",
+          Optional.empty());
 
   @TempDir private Path dir;
 
@@ -102,8 +103,7 @@ class CommandPlatformTest {
     var platform = platform("true", "echo no route to host; exit 255", Optional.empty());
 
     assertThatThrownBy(() -> platform.verify(List.of(NODE), Set.of()))
-        .hasMessageContainingAll(
-            "no route to host", "sluice roll forget", "{ id: 3, skip: true }");
+        .hasMessageContainingAll("no route to host", "sluice roll forget", "{ id: 3, skip: true }");
   }
 
   @Test

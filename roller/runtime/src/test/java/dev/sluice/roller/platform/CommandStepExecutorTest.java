@@ -34,7 +34,8 @@ class CommandStepExecutorTest {
           NodeMaintenance.Status.RUNNING,
           Instant.EPOCH,
           Optional.empty(),
-          "");
+          "",
+          Optional.empty());
 
   @TempDir private Path dir;
   private Instant now = Instant.EPOCH;

@@ -35,7 +35,8 @@ class ExecPlatformTest {
           NodeMaintenance.Status.RUNNING,
           Instant.now(),
           Optional.empty(),
-          "");
+          "",
+          Optional.empty());
   private final AtomicInteger listenerChecks = new AtomicInteger();
   private volatile boolean listenerClosed;
 

@@ -12,6 +12,7 @@ import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.model.WaitReason;
+import dev.sluice.planner.snapshot.ClientChecks;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.ServerInfo;
 import dev.sluice.roller.status.RollReport.Batch;
@@ -120,7 +121,7 @@ class RollForecastTest {
   private RollForecast forecast(RollDecision decision) {
     return RollForecast.of(
         decision,
-        new RollReport(NOW, NOW, batches, Map.of(), List.of(), Duration.ZERO),
+        new RollReport(NOW, NOW, batches, Map.of(), List.of(), Duration.ZERO, Optional.empty()),
         new RollPlan(decision, steps, blocked, Optional.empty(), List.of()));
   }
 
@@ -144,7 +145,8 @@ class RollForecastTest {
     var actions = new ArrayList<NodeAction>();
     durations.forEach(
         (id, duration) -> actions.add(new NodeAction(id, "restart", duration, Optional.empty())));
-    return new Batch(NOW.minusSeconds(secondsAgo), RollStage.BROKER, actions, List.of());
+    return new Batch(
+        NOW.minusSeconds(secondsAgo), RollStage.BROKER, actions, List.of(), Optional.empty());
   }
 
   private void planned(int... nodeIds) {
@@ -167,6 +169,8 @@ class RollForecastTest {
         0,
         false,
         NodeAssessment.RestartStatus.NONE,
-        ServerInfo.UNKNOWN);
+        ServerInfo.UNKNOWN,
+        ClientChecks.NONE,
+        Optional.empty());
   }
 }

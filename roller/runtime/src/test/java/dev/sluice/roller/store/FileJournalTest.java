@@ -3,8 +3,10 @@ package dev.sluice.roller.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.config.ManagedConfig;
 import dev.sluice.planner.config.NodeConfigFingerprint;
+import dev.sluice.planner.config.OriginalConfig;
 import dev.sluice.planner.history.ClusterHealth;
 import dev.sluice.planner.history.HaltSnapshot;
 import dev.sluice.planner.history.HealthHistory;
@@ -13,18 +15,21 @@ import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RestartProgress;
 import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.history.Verification;
 import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.PartitionSet;
 import dev.sluice.planner.model.RestartReason;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.ListenerProperty;
 import dev.sluice.planner.snapshot.PlatformStatus.RestartTrigger;
 import dev.sluice.roller.FakeRollCluster;
 import dev.sluice.roller.JournalEntry;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollLoop;
 import dev.sluice.roller.RollLoopConfig;
+import dev.sluice.roller.RollOutcome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,7 +63,8 @@ class FileJournalTest {
               new RestartReason.ReconfigurationFailed(List.of("z")),
               new RestartReason.Requested(RestartTrigger.CERTIFICATE, "ca", NOW),
               new RestartReason.NotServing("silent"),
-              new RestartReason.Repair()),
+              new RestartReason.Repair(),
+              new RestartReason.Rollback()),
           true);
   private static final NodeHistory NODE =
       new NodeHistory(
@@ -69,7 +75,23 @@ class FileJournalTest {
           3,
           Optional.of(NOW),
           Optional.of(new RestartProgress(2, Long.MAX_VALUE, NOW)),
-          Optional.of(NOW));
+          Optional.of(NOW),
+          Optional.of(
+              new Verification(
+                  List.of(
+                      new ListenerProperty(
+                          "CLIENT", ListenerProperty.Kind.SASL_MECHANISM, "PLAIN")),
+                  NOW,
+                  true,
+                  Optional.of(NOW),
+                  Optional.of(new Verification.Soak(NOW, Optional.of(NOW))))),
+          List.of(
+              new OriginalConfig(
+                  "num.io.threads", ConfigUpdateMode.PER_BROKER, Optional.of("8"), true),
+              new OriginalConfig(
+                  "log.cleanup.policy", ConfigUpdateMode.PER_BROKER, Optional.of(""), false),
+              new OriginalConfig(
+                  "min.insync.replicas", ConfigUpdateMode.CLUSTER_WIDE, Optional.empty(), false)));
   private static final ClusterHealth BASELINE =
       new ClusterHealth(
           Set.of(1, 2),
@@ -121,7 +143,8 @@ class FileJournalTest {
             NodeMaintenance.Status.RUNNING,
             NOW,
             Optional.of(RESTART),
-            "started");
+            "started",
+            Optional.of("node 1 failed verification"));
     var halt =
         new HaltSnapshot(Optional.of(1), Optional.of(NOW), true, new TreeMap<>(Map.of(1, "a")));
     List<JournalEntry> entries =
@@ -178,6 +201,31 @@ class FileJournalTest {
     try (var journal = FileJournal.open(file())) {
       assertThat(journal.unfinishedRoll().orElseThrow().history())
           .isEqualTo(second.withNodes(Map.of(1, NODE.withoutProgress()), Optional.of(NOW)));
+    }
+  }
+
+  @Test
+  void shouldKeepBaselineAndOriginalConfigsButNoTimersAfterHalt() throws IOException {
+    try (var journal = FileJournal.open(file())) {
+      journal.append(REQUEST);
+      journal.checkpoint(RollHistory.EMPTY.withNodes(Map.of(1, NODE), Optional.of(NOW)), NOW);
+      journal.append(new JournalEntry.Outcome(NOW, RollOutcome.Halted.LABEL, "a test"));
+    }
+
+    try (var journal = FileJournal.open(file())) {
+      NodeHistory node = journal.unfinishedRoll().orElseThrow().history().forNode(1);
+      assertThat(node.originalConfigs()).isEqualTo(NODE.originalConfigs());
+      assertThat(node.verification())
+          .contains(
+              new Verification(
+                  NODE.verification().orElseThrow().expected(),
+                  NOW,
+                  true,
+                  Optional.empty(),
+                  Optional.empty()));
+
+      journal.append(new JournalEntry.Outcome(NOW, RollOutcome.Halted.ROLLED_BACK_LABEL, "a test"));
+      assertThat(journal.unfinishedRoll()).isEmpty();
     }
   }
 

@@ -114,6 +114,10 @@ public final class AdminClients implements AutoCloseable {
     return brokers.config();
   }
 
+  public Map<String, Object> controllerConfig() {
+    return controllers.config();
+  }
+
   public Optional<Admin> controllers() {
     return controllers.admin();
   }

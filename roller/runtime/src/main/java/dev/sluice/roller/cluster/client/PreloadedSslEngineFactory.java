@@ -28,7 +28,8 @@ public final class PreloadedSslEngineFactory implements SslEngineFactory {
 
   public PreloadedSslEngineFactory() {}
 
-  static void install(Map<String, Object> config, SSLContext sslContext) {
+  /** Makes the client with this config use the context instead of its stores. */
+  public static void install(Map<String, Object> config, SSLContext sslContext) {
     config.put(SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG, PreloadedSslEngineFactory.class);
     config.put(SSL_CONTEXT_CONFIG, sslContext);
   }

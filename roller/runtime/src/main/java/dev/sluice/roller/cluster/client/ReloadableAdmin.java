@@ -12,13 +12,11 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
-import javax.security.auth.login.LoginException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
@@ -234,7 +232,8 @@ final class ReloadableAdmin {
       return new Client(createAdmin(config, List.copyOf(bootstrapAddresses)), config, credentials);
     } catch (RuntimeException e) {
       // The cause is omitted because --debug would print it, and it can quote a password.
-      throw new IOException("Cannot create the Kafka Admin client: " + describeFailure(e));
+      throw new IOException(
+          "Cannot create the Kafka Admin client: " + ClientSettings.describeFailure(e));
     }
   }
 
@@ -245,24 +244,6 @@ final class ReloadableAdmin {
     Map<String, Object> adminConfig = new HashMap<>(config);
     adminConfig.put(bootstrapKey, bootstrap);
     return Optional.of(Admin.create(adminConfig));
-  }
-
-  /** Skips Kafka's generic wrappers, and replaces JAAS errors because they quote the config. */
-  private static String describeFailure(Throwable failure) {
-    var causes = Stream.iterate(failure, Objects::nonNull, Throwable::getCause).toList();
-    if (causes.stream()
-        .flatMap(cause -> Stream.of(cause.getStackTrace()))
-        .anyMatch(frame -> frame.getClassName().endsWith(".JaasContext"))) {
-      return "sasl.jaas.config is missing or invalid. Check the quotes and the final semicolon: <login module class> required username=\"...\" password=\"...\";";
-    }
-    if (causes.stream().anyMatch(LoginException.class::isInstance)) {
-      return "the JAAS login failed. Check the login module class and its options in sasl.jaas.config.";
-    }
-    return causes.stream()
-        .map(cause -> Objects.toString(cause.getMessage(), cause.getClass().getName()))
-        .filter(message -> !message.startsWith("Failed to create new "))
-        .findFirst()
-        .orElseGet(failure::toString);
   }
 
   /** Closes the Admin client for good. The config remains usable, and is still reloaded. */

@@ -16,6 +16,7 @@ import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.ClientUtils;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 import org.apache.kafka.common.metrics.Metrics;
@@ -57,7 +58,7 @@ final class TopicSizeProbe {
     List<Node> candidates = new ArrayList<>(brokers);
     candidates.removeIf(Node::isFenced);
     Collections.shuffle(candidates);
-    var failure = new IOException("no unfenced broker can list the topics");
+    Throwable failure = new IOException("no unfenced broker can list the topics");
     for (Node broker : candidates.subList(0, Math.min(MAX_ATTEMPTS, candidates.size()))) {
       try {
         return parse(fetchMetadata(broker, clientConfig, timeout));
@@ -66,6 +67,8 @@ final class TopicSizeProbe {
             new IOException(
                 "cannot list the topics on broker %d: %s".formatted(broker.id(), e.getMessage()),
                 e);
+      } catch (AuthenticationException e) {
+        failure = e; // A bad change may have broken only this broker.
       }
     }
     throw new ExecutionException(failure);
@@ -74,7 +77,7 @@ final class TopicSizeProbe {
   /** Uses a bare selector, which handles TLS and SASL but does not decode responses. */
   private static ByteBuffer fetchMetadata(
       Node broker, Map<String, Object> clientConfig, Duration timeout)
-      throws IOException, ExecutionException, InterruptedException {
+      throws IOException, InterruptedException {
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
     var config = new AdminClientConfig(clientConfig);
     var logContext = new LogContext("[sluice-roller topics] ");
@@ -107,7 +110,7 @@ final class TopicSizeProbe {
         }
         ChannelState closed = selector.disconnected().get(id);
         if (closed != null && closed.exception() != null) {
-          throw new ExecutionException(closed.exception()); // Authentication failed.
+          throw closed.exception();
         }
         if (closed != null) {
           throw new IOException("the connection was refused or closed");

@@ -9,6 +9,7 @@ import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
+import dev.sluice.planner.snapshot.ClientChecks;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.ServerInfo;
 import java.io.IOException;
@@ -74,7 +75,9 @@ class PermanentErrorDetectorTest {
             0,
             false,
             NodeAssessment.RestartStatus.NONE,
-            ServerInfo.UNKNOWN);
+            ServerInfo.UNKNOWN,
+            ClientChecks.NONE,
+            Optional.empty());
     history =
         history.after(
             new RollDecision.Execute(

@@ -1,0 +1,131 @@
+package dev.sluice.roller.verify;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
+import org.apache.kafka.common.utils.Utils;
+
+/**
+ * A listener at the address under which clients or other nodes know it.
+ *
+ * @param saslMechanism a mechanism that the node is configured to offer; empty without SASL
+ * @param controller whether this is a controller listener
+ */
+record AdvertisedListener(
+    String name,
+    String host,
+    int port,
+    SecurityProtocol protocol,
+    Optional<String> saslMechanism,
+    boolean controller) {
+
+  private static final Pattern ENDPOINT =
+      Pattern.compile("(?<name>.+)://\\[?(?<host>[^\\[\\]]*)]?:(?<port>\\d{1,5})");
+  private static final Set<String> WILDCARD_HOSTS = Set.of("", "0.0.0.0", "::");
+
+  /**
+   * Returns the listeners in a node's configuration. Before Kafka 3.9, controller listeners cannot
+   * be advertised, so their address comes from the voter list or from where they are bound.
+   *
+   * @param config the values that DescribeConfigs reports
+   * @param defaultHost replaces a wildcard address
+   */
+  static List<AdvertisedListener> parse(
+      Map<String, String> config, int nodeId, String defaultHost) {
+    List<String> controllerNames =
+        split(config, "controller.listener.names").stream()
+            .map(AdvertisedListener::normalize)
+            .toList();
+    Map<String, MatchResult> endpoints = new TreeMap<>(endpoints(config, "listeners"));
+    Map<String, MatchResult> advertised = endpoints(config, "advertised.listeners");
+    if (!advertised.isEmpty()) {
+      endpoints.keySet().retainAll(controllerNames);
+      endpoints.putAll(advertised);
+    }
+    List<AdvertisedListener> listeners = new ArrayList<>();
+    endpoints.forEach(
+        (name, endpoint) -> {
+          boolean inVoterList = !advertised.containsKey(name) && controllerNames.indexOf(name) == 0;
+          MatchResult address = voter(config, nodeId).filter(_ -> inVoterList).orElse(endpoint);
+          SecurityProtocol protocol = protocol(config, name);
+          String mechanismsKey =
+              "listener.name." + name.toLowerCase(Locale.ROOT) + ".sasl.enabled.mechanisms";
+          listeners.add(
+              new AdvertisedListener(
+                  name,
+                  WILDCARD_HOSTS.contains(address.group("host"))
+                      ? defaultHost
+                      : address.group("host"),
+                  Integer.parseInt(address.group("port")),
+                  protocol,
+                  split(
+                          config,
+                          config.containsKey(mechanismsKey)
+                              ? mechanismsKey
+                              : "sasl.enabled.mechanisms")
+                      .stream()
+                      .findFirst()
+                      .filter(_ -> protocol.name.startsWith("SASL")),
+                  controllerNames.contains(name)));
+        });
+    return listeners;
+  }
+
+  String address() {
+    return Utils.formatAddress(host, port);
+  }
+
+  boolean usesTls() {
+    return protocol.name.endsWith("SSL");
+  }
+
+  private static Map<String, MatchResult> endpoints(Map<String, String> config, String key) {
+    return split(config, key).stream()
+        .flatMap(entry -> ENDPOINT.matcher(entry).results())
+        .collect(
+            Collectors.toMap(
+                endpoint -> normalize(endpoint.group("name")),
+                endpoint -> endpoint,
+                (first, _) -> first));
+  }
+
+  private static Optional<MatchResult> voter(Map<String, String> config, int nodeId) {
+    return split(config, "controller.quorum.voters").stream()
+        .filter(voter -> voter.startsWith(nodeId + "@"))
+        .flatMap(voter -> ENDPOINT.matcher(voter.replaceFirst("@", "://")).results())
+        .findFirst();
+  }
+
+  /**
+   * Kafka defaults an unmapped controller listener to plaintext, and accepts no other such
+   * listener.
+   */
+  private static SecurityProtocol protocol(Map<String, String> config, String listener) {
+    return split(config, "listener.security.protocol.map").stream()
+        .map(entry -> entry.split(":", 2))
+        .filter(entry -> entry.length == 2 && normalize(entry[0]).equals(listener))
+        .map(entry -> SecurityProtocol.forName(normalize(entry[1])))
+        .findFirst()
+        .orElse(SecurityProtocol.PLAINTEXT);
+  }
+
+  private static List<String> split(Map<String, String> config, String key) {
+    return Stream.of(config.getOrDefault(key, "").split(","))
+        .map(String::strip)
+        .filter(entry -> !entry.isEmpty())
+        .toList();
+  }
+
+  private static String normalize(String name) {
+    return name.strip().toUpperCase(Locale.ROOT);
+  }
+}

@@ -1,0 +1,186 @@
+package dev.sluice.roller.verify;
+
+import dev.sluice.roller.RollNode;
+import dev.sluice.roller.cluster.client.AdminClients;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.utils.Utils;
+
+/** Provides a partition and a consumer group that each broker leads whenever it is healthy. */
+final class CanaryTopic {
+
+  static final String DEFAULT_NAME = "sluice-canary";
+
+  private static final int MAX_REPLICAS = 3;
+  private static final Duration RETENTION = Duration.ofHours(1);
+
+  /** Enough to hit each partition of the offsets topic, of which there are 50 by default. */
+  private static final int MAX_GROUP_CANDIDATES = 10_000;
+
+  private final String name;
+  private final AdminClients adminClients;
+  private final List<RollNode> brokers;
+  private final Duration timeout;
+
+  CanaryTopic(String name, AdminClients adminClients, List<RollNode> brokers, Duration timeout) {
+    this.name = name;
+    this.adminClients = adminClients;
+    this.brokers = brokers;
+    this.timeout = timeout;
+  }
+
+  /**
+   * Returns the partition that prefers each broker, by broker ID. Creates a missing topic, and adds
+   * partitions to Sluice's own.
+   *
+   * @throws IOException if the topic is not usable, or not yet
+   */
+  Map<Integer, TopicPartition> partitions()
+      throws IOException, ExecutionException, InterruptedException, TimeoutException {
+    List<TopicPartitionInfo> existing = describe(name);
+    Map<Integer, TopicPartition> partitions = new HashMap<>();
+    existing.forEach(
+        info ->
+            partitions.putIfAbsent(
+                info.replicas().getFirst().id(), new TopicPartition(name, info.partition())));
+    List<RollNode> uncovered =
+        brokers.stream().filter(broker -> !partitions.containsKey(broker.id())).toList();
+    if (uncovered.isEmpty()) {
+      return partitions;
+    }
+    if (!existing.isEmpty() && !name.equals(DEFAULT_NAME)) {
+      throw new IOException(
+          "topic %s has no partition whose preferred leader is node %d"
+              .formatted(name, uncovered.getFirst().id()));
+    }
+    int replicaCount =
+        existing.isEmpty()
+            ? Math.min(MAX_REPLICAS, brokers.size())
+            : existing.getFirst().replicas().size();
+    extend(
+        existing.size(),
+        uncovered.stream().map(leader -> assign(leader, brokers, replicaCount)).toList());
+    for (int i = 0; i < uncovered.size(); i++) {
+      partitions.put(uncovered.get(i).id(), new TopicPartition(name, existing.size() + i));
+    }
+    return partitions;
+  }
+
+  private void extend(int existingCount, List<List<Integer>> assignments)
+      throws IOException, ExecutionException, InterruptedException, TimeoutException {
+    Admin admin = adminClients.brokers();
+    try {
+      AdminClients.get(
+          existingCount == 0
+              ? admin.createTopics(List.of(newTopic(assignments))).all()
+              : admin
+                  .createPartitions(
+                      Map.of(
+                          name,
+                          NewPartitions.increaseTo(
+                              existingCount + assignments.size(), assignments)))
+                  .all(),
+          timeout);
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof AuthorizationException) {
+        throw new IOException(
+            "Sluice needs the ACL %s on Topic %s"
+                .formatted(existingCount == 0 ? "Create" : "Alter", name),
+            e);
+      }
+      throw e;
+    }
+  }
+
+  /** Sets nothing that would hide a bad broker default, such as the maximum message size. */
+  private NewTopic newTopic(List<List<Integer>> assignments) {
+    return new NewTopic(
+            name,
+            IntStream.range(0, assignments.size())
+                .boxed()
+                .collect(Collectors.toMap(i -> i, assignments::get)))
+        .configs(
+            Map.of(
+                TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG,
+                    Integer.toString(Math.max(1, assignments.getFirst().size() - 1)),
+                TopicConfig.CLEANUP_POLICY_CONFIG, TopicConfig.CLEANUP_POLICY_DELETE,
+                TopicConfig.RETENTION_MS_CONFIG, Long.toString(RETENTION.toMillis())));
+  }
+
+  /** Spreads the replicas over racks, so that the topic does not split a batch of one rack. */
+  static List<Integer> assign(RollNode leader, List<RollNode> brokers, int replicaCount) {
+    List<RollNode> rotated = new ArrayList<>(brokers);
+    Collections.rotate(rotated, -brokers.indexOf(leader));
+    Set<Optional<String>> racks = new HashSet<>();
+    Set<Integer> replicas = new LinkedHashSet<>();
+    for (RollNode broker : rotated) {
+      if (racks.add(broker.rack())) {
+        replicas.add(broker.id());
+      }
+    }
+    rotated.forEach(broker -> replicas.add(broker.id()));
+    return replicas.stream().limit(replicaCount).toList();
+  }
+
+  /** Returns the partitions of the offsets topic, or none if no group has been used yet. */
+  List<TopicPartitionInfo> offsetsPartitions()
+      throws ExecutionException, InterruptedException, TimeoutException {
+    return describe(Topic.GROUP_METADATA_TOPIC_NAME);
+  }
+
+  /** Returns a group whose coordinator prefers the broker, or any group if there is none. */
+  String group(int brokerId, List<TopicPartitionInfo> offsetsPartitions) {
+    String prefix = name + "-" + brokerId + "-";
+    return IntStream.range(0, offsetsPartitions.isEmpty() ? 0 : MAX_GROUP_CANDIDATES)
+        .mapToObj(suffix -> prefix + suffix)
+        .filter(
+            group ->
+                offsetsPartitions
+                        .get(Utils.abs(group.hashCode()) % offsetsPartitions.size())
+                        .replicas()
+                        .getFirst()
+                        .id()
+                    == brokerId)
+        .findFirst()
+        .orElse(prefix + 0);
+  }
+
+  private List<TopicPartitionInfo> describe(String topic)
+      throws ExecutionException, InterruptedException, TimeoutException {
+    try {
+      return AdminClients.get(
+              adminClients.brokers().describeTopics(List.of(topic)).allTopicNames(), timeout)
+          .values()
+          .stream()
+          .flatMap(description -> description.partitions().stream())
+          .toList();
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof UnknownTopicOrPartitionException) {
+        return List.of();
+      }
+      throw e;
+    }
+  }
+}

@@ -1,0 +1,266 @@
+package dev.sluice.roller.verify;
+
+import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.history.Verification;
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.ListenerProperty;
+import dev.sluice.planner.snapshot.ListenerProperty.Kind;
+import dev.sluice.planner.snapshot.ListenerReport;
+import dev.sluice.planner.snapshot.ListenerReport.Check;
+import dev.sluice.planner.snapshot.NodeStatus;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.Observed.Known;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.roller.Observation;
+import dev.sluice.roller.RollNode;
+import dev.sluice.roller.cluster.client.AdminClients;
+import dev.sluice.roller.cluster.client.ParallelProbeRunner;
+import dev.sluice.roller.cluster.client.ParallelProbeRunner.PendingProbe;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.DescribeConfigsOptions;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.utils.Utils;
+
+/**
+ * Keeps a report on the listeners of each node. A process is probed once, and then again only while
+ * a change to it is being verified. Use only on the roll thread.
+ */
+final class ListenerMonitor implements AutoCloseable {
+
+  /** How often a node that passes is probed again, so that a soak notices a later failure. */
+  private static final Duration REPEAT_INTERVAL = Duration.ofSeconds(5);
+
+  private final AdminClients adminClients;
+  private final String clusterId;
+  private final Duration timeout;
+  private final ParallelProbeRunner runner;
+  private final Map<Integer, Entry> entries = new HashMap<>();
+
+  /** The latest result for the process that started at the given time. */
+  private record Entry(Instant processStartedAt, Observed<Result> result) {}
+
+  /**
+   * The listeners of one node.
+   *
+   * @param endpoints by listener name, what tells the listener from those of other nodes
+   */
+  private record Result(ListenerReport report, Map<String, String> endpoints) {}
+
+  ListenerMonitor(
+      AdminClients adminClients, String clusterId, Duration observationTimeout, Clock clock) {
+    this.adminClients = adminClients;
+    this.clusterId = clusterId;
+    this.timeout = observationTimeout.dividedBy(2);
+    this.runner = new ParallelProbeRunner(clock, observationTimeout.multipliedBy(2));
+  }
+
+  /** Probes the serving nodes whose report is missing or outdated, and waits for the results. */
+  void refresh(Observation observation, RollHistory history, RollPolicy policy)
+      throws InterruptedException {
+    List<ListenerProbe.Target> targets = new ArrayList<>();
+    ClusterSnapshot snapshot = observation.snapshot();
+    for (RollNode node : observation.nodes()) {
+      NodeStatus status = snapshot.node(node.id());
+      Optional<Verification> verification = history.forNode(node.id()).activeVerification();
+      if (status.platform() instanceof Known<PlatformStatus>(PlatformStatus process, _)) {
+        entries.computeIfPresent(
+            node.id(),
+            (_, entry) -> entry.processStartedAt().equals(process.since()) ? entry : null);
+        // A process that the roll is stopping has nothing more to show.
+        if (status.servesRequests()
+            && !history.forNode(node.id()).isReplacing(Optional.of(process.since()))
+            && isDue(node.id(), verification, snapshot.now())) {
+          Optional<List<ListenerProperty>> expected =
+              verification
+                  .map(Verification::expected)
+                  .or(
+                      () ->
+                          Optional.of(List.<ListenerProperty>of())
+                              .filter(_ -> policy.skippedNodes().contains(node.id())));
+          targets.add(new ListenerProbe.Target(clusterId, node, expected));
+        }
+      }
+    }
+    probeAll(targets, snapshot, policy);
+    probeAll(targets.stream().filter(this::hasDoubtfulBaseline).toList(), snapshot, policy);
+  }
+
+  /** What fails before a change is not required after it, so one slow response must not decide. */
+  private boolean hasDoubtfulBaseline(ListenerProbe.Target target) {
+    return target.expected().isEmpty()
+        && report(target.node().id()).toOptional().stream()
+            .flatMap(report -> report.checks().stream())
+            .anyMatch(
+                check -> check.failure().isPresent() && check.property().kind() != Kind.CONNECTS);
+  }
+
+  private void probeAll(
+      List<ListenerProbe.Target> targets, ClusterSnapshot snapshot, RollPolicy policy)
+      throws InterruptedException {
+    long deadlineNanos = runner.newDeadlineNanos();
+    Map<Integer, PendingProbe<Result>> probes = new HashMap<>();
+    for (ListenerProbe.Target target : targets) {
+      int nodeId = target.node().id();
+      probes.put(
+          nodeId,
+          runner.submit(
+              "listeners of " + nodeId,
+              deadlineNanos,
+              () -> probe(target, policy.verify().ignoredListeners())));
+    }
+    for (var probe : probes.entrySet()) {
+      Instant process = snapshot.node(probe.getKey()).platform().toOptional().orElseThrow().since();
+      entries.put(probe.getKey(), new Entry(process, probe.getValue().await()));
+    }
+  }
+
+  Observed<ListenerReport> report(int nodeId) {
+    Entry entry = entries.get(nodeId);
+    return entry == null
+        ? Observed.missing("the node is not serving")
+        : entry.result().map(result -> withOwnAddressChecks(nodeId, result));
+  }
+
+  private boolean isDue(int nodeId, Optional<Verification> verification, Instant now) {
+    return !(report(nodeId)
+            instanceof Known<ListenerReport>(ListenerReport report, Instant observedAt))
+        || verification
+            .filter(
+                checks ->
+                    observedAt.isBefore(checks.since())
+                        || observedAt.plus(REPEAT_INTERVAL).isBefore(now)
+                        || report.findLost(checks.expected()).isPresent())
+            .isPresent();
+  }
+
+  /**
+   * A copied advertised address leads to a healthy node, which cannot be told apart without a
+   * login.
+   */
+  private ListenerReport withOwnAddressChecks(int nodeId, Result result) {
+    List<Check> checks = new ArrayList<>(result.report().checks());
+    for (Check check : result.report().checks()) {
+      String listener = check.property().listener();
+      if (check.property().kind() == Kind.CONNECTS && check.failure().isEmpty()) {
+        String endpoint = result.endpoints().get(listener);
+        checks.add(
+            new Check(
+                new ListenerProperty(listener, Kind.OWN_ADDRESS, ""),
+                check.address(),
+                entries.entrySet().stream()
+                    .filter(
+                        other ->
+                            other.getKey() != nodeId
+                                && other.getValue().result()
+                                    instanceof Known<Result>(Result known, _)
+                                && known.endpoints().containsValue(endpoint))
+                    .map(other -> "node " + other.getKey() + " advertises it too")
+                    .findFirst()));
+      }
+    }
+    checks.sort(
+        Comparator.comparing((Check check) -> check.property().listener())
+            .thenComparing(check -> check.property().kind()));
+    return new ListenerReport(checks, result.report().obstacle());
+  }
+
+  private Result probe(ListenerProbe.Target target, Set<String> ignored)
+      throws ExecutionException, InterruptedException, TimeoutException {
+    RollNode node = target.node();
+    Optional<Admin> admin = adminClients.forNode(node);
+    if (admin.isEmpty()) {
+      return new Result(ListenerReport.unlisted(AdminClients.NO_CONTROLLER_CLIENT), Map.of());
+    }
+    List<AdvertisedListener> listeners;
+    try {
+      listeners =
+          AdvertisedListener.parse(
+              describeConfig(admin.get(), node.id()), node.id(), node.host().orElse(""));
+    } catch (ExecutionException e) {
+      if (!(e.getCause() instanceof AuthorizationException)) {
+        throw e;
+      }
+      return new Result(
+          ListenerReport.unlisted("Sluice is denied DescribeConfigs on the cluster"), Map.of());
+    }
+    var executor = Executors.newVirtualThreadPerTaskExecutor();
+    try {
+      var results =
+          listeners.stream()
+              .map(listener -> executor.submit(() -> probe(listener, target, ignored)))
+              .toList();
+      List<Check> checks = new ArrayList<>();
+      for (var result : results) {
+        checks.addAll(result.get());
+      }
+      return new Result(
+          new ListenerReport(checks, Optional.empty()),
+          listeners.stream()
+              .collect(Collectors.toMap(AdvertisedListener::name, ListenerMonitor::endpoint)));
+    } finally {
+      executor.shutdownNow();
+    }
+  }
+
+  private List<Check> probe(
+      AdvertisedListener listener, ListenerProbe.Target target, Set<String> ignored) {
+    if (ignored.contains(listener.name())) {
+      return List.of(
+          new Check(
+              new ListenerProperty(listener.name(), Kind.CONNECTS, ""),
+              listener.address(),
+              Optional.of("it is ignored on request")));
+    }
+    return new ListenerProbe(
+            listener,
+            target,
+            listener.controller() ? adminClients.controllerConfig() : adminClients.brokerConfig(),
+            timeout)
+        .run();
+  }
+
+  private Map<String, String> describeConfig(Admin admin, int nodeId)
+      throws ExecutionException, InterruptedException, TimeoutException {
+    var resource = new ConfigResource(ConfigResource.Type.BROKER, Integer.toString(nodeId));
+    var options = new DescribeConfigsOptions().timeoutMs((int) timeout.toMillis());
+    return AdminClients.get(admin.describeConfigs(List.of(resource), options).all(), timeout)
+        .values()
+        .stream()
+        .flatMap(config -> config.entries().stream())
+        .filter(entry -> entry.value() != null)
+        .collect(Collectors.toMap(ConfigEntry::name, ConfigEntry::value));
+  }
+
+  /** With TLS, an ingress can route several names on one IP address and port to different nodes. */
+  private static String endpoint(AdvertisedListener listener) {
+    InetAddress resolved =
+        listener.usesTls() ? null : new InetSocketAddress(listener.host(), 0).getAddress();
+    return resolved == null
+        ? listener.address()
+        : Utils.formatAddress(resolved.getHostAddress(), listener.port());
+  }
+
+  @Override
+  public void close() {
+    runner.close();
+  }
+}

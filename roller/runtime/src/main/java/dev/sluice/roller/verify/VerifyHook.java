@@ -1,0 +1,16 @@
+package dev.sluice.roller.verify;
+
+import dev.sluice.roller.RollNode;
+import java.io.IOException;
+
+/** The operator's own check of a changed node. Must be thread-safe and enforce its own timeout. */
+@FunctionalInterface
+public interface VerifyHook {
+
+  /**
+   * Checks a node, and may be called any number of times.
+   *
+   * @throws IOException with a user-facing message if the check fails
+   */
+  void verify(RollNode node) throws IOException, InterruptedException;
+}

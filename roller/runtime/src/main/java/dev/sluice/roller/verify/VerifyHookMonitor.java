@@ -1,0 +1,78 @@
+package dev.sluice.roller.verify;
+
+import dev.sluice.planner.history.NodeHistory;
+import dev.sluice.planner.model.NodeState.CatchingUp.Phase;
+import dev.sluice.planner.snapshot.ClientChecks.HookResult;
+import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.Observed.Known;
+import dev.sluice.roller.RollNode;
+import dev.sluice.roller.cluster.client.ParallelProbeRunner;
+import java.io.IOException;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+
+/**
+ * Runs the verify hook in the background, again and again, for each node that meets every earlier
+ * condition. Use only on the roll thread.
+ */
+final class VerifyHookMonitor implements AutoCloseable {
+
+  private static final Duration INTERVAL = Duration.ofSeconds(5);
+
+  private final VerifyHook hook;
+  private final Clock clock;
+  private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
+  private final Map<Integer, Future<Known<HookResult>>> running = new HashMap<>();
+  private final Map<Integer, Known<HookResult>> results = new HashMap<>();
+
+  VerifyHookMonitor(VerifyHook hook, Clock clock) {
+    this.hook = hook;
+    this.clock = clock;
+  }
+
+  /** Returns the latest result, and starts the next run if one is due. */
+  Observed<HookResult> poll(RollNode node, NodeHistory history) {
+    Future<Known<HookResult>> run = running.get(node.id());
+    if (run != null && run.isDone()) {
+      running.remove(node.id());
+      results.put(node.id(), run.resultNow());
+    }
+    Known<HookResult> result = results.get(node.id());
+    boolean awaited =
+        history.activeVerification().isPresent()
+            && history
+                .progress()
+                .filter(progress -> progress.hasReached(Phase.VERIFY_HOOK))
+                .isPresent();
+    if (awaited
+        && (result == null || result.observedAt().plus(INTERVAL).isBefore(clock.instant()))) {
+      running.computeIfAbsent(node.id(), _ -> executor.submit(() -> run(node)));
+    }
+    return result == null ? Observed.missing("the hook has not run") : result;
+  }
+
+  private Known<HookResult> run(RollNode node) throws InterruptedException {
+    Instant startedAt = clock.instant();
+    try {
+      hook.verify(node);
+      return new Known<>(new HookResult(Optional.empty()), startedAt);
+    } catch (IOException e) {
+      return new Known<>(
+          new HookResult(Optional.of(ParallelProbeRunner.errorMessage(e))), startedAt);
+    }
+  }
+
+  /** Kills the runs in progress, and waits until their processes are gone. */
+  @Override
+  public void close() {
+    executor.shutdownNow();
+    executor.close();
+  }
+}

@@ -1,0 +1,28 @@
+package dev.sluice.roller.verify;
+
+import dev.sluice.roller.cluster.client.ClientSettings;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The optional checks of a changed node. Its listeners are always checked.
+ *
+ * @param canaryTopic also the prefix of the canary's consumer groups; empty for Sluice's own topic
+ */
+public record VerifySettings(
+    List<CanaryClient> canaries, Optional<String> canaryTopic, Optional<VerifyHook> hook) {
+
+  public static final VerifySettings NONE =
+      new VerifySettings(List.of(), Optional.empty(), Optional.empty());
+
+  public VerifySettings {
+    canaries = List.copyOf(canaries);
+  }
+
+  /**
+   * The settings of one canary, which are read when a run starts.
+   *
+   * @param name identifies the canary in messages
+   */
+  public record CanaryClient(String name, ClientSettings.Source settings) {}
+}
