@@ -16,3 +16,8 @@ spec:
         operations: [Describe, DescribeConfigs]
       - resource: { type: topic, name: "*" }
         operations: [Describe, DescribeConfigs]
+      # The webhook runs no canary. If Sluice also rolls the cluster, give the user in verify.canaries these ACLs instead:
+      # - resource: { type: topic, name: sluice-canary }
+      #   operations: [Read, Write]
+      # - resource: { type: group, name: sluice-canary-, patternType: prefix }
+      #   operations: [Read]

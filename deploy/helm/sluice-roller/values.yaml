@@ -10,6 +10,12 @@
 #     kafka:
 #       bootstrapServers: kafka:9092
 #       propertiesFile: /etc/sluice/secrets/kafka/client.properties
+#     verify:
+#       # With secretMounts: { canary: SECRET }. The roller's pods must be able to reach the canary's listener.
+#       canaries: [ /etc/sluice/secrets/canary/client.properties ]
+#       soak: 10m
+#       # Runs in the roller's pod. The default image has sh but no curl; to add tools, build it on another BASE_IMAGE.
+#       hook: { command: [ sh, /etc/sluice/secrets/canary/verify.sh, "{pod}" ] }
 config: {}
 
 # The name of the Kafka cluster, for the presets. Strings in config, secretMounts, env and webhook.ignoredPods are
@@ -70,7 +76,8 @@ rbac:
 
 # Lets the roller through Strimzi's NetworkPolicy to the controller listener (9090), the replication listener (9091) and
 # the Kafka agent (8443). Do not enable this if Strimzi generates no policies: as the only policy for the Kafka pods, it
-# would block all their other traffic.
+# would block all their other traffic. If a client listener has networkPolicyPeers, add the roller's pods to them, or it
+# cannot be verified. The chart does not restrict egress.
 networkPolicy:
   enabled: false
 

@@ -14,7 +14,7 @@ final class ConfigKeyPaths {
   private static final Pattern SECRET =
       Pattern.compile(
           "(?i).*(password|passphrase|secret|token|credential).*"
-              + "|.*(key|sasl|\\.url)|.*properties([.\\[].*)?");
+              + "|.*(key|sasl|\\.url|\\.canaries)|.*properties([.\\[].*)?");
 
   private ConfigKeyPaths() {}
 

@@ -1,5 +1,6 @@
 package dev.sluice.app.roller;
 
+import dev.sluice.app.roller.config.KafkaClientConfig;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
 import dev.sluice.app.roller.config.RollConfig.RecoveryConfig;
@@ -17,6 +18,7 @@ import dev.sluice.roller.cluster.DesiredConfigSource;
 import dev.sluice.roller.cluster.RollRunner;
 import dev.sluice.roller.cluster.client.AdminClients;
 import dev.sluice.roller.platform.CommandPlatform;
+import dev.sluice.roller.platform.CommandVerifyHook;
 import dev.sluice.roller.platform.ExecPlatform;
 import dev.sluice.roller.platform.ReadOnlyPlatform;
 import dev.sluice.roller.recovery.HttpAgentProbe;
@@ -25,11 +27,14 @@ import dev.sluice.roller.session.FileDesiredConfigSource;
 import dev.sluice.roller.session.RollEnvironment;
 import dev.sluice.roller.session.RollNodeResolver;
 import dev.sluice.roller.store.FileRollStore;
+import dev.sluice.roller.verify.VerifySettings;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.IntPredicate;
 import javax.management.remote.JMXServiceURL;
@@ -109,7 +114,42 @@ final class RollComponentsFactory implements RollEnvironment.Components {
         nodes.nodes(),
         Optional.empty(),
         config.observationTimeout(),
-        nodes.unmanaged());
+        nodes.unmanaged(),
+        verifySettings(nodes.nodes()));
+  }
+
+  VerifySettings verifySettings(List<RollNode> nodes) throws IOException {
+    var verify = config.verify();
+    // An undefined placeholder must not fail the first node after its restart.
+    for (var argument : verify.hook().map(hook -> hook.template().arguments()).orElse(List.of())) {
+      for (var node : nodes) {
+        if (!config.policy().skippedNodes().contains(node.id())) {
+          var _ = expandVariables(argument, node);
+        }
+      }
+    }
+    return new VerifySettings(
+        verify.canaries().stream().map(this::canaryClient).toList(),
+        verify.canaryTopic(),
+        verify.hook().map(command -> new CommandVerifyHook(command, this::expandVariables)));
+  }
+
+  private VerifySettings.CanaryClient canaryClient(Path file) {
+    // The files of several mounted Secrets often have the same name.
+    boolean ambiguous =
+        config.verify().canaries().stream()
+                .filter(other -> Objects.equals(other.getFileName(), file.getFileName()))
+                .count()
+            > 1;
+    var client =
+        new KafkaClientConfig(
+            KafkaClientConfig.Keys.BROKERS,
+            Optional.of(file),
+            Map.of(),
+            Optional.empty(),
+            Optional.empty());
+    return new VerifySettings.CanaryClient(
+        String.valueOf(ambiguous ? file : file.getFileName()), new ClientSettingsLoader(client));
   }
 
   private Platform createPlatform() {

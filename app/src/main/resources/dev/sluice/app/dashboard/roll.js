@@ -18,6 +18,7 @@ const STATES = {
   waiting: { tone: "warning", label: "waiting" },
   out_of_window: { tone: "warning", label: "out of window" },
   halted: { tone: "error", label: "halted" },
+  rolled_back: { tone: "error", label: "rolled back" },
   stopped: { tone: "warning", label: "stopped" },
   finished: { tone: "good", label: "finished" },
 };
@@ -88,9 +89,10 @@ function renderRoll(status) {
   return [
     renderHeadline(roll),
     renderProblem(roll),
-    roll.state !== "idle" && renderTiles(roll),
+    roll.state !== "idle" && roll.state !== "rolled_back" && renderTiles(roll),
     renderNextBatch(roll),
     element("div", { class: "roll-columns" }, renderRacks(roll), renderTimeline(roll)),
+    renderCanary(roll),
     renderDetails(roll),
   ].filter(Boolean);
 }
@@ -102,16 +104,18 @@ function announceProgress({ report, state, message }) {
     announce(localizeTimestamps(message));
   }
   lastAnnounced = current;
-  document.title = `${state} · roll · Sluice`;
+  document.title = `${STATES[state].label} · roll · Sluice`;
 }
 
 /** Returns the started batches, the planned ones and the blocked nodes, with times in seconds since the roll started. */
-function listBatches({ report, currentBatch, remainingPlan }, blockers) {
+function listBatches({ report, currentBatch, remainingPlan, nodes: clusterNodes, result }, blockers) {
+  const failedIds = result?.failedNodeIds ?? clusterNodes.filter(({ state }) => state === "faulty").map(({ nodeId }) => nodeId);
   const offset = (at) => (Date.parse(at) - Date.parse(report.startedAt)) / 1000;
   const started = report.batches.map(({ at, stage, nodes }, index) => {
     const failure = nodes.find((node) => node.failure)?.failure;
     const ready = nodes.every((node) => node.durationSeconds !== undefined);
-    const status = index + 1 === currentBatch ? "active" : ready || (stage === "reconfigure" && !failure) ? "done" : "failed";
+    const applied = stage === "reconfigure" && !failure && !nodes.some(({ nodeId }) => failedIds.includes(nodeId));
+    const status = index + 1 === currentBatch ? "active" : ready || applied ? "done" : "failed";
     const next = report.batches[index + 1];
     const length =
       status === "done"
@@ -137,16 +141,23 @@ function listBlockers({ state, waitingFor, blocked, remainingPlan }) {
   return all.filter(({ rule }) => rule !== "skipped");
 }
 
-function describeNode({ nodeId, selected, state, requiredAction }, { report, result, waitingFor, blocked, remainingPlan }, batches, blockers) {
+function describeNode({ nodeId, selected, state, requiredAction, failedCheck, soakSecondsLeft }, { report, result, waitingFor, blocked, remainingPlan }, batches, blockers) {
   const stateLabel = state === "stopping" ? "shutting down" : state.replace("_", " ");
   const batch = batches.findLast(({ status, nodeIds }) => status !== "blocked" && nodeIds.includes(nodeId));
   const action = report.batches[batch?.number - 1]?.nodes.find((node) => node.nodeId === nodeId);
+  if (result?.outcome === "rolled_back" && state === "ready") {
+    // A rollback gives up the change, so "no action required" does not mean that a node is up to date.
+    return result.failedNodeIds.includes(nodeId)
+      ? { status: "failed", label: "rolled back" }
+      : { status: "excluded", label: action && batch.stage !== "reconfigure" ? "restarted" : "not restarted" };
+  }
   if (state === "faulty" || result?.failedNodeIds.includes(nodeId)) {
     return { status: "failed", label: state === "ready" ? "failed" : stateLabel };
   }
   if ((batch?.status === "active" && action.durationSeconds === undefined) || waitingFor?.nodeIds.includes(nodeId)) {
     const verb = waitingFor?.kind === "maintenance_step" ? "maintenance" : batch?.stage === "reconfigure" ? "reconfiguring" : "restarting";
-    return { status: "active", label: RESTART_STATES.includes(state) && verb !== "maintenance" ? stateLabel : verb };
+    const check = failedCheck ? "failing a check" : soakSecondsLeft && "soaking";
+    return { status: "active", label: check || (RESTART_STATES.includes(state) && verb !== "maintenance" ? stateLabel : verb) };
   }
   if (state !== "ready") {
     return { status: "failed", label: stateLabel };
@@ -169,6 +180,7 @@ function renderHeadline({ state, nodes, waitingFor }) {
     idle: "No node needs a restart or a config update.",
     finished: "The roll is complete.",
     halted: "No further batch starts until the cause is fixed.",
+    rolled_back: "A node failed verification, and the roll undid the change on it.",
     stopped: "Run the same command again to resume.",
     rolling: active.length > 0 ? `Working on ${formatNodes(active)}.` : "Starting the next batch.",
   }[state];
@@ -183,8 +195,8 @@ function renderHeadline({ state, nodes, waitingFor }) {
 /** Explains a halt or a stop, or what a complete roll left out. */
 function renderProblem({ state, message, result, blockers }) {
   const listedBelow = `: ${blockers.map(({ reason }) => reason).join("; ")}`;
-  const detail = (blockers.length > 0 ? message.replace(listedBelow, "") : message).replace(/^(halted|stopped|done)[:;]? ?/, "");
-  const tone = { halted: "error", stopped: "warning", finished: "warning", idle: "warning" }[state];
+  const detail = (blockers.length > 0 ? message.replace(listedBelow, "") : message).replace(/^(halted|rolled back|stopped|done)[:;]? ?/, "");
+  const tone = { halted: "error", rolled_back: "error", stopped: "warning", finished: "warning", idle: "warning" }[state];
   return (
     tone &&
     detail &&
@@ -281,9 +293,9 @@ function renderNextBatch({ waitingFor, batches, blockers, nodes }) {
 
 const reasonRow = (key, label, tone, content) => element("li", { "data-key": key }, tag(label, tone), element("div", {}, content));
 
-function renderActiveNode({ nodeId, state, reason, label }) {
+function renderActiveNode({ nodeId, state, reason, label, failedCheck }) {
   const progress = label === "reconfiguring" ? "is applying a config update" : state === "ready" ? "has not stopped yet" : `is ${reason}`;
-  return reasonRow(nodeId, state === "recovering" ? RULE_LABELS.recovering : label, "active", sentence(`node ${nodeId} ${progress}`));
+  return reasonRow(nodeId, state === "recovering" ? RULE_LABELS.recovering : label, failedCheck ? "warning" : "active", sentence(`node ${nodeId} ${progress}`));
 }
 
 /** If several partitions block the node, shows their number and lists them on request. */
@@ -345,7 +357,7 @@ function renderTimeline({ state, batches, report }) {
   if (batches.length === 0) {
     return panel(title, "roll-timeline", undefined, emptyState("No batches", "Batches appear here when nodes are restarted."));
   }
-  const live = state !== "idle" && state !== "finished";
+  const live = state !== "idle" && state !== "finished" && state !== "rolled_back";
   // The bars span the batches that are listed without expanding, so that they stay readable in a long roll.
   const first = Math.max(0, report.batches.length - MAX_LISTED);
   const last = report.batches.length + MAX_LISTED;
@@ -396,6 +408,18 @@ function renderBatch({ number, status, stage, at, nodeIds, length, failure }) {
     element("span", { class: "roll-timing" }, timing),
     failure && element("p", { class: "failure" }, failure),
   );
+}
+
+/** Compares what the canary experienced during each batch with the time before the first. */
+function renderCanary({ report, batches }) {
+  const row = (period, { roundTrips, errors, longestPauseSeconds }) => [
+    period, errors > 0 ? tag(String(errors), "error") : "0", formatDuration(longestPauseSeconds * 1000), String(roundTrips),
+  ];
+  const rows = report.canaryBaseline && [
+    row("Baseline", report.canaryBaseline),
+    ...report.batches.flatMap(({ canary }, index) => (canary ? [row(`Batch ${index + 1} (${formatNodes(batches[index].nodeIds)})`, canary)] : [])),
+  ];
+  return rows && panel("Canary", "roll-canary", muted("Produces, consumes and commits through each broker"), table("Canary results", ["period", "errors", "longest pause", "round trips"], rows));
 }
 
 function renderDetails({ nodes, batches, report }) {

@@ -7,9 +7,14 @@ import dev.sluice.app.roller.api.RollStatusServer;
 import dev.sluice.planner.Planner;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.policy.VerifyPolicy;
+import dev.sluice.planner.snapshot.ClientChecks;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.ListenerProperty;
+import dev.sluice.planner.snapshot.ListenerReport;
 import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.NodeStatus;
@@ -22,6 +27,7 @@ import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.Reassignments;
 import dev.sluice.planner.snapshot.ServerInfo;
 import dev.sluice.planner.snapshot.StartupConfig;
+import dev.sluice.roller.CanaryStats;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollActionExecutor.ActionResult;
 import dev.sluice.roller.RollNode;
@@ -58,13 +64,14 @@ class DashboardRollTest {
   private static final Instant OLD_START_TIME = Instant.parse("2025-12-01T00:00:00Z");
   private static final int MAX_POLLS = 1_000;
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(10);
-  private static final RollPolicy POLICY = RollPolicy.DEFAULT.withMaxParallel(3);
 
   @TempDir private Path directory;
   private final RollStatusTracker tracker = new RollStatusTracker();
   private final Map<Integer, Instant> restartTimes = new TreeMap<>();
   private final Set<Integer> laggingNodeIds = new HashSet<>();
   private final Set<Integer> faultyNodeIds = new HashSet<>();
+  private final Set<Integer> deadListenerIds = new HashSet<>();
+  private RollPolicy policy = RollPolicy.DEFAULT.withMaxParallel(3);
   private int brokerCount = 9;
   private RollHistory history = RollHistory.EMPTY;
   private Instant now = Instant.parse("2026-01-01T10:00:00Z");
@@ -77,7 +84,7 @@ class DashboardRollTest {
       browser.awaitText("#roll-body", "Waiting for the first check of the cluster.");
       browser.awaitText("#live[data-live=yes]", "live");
 
-      var firstBatch = runNextBatch();
+      assertThat(runNextBatch()).as("the first broker goes alone").hasSize(1);
       browser.awaitText(".roll-batch[data-status=active]", "Batch 1");
       assertThat(browser.text("[data-key=time-left]")).contains("No estimate yet");
       assertThat(browser.text("[data-key=batches]"))
@@ -108,7 +115,7 @@ class DashboardRollTest {
       verifyLayout(browser, "roll-running");
 
       completeBatch();
-      laggingNodeIds.addAll(firstBatch);
+      laggingNodeIds.addAll(secondBatch);
       awaitDecision(
           decision -> decision instanceof RollDecision.Wait wait && wait.reason().isBlocked());
       browser.awaitText(".roll-next", "Blocked by a safety check");
@@ -164,6 +171,52 @@ class DashboardRollTest {
       decide(observe(Set.of()));
       browser.awaitText(".roll-next", "node " + nodeId + " has left the ISR");
       assertThat(browser.text(".roll-headline")).contains("as healthy as before");
+    }
+  }
+
+  @Test
+  void shouldShowCanarySoakFailingCheckAndRollback() throws Exception {
+    policy = withSoak(policy, Duration.ofMinutes(10));
+    try (var browser = HeadlessBrowser.start(directory);
+        var server = RollStatusServer.start(0, Optional.empty(), tracker, () -> "")) {
+      tracker.onCanaryStats(new CanaryStats(36, 0, Duration.ofMillis(12)));
+      int nodeId = runNextBatch().getFirst();
+      var tile = ".roll-node[data-key='" + nodeId + "']";
+      tracker.onCanaryStats(new CanaryStats(900, 2, Duration.ofMillis(4_200)));
+      awaitDecision(decision -> decision.message().contains("soaking"));
+      browser.open("http://127.0.0.1:" + server.port() + "/");
+      browser.awaitText(tile, "soaking");
+      assertThat(browser.text(".roll-next"))
+          .contains("Node " + nodeId + " is soaking for another 10m");
+      assertThat(browser.texts(".roll-canary td"))
+          .containsExactly(
+              "Baseline", "0", "12ms", "36", "Batch 1 (node " + nodeId + ")", "2", "4.2s", "900");
+
+      deadListenerIds.add(nodeId);
+      decide(observe(Set.of()));
+      browser.awaitText(tile, "failing a check");
+      assertThat(browser.text(".roll-next"))
+          .contains("listener EXTERNAL at kafka:9094 no longer accepts connections");
+      verifyLayout(browser, "roll-failing-check");
+
+      var failed = (RollDecision.Halt) awaitDecision(RollDecision.Halt.class::isInstance);
+      var cause = ((HaltReason.RestartFailed) failed.reason()).problem();
+      deadListenerIds.clear();
+      var halt =
+          new RollDecision.Halt(
+              now,
+              Planner.assess(observe(Set.of()).snapshot(), RollHistory.EMPTY, policy),
+              new HaltReason.RolledBack(new TreeMap<>(Map.of(nodeId, cause)), false, List.of()));
+      tracker.onDecision(observe(Set.of()), halt);
+      tracker.onRollEnded(new RollOutcome.Halted(halt, new TreeMap<>(), List.of()));
+      browser.awaitText("[data-roll]", "rolled back");
+      assertThat(browser.text(".roll-problem"))
+          .startsWith("Node " + nodeId + " failed verification");
+      assertThat(browser.text(tile)).contains("rolled back");
+      assertThat(browser.text(".roll-nodes"))
+          .contains("not restarted")
+          .doesNotContain("up to date");
+      verifyLayout(browser, "roll-rolled-back");
     }
   }
 
@@ -259,10 +312,10 @@ class DashboardRollTest {
   }
 
   private RollDecision decide(Observation observation) {
-    history = Planner.track(observation.snapshot(), history, POLICY);
+    history = Planner.track(observation.snapshot(), history, policy);
     var currentHistory = history;
-    var decision = Planner.decide(observation.snapshot(), currentHistory, POLICY);
-    tracker.onPlan(() -> Planner.plan(observation.snapshot(), currentHistory, POLICY));
+    var decision = Planner.decide(observation.snapshot(), currentHistory, policy);
+    tracker.onPlan(() -> Planner.plan(observation.snapshot(), currentHistory, policy));
     tracker.onDecision(observation, decision);
     return decision;
   }
@@ -270,7 +323,7 @@ class DashboardRollTest {
   private Observation observe(Set<Integer> downNodeIds) {
     var nodes = new TreeMap<Integer, NodeStatus>();
     for (int id : nodeIds()) {
-      nodes.put(id, nodeStatus(id, !downNodeIds.contains(id)));
+      nodes.put(id, nodeStatus(id, !downNodeIds.contains(id)).withChecks(clientChecks(id)));
     }
     var voters =
         CONTROLLER_IDS.stream()
@@ -314,6 +367,33 @@ class DashboardRollTest {
             Optional.of(restarted ? "4.4" : "3.9"),
             Observed.known(faultyNodeIds.contains(id) ? List.of("/data") : List.of(), now)),
         StartupConfig.UNCHANGED);
+  }
+
+  private ClientChecks clientChecks(int id) {
+    var check =
+        new ListenerReport.Check(
+            new ListenerProperty("EXTERNAL", ListenerProperty.Kind.CONNECTS, ""),
+            "kafka:9094",
+            Optional.of("Connection refused").filter(_ -> deadListenerIds.contains(id)));
+    return new ClientChecks(
+        Observed.known(new ListenerReport(List.of(check), Optional.empty()), now),
+        List.of(),
+        Optional.empty());
+  }
+
+  private static RollPolicy withSoak(RollPolicy base, Duration soak) {
+    return new RollPolicy(
+        base.timeouts(),
+        base.maxParallel(),
+        base.minIsrMargin(),
+        base.continueWithNodesDown(),
+        base.forbidOutages(),
+        base.skippedNodes(),
+        base.exemptions(),
+        base.maintenanceWindows(),
+        base.configApprovals(),
+        base.expectedVersion(),
+        new VerifyPolicy(soak, Set.of()));
   }
 
   private PartitionTable partitions(Set<Integer> downNodeIds) {

@@ -31,4 +31,15 @@ class AdminConnectionWarningFilterTest {
 
     assertThat(new AdminConnectionWarningFilter().decide(event)).isEqualTo(FilterReply.DENY);
   }
+
+  @ParameterizedTest
+  @CsvSource({"sluice-canary-node-1,DENY", "audit,NEUTRAL"})
+  void shouldHideProducerWarningsOnlyOfCanary(String clientId, FilterReply expected) {
+    var event = new LoggingEvent();
+    event.setLoggerName("org.apache.kafka.clients.producer.internals.Sender");
+    event.setLevel(Level.WARN);
+    event.setMessage("[Producer clientId=" + clientId + "] Got error produce response");
+
+    assertThat(new AdminConnectionWarningFilter().decide(event)).isEqualTo(expected);
+  }
 }

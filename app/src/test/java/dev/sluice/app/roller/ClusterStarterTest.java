@@ -157,7 +157,8 @@ class ClusterStarterTest {
                   NodeMaintenance.Status.FAILED,
                   Instant.EPOCH,
                   Optional.empty(),
-                  "")));
+                  "",
+                  Optional.empty())));
     }
   }
 

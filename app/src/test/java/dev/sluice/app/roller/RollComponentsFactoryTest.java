@@ -6,11 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.app.roller.config.RollConfigLoader;
+import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.session.RollNodeResolver;
+import dev.sluice.roller.verify.VerifySettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -53,6 +57,33 @@ class RollComponentsFactoryTest {
     Files.delete(token);
 
     assertThat(factory.recoveryProbe()).isSameAs(probe);
+  }
+
+  @Test
+  void shouldRejectUndefinedPlaceholderInVerifyHookUnlessNodeIsSkipped() throws Exception {
+    var factory = factory(load("", "verify: { hook: { command: [check, '{unit}'] } }"));
+
+    assertThat(factory.verifySettings(List.of(broker(1), broker(3))).hook()).isPresent();
+    assertThatThrownBy(() -> factory.verifySettings(List.of(broker(4))))
+        .hasMessageContaining("{unit} for node 4");
+  }
+
+  @Test
+  void shouldNameCanariesByPathOnlyIfFileNamesAreEqual() throws Exception {
+    for (var name : List.of("a/client", "b/client", "b/other")) {
+      Files.createDirectories(dir.resolve(name).getParent());
+      Files.writeString(dir.resolve(name), "");
+    }
+    var factory = factory(load("", "verify: { canaries: [a/client, b/client, b/other] }"));
+
+    assertThat(factory.verifySettings(List.of()).canaries())
+        .extracting(VerifySettings.CanaryClient::name)
+        .containsExactly(
+            dir.resolve("a/client").toString(), dir.resolve("b/client").toString(), "other");
+  }
+
+  private static RollNode broker(int id) {
+    return new RollNode(id, Set.of(NodeRole.BROKER), Optional.empty());
   }
 
   private static RollComponentsFactory factory(RollConfig config) {

@@ -86,7 +86,9 @@ public final class ReloadTable {
   private static String summary(ReloadJson result, int affected, int total) {
     if (result.outcome().equals("unchanged")) {
       // The file watcher is usually faster than the operator.
-      return "Reload unchanged: the proxy already runs the configuration from " + result.source() + ".";
+      return "Reload unchanged: the proxy already runs the configuration from "
+          + result.source()
+          + ".";
     }
     return "Reload "
         + result.outcome().replace('_', ' ')

@@ -99,6 +99,9 @@ final class RollExecutionOptions {
                 tail.forEach(line -> lines.add("  " + line));
               });
     }
+    if (table) {
+      lines.addAll(RollTable.formatCanary(status.report()));
+    }
     status.planSupplier().get().ifPresent(plan -> lines.addAll(RollTable.formatWarnings(plan)));
     notice.ifPresent(lines::add);
     if (table) {

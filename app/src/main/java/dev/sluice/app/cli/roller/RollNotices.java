@@ -37,10 +37,25 @@ final class RollNotices {
             .formatted(describe(nodeIds)));
   }
 
+  /** The checks are options of a run, so a later run may lack the one that a node failed. */
+  static Optional<String> failedEarlier(UnfinishedRoll roll) {
+    var nodeIds =
+        roll.history().nodes().keySet().stream()
+            .filter(id -> roll.history().forNode(id).hasFailed())
+            .toList();
+    return nodeIds.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "Warning: %s failed in an earlier run, and will be checked again. A canary or verify hook applies only if this run has it too."
+                .formatted(describe(nodeIds)));
+  }
+
   static String reportScope(UnfinishedRoll roll) {
     var nodeIds = new TreeSet<>(roll.history().nodes().keySet());
     nodeIds.removeIf(id -> roll.history().forNode(id).pendingRestart().isEmpty());
-    roll.history().maintenance().unfinished().forEach(node -> nodeIds.add(node.nodeId()));
+    roll.history().maintenance().unfinished().stream()
+        .filter(node -> !node.awaitsRollback())
+        .forEach(node -> nodeIds.add(node.nodeId()));
     var earlier = new TreeSet<>(roll.history().nodes().keySet());
     earlier.removeIf(id -> roll.history().forNode(id).lastRestart().isEmpty());
     return RollTable.truncateTimestamps(

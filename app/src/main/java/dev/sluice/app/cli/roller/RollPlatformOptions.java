@@ -67,6 +67,13 @@ final class RollPlatformOptions {
           "With --ssh, a shell command to run on each node's host once the node is ready again.")
   private @Nullable String afterReady;
 
+  @Option(
+      names = "--rollback-command",
+      paramLabel = "COMMAND",
+      description =
+          "A shell command that undoes the change on a node that fails verification, before Sluice restarts it. With --ssh it runs on the node's host, otherwise on this machine.")
+  private @Nullable String rollback;
+
   /**
    * Replaces a document's platform, but keeps a command platform's hooks, timeouts and revision
    * command.
@@ -78,6 +85,7 @@ final class RollPlatformOptions {
         throw usageError(
             "--systemd-unit, --ssh-user, --ssh-option and the hook options require --ssh.");
       }
+      overrideLocalRollback(root);
       return;
     }
     var commands = sshCommands();
@@ -91,7 +99,24 @@ final class RollPlatformOptions {
     overrideHook(platform, "beforeStop", beforeStop);
     overrideHook(platform, "whileStopped", whileStopped);
     overrideHook(platform, "afterReady", afterReady);
+    overrideHook(platform, "rollback", rollback);
     root.putObject("platform").set("command", platform);
+  }
+
+  private void overrideLocalRollback(ObjectNode root) {
+    if (rollback == null) {
+      return;
+    }
+    if (!(root.at("/platform/command") instanceof ObjectNode platform)) {
+      throw usageError(
+          "--rollback-command requires --ssh or platform.command. On Kubernetes, revert the workload instead.");
+    }
+    platform
+        .withObject("/hooks/rollback", JsonNode.OverwriteMode.ALL, false)
+        .putArray("command")
+        .add("sh")
+        .add("-c")
+        .add(rollback);
   }
 
   /** Without a reason, the hooks would silently skip every node that is up to date. */

@@ -18,6 +18,7 @@ final class RollPolicyOptions {
   @Mixin
   private final RollConfigAndApprovalOptions configOptions = new RollConfigAndApprovalOptions();
 
+  @Mixin private final RollVerifyOptions verifyOptions = new RollVerifyOptions();
   @Mixin private final ForbidOutagesOption forbidOutages = new ForbidOutagesOption();
 
   @Option(
@@ -29,7 +30,9 @@ final class RollPolicyOptions {
   private @Nullable String expectedVersion;
 
   RollConfig loadConfig(Terminal terminal, Consumer<ObjectNode> overrides) {
-    var config = forbidOutages.applyTo(configOptions.loadConfig(terminal, overrides));
+    var config =
+        forbidOutages.applyTo(
+            configOptions.loadConfig(terminal, overrides.andThen(verifyOptions::override)));
     return config.withPolicy(
         config.policy().withExpectedVersion(Optional.ofNullable(expectedVersion)));
   }

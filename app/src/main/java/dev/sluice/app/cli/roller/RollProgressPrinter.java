@@ -48,12 +48,14 @@ public final class RollProgressPrinter implements RollListener {
   private final Map<Integer, Restart> restarts = new TreeMap<>();
   private final Map<Integer, String> nodeStates = new HashMap<>();
   private final Set<Integer> begunIds = new HashSet<>();
+  private final Set<Integer> updatedIds = new HashSet<>();
   private final Set<String> printedWarnings = new HashSet<>();
   private int totalNodes;
   private String statusKey = "";
   private String waitMessage = "";
   private Instant statusPrintedAt = Instant.MIN;
   private boolean statusShown;
+  private boolean listenersNamed;
 
   /** A restart in progress, with the time from its start to each milestone that was seen. */
   private record Restart(
@@ -71,7 +73,7 @@ public final class RollProgressPrinter implements RollListener {
             .filter(
                 node ->
                     !begunIds.contains(node.nodeId())
-                        && (node.restartStatus() != RestartStatus.NONE
+                        && (isRestarting(node)
                             || (node.selected()
                                 && node.requiredAction() instanceof RequiredAction.Restart)))
             .count();
@@ -81,9 +83,13 @@ public final class RollProgressPrinter implements RollListener {
       if (verbose
           && !state.equals(
               Objects.requireNonNullElse(nodeStates.put(node.nodeId(), state), state))) {
-        onNodeEvent(decision.time(), "node " + node.nodeId() + " is " + node.state().message());
+        onNodeEvent(decision.time(), "node " + node.nodeId() + " is " + node.stateMessage());
+      }
+      if (node.restartStatus() == RestartStatus.COMPLETED && updatedIds.remove(node.nodeId())) {
+        println("node " + node.nodeId() + "  reconfigured  OK");
       }
       if (node.restartStatus() == RestartStatus.IN_PROGRESS
+          && isRestarting(node)
           && !restarts.containsKey(node.nodeId())) {
         begin(node, decision.time());
       }
@@ -97,7 +103,12 @@ public final class RollProgressPrinter implements RollListener {
     }
   }
 
+  private boolean isRestarting(NodeAssessment node) {
+    return node.restartStatus() != RestartStatus.NONE && !updatedIds.contains(node.nodeId());
+  }
+
   private void begin(NodeAssessment node, Instant time) {
+    updatedIds.remove(node.nodeId());
     begunIds.add(node.nodeId());
     restarts.put(node.nodeId(), new Restart(time, node.processStartedAt(), new LinkedHashMap<>()));
   }
@@ -120,7 +131,10 @@ public final class RollProgressPrinter implements RollListener {
                 && phase.compareTo(NodeState.CatchingUp.Phase.ISR) > 0))) {
       milestones.add("in sync");
     }
-    if (replaced && completed) {
+    boolean soaking =
+        node.state() instanceof NodeState.CatchingUp(var phase, _, _)
+            && phase == NodeState.CatchingUp.Phase.SOAK;
+    if (replaced && (completed || soaking)) {
       milestones.add(node.isBroker() ? "leading" : "ready");
     }
     milestones.forEach(
@@ -149,6 +163,12 @@ public final class RollProgressPrinter implements RollListener {
   private void printWait(RollDecision.Wait wait) {
     var restarting =
         wait.nodes().stream().filter(node -> restarts.containsKey(node.nodeId())).toList();
+    boolean verifiesUpdate =
+        wait.reason() instanceof WaitReason.RestartInProgress(var nodes)
+            && nodes.stream().allMatch(node -> updatedIds.contains(node.nodeId()));
+    if (verifiesUpdate && wait.time().isBefore(statusPrintedAt.plus(STATUS_INTERVAL))) {
+      return; // Verifying a config update normally takes a moment.
+    }
     if (restarting.isEmpty()) {
       var key =
           wait.reason() instanceof WaitReason.AllBlocked(var blocked)
@@ -173,20 +193,22 @@ public final class RollProgressPrinter implements RollListener {
             ? Optional.ofNullable(steps.get(node.nodeId()))
             : Optional.<MaintenanceStep>empty();
     boolean recovering = node.state() instanceof NodeState.Recovering;
+    // A log shows at once that one of these has begun.
+    var longWait = recovering ? "recovery" : node.isSoaking() ? "soak" : "";
     var status =
         prefix(node.nodeId())
             + step.filter(_ -> !recovering)
                 .map(current -> "running the " + current.description())
-                .orElse(node.isReady() ? "waiting for it to stop" : node.state().message());
+                .orElse(node.isReady() ? "waiting for it to stop" : node.stateMessage());
     if (terminal.interactive()) {
       var line = RollTable.truncateTimestamps(status);
       terminal.err().print(ERASE_LINE + line.substring(0, Math.min(line.length(), STATUS_WIDTH)));
       terminal.err().flush();
       statusShown = true;
-    } else if ((recovering && !statusKey.equals(node.state().label()))
+    } else if ((!longWait.isEmpty() && !statusKey.equals(longWait))
         || !wait.time().isBefore(statusPrintedAt.plus(STATUS_INTERVAL))) {
       statusPrintedAt = wait.time();
-      statusKey = node.state().label();
+      statusKey = longWait;
       println(status);
     }
   }
@@ -204,6 +226,10 @@ public final class RollProgressPrinter implements RollListener {
     statusPrintedAt = batch.time();
     if (verbose) {
       RollTable.format(batch.nodes()).forEach(this::println);
+    }
+    if (!listenersNamed) {
+      listenersNamed = true;
+      RollTable.formatUnverified(batch.nodes()).forEach(this::println);
     }
     RollNotices.configWarnings(batch.nodes()).stream()
         .filter(printedWarnings::add)
@@ -225,8 +251,10 @@ public final class RollProgressPrinter implements RollListener {
                     + restart.message());
           }
         }
-        case RequiredAction.Reconfigure update ->
-            println("node " + node.nodeId() + "  " + update.message());
+        case RequiredAction.Reconfigure update -> {
+          updatedIds.add(node.nodeId());
+          println("node " + node.nodeId() + "  " + update.message());
+        }
         case null, default -> {}
       }
     }
@@ -250,6 +278,12 @@ public final class RollProgressPrinter implements RollListener {
   }
 
   @Override
+  public void onRollbackStarted(int nodeId, String cause) {
+    restarts.remove(nodeId);
+    println(cause + ". Rolling it back.");
+  }
+
+  @Override
   public void onNodeEvent(Instant time, String message) {
     if (verbose) {
       println(time + " " + message);
@@ -261,6 +295,8 @@ public final class RollProgressPrinter implements RollListener {
     eraseStatus();
     restarts.clear();
     begunIds.clear();
+    updatedIds.clear();
+    listenersNamed = false;
     totalNodes = 0;
   }
 

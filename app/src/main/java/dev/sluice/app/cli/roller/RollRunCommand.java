@@ -48,13 +48,14 @@ import picocli.CommandLine.Spec;
     description = {
       "Restart or reconfigure nodes until all are up to date. Halt if it is unsafe to continue.",
       "To resume an interrupted roll, run the same command again; no node is restarted twice. The first SIGINT or SIGTERM stops the roll after the current batch.",
-      "Exit status: 0 if every requested node restarted and the cluster is as healthy as before, 1 if it failed or was stopped early, 3 if it halted for safety."
+      "Exit status: 0 if every requested node restarted and the cluster is as healthy as before, 1 if it failed or was stopped early, 3 if it halted for safety or rolled back."
     },
     footer = {
       "",
       "Examples:",
       "  sluice roll run --bootstrap-server kafka-1:9092 --ssh --systemd-unit kafka --reason 'OS patch'",
       "  sluice roll run -c roll.yaml --reason 'new certificates' --max-parallel 4",
+      "  sluice roll run -c roll.yaml --canary client.properties --soak 10m",
       "  sluice roll run -c roll.yaml --until 06:00 --management-port 9191",
       "  sluice roll run -c roll.yaml --metrics-file /var/lib/node-exporter/roll.prom"
     })
@@ -146,6 +147,10 @@ final class RollRunCommand implements Callable<Integer> {
     earlier
         .filter(_ -> options.noResume())
         .flatMap(RollNotices::abandoning)
+        .ifPresent(terminal.err()::println);
+    earlier
+        .filter(_ -> !options.noResume())
+        .flatMap(RollNotices::failedEarlier)
         .ifPresent(terminal.err()::println);
     if (!yes && ConfirmationPrompt.isAvailable()) {
       confirm(runner, options, starter.hasStartedNodes());

@@ -63,6 +63,7 @@ final class RollServeCommand implements Callable<Integer> {
   @Mixin
   private final RollConfigAndApprovalOptions configOptions = new RollConfigAndApprovalOptions();
 
+  @Mixin private final RollVerifyOptions verifyOptions = new RollVerifyOptions();
   @Mixin private final TokenFileOption tokenFile = new TokenFileOption();
 
   @Option(
@@ -121,7 +122,7 @@ final class RollServeCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     var webhookConfig = webhookConfig();
-    var config = configOptions.loadConfig(terminal, _ -> {});
+    var config = configOptions.loadConfig(terminal, verifyOptions::override);
     var health = new RollControllerHealth(Clock.systemUTC());
     var tracker = new RollStatusTracker();
     var registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);

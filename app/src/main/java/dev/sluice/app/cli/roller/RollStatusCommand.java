@@ -17,6 +17,7 @@ import dev.sluice.app.roller.api.RollJson;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.JournalEntry;
+import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.session.RollSession;
 import dev.sluice.roller.store.FileRollStore;
 import dev.sluice.roller.store.JournalCodec;
@@ -162,7 +163,10 @@ final class RollStatusCommand implements Callable<Integer> {
     var lines = new ArrayList<String>();
     if (!status.has("journal")) {
       var roll = Json.fromTree(status, RollJson.class);
-      lines.add(withState(roll.state(), roll.message()));
+      var result = roll.result();
+      boolean rolledBack =
+          result != null && result.outcome().equals(RollOutcome.Halted.ROLLED_BACK_LABEL);
+      lines.add(rolledBack ? roll.message() : withState(roll.state(), roll.message()));
       var secondsLeft = roll.estimatedSecondsLeft();
       if (secondsLeft != null) {
         lines.add(
@@ -208,7 +212,7 @@ final class RollStatusCommand implements Callable<Integer> {
   }
 
   private static String withState(String state, String message) {
-    var prefix = state + ": ";
+    var prefix = state.replace(RollOutcome.Halted.ROLLED_BACK_LABEL, "rolled back") + ": ";
     return message.startsWith(prefix) ? message : prefix + message;
   }
 }

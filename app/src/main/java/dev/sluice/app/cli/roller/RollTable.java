@@ -12,7 +12,9 @@ import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.StopCheckResult;
+import dev.sluice.planner.model.UnverifiedListeners;
 import dev.sluice.planner.model.WaitReason;
+import dev.sluice.roller.CanaryStats;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollOutcome;
@@ -68,7 +70,7 @@ public final class RollTable {
         row.addAll(locations.getOrDefault(node.nodeId(), List.of("-", "-")));
       }
       row.add(node.server().version().orElse("-"));
-      row.add(truncateTimestamps(node.state().message()));
+      row.add(truncateTimestamps(node.stateMessage()));
       row.add(truncateTimestamps(formatAction(node)));
       rows.add(row);
     }
@@ -199,6 +201,7 @@ public final class RollTable {
     var lines = new ArrayList<>(formatNodes(plan.nextDecision().nodes(), clusterNodes));
     lines.addAll(formatConfigChanges(plan.nextDecision().nodes()));
     lines.addAll(formatWarnings(plan));
+    lines.addAll(formatUnverified(plan.nextDecision().nodes()));
     lines.add("");
     switch (plan.nextDecision()) {
       case RollDecision.Done _ -> lines.add("Next: nothing to do");
@@ -229,6 +232,40 @@ public final class RollTable {
 
     plan.parallelismHint().map(RollTable::formatHint).ifPresent(lines::add);
     return lines;
+  }
+
+  static List<String> formatUnverified(List<NodeAssessment> nodes) {
+    return UnverifiedListeners.describe(nodes).stream()
+        .map(clause -> "Not verified: " + clause)
+        .toList();
+  }
+
+  /** Formats what the canary experienced before the roll and during each batch. */
+  static List<String> formatCanary(RollReport report) {
+    if (report.canaryBaseline().isEmpty() || report.batches().isEmpty()) {
+      return List.of();
+    }
+    var rows = new ArrayList<List<String>>();
+    rows.add(List.of("CANARY", "ROUND TRIPS", "ERRORS", "LONGEST PAUSE"));
+    rows.add(canaryRow("baseline", report.canaryBaseline().get()));
+    int number = 1;
+    for (var batch : report.batches()) {
+      var nodes =
+          PlannerMessageFormat.nodes(
+              batch.actions().stream().map(RollReport.NodeAction::nodeId).toList());
+      rows.add(
+          canaryRow(
+              "batch %d (%s)".formatted(number++, nodes), batch.canary().orElse(CanaryStats.ZERO)));
+    }
+    return TableFormatter.format(rows);
+  }
+
+  private static List<String> canaryRow(String period, CanaryStats stats) {
+    return List.of(
+        period,
+        Long.toString(stats.roundTrips()),
+        Long.toString(stats.errors()),
+        stats.longestPause().toMillis() + "ms");
   }
 
   static List<String> formatWarnings(RollPlan plan) {

@@ -8,12 +8,18 @@ import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.PartitionIsrStatus;
 import dev.sluice.roller.RollNode;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The state of a node and the action that it requires, with its host and rack if known. */
+/**
+ * The state of a node and the action that it requires, with its host and rack if known.
+ *
+ * @param failedCheck why a check of the changed node fails now
+ * @param soakSecondsLeft absent unless the node is soaking
+ */
 public record NodeJson(
     int nodeId,
     List<String> roles,
@@ -26,7 +32,9 @@ public record NodeJson(
     @Nullable String host,
     @Nullable String rack,
     @Nullable String version,
-    List<String> offlineLogDirs) {
+    List<String> offlineLogDirs,
+    @Nullable String failedCheck,
+    @Nullable Integer soakSecondsLeft) {
 
   /** A difference between the current and desired value of a config. */
   @JsonInclude(Include.ALWAYS)
@@ -90,13 +98,18 @@ public record NodeJson(
         node.roles().stream().map(Json::label).toList(),
         node.selected(),
         node.state().label(),
-        node.state().message(),
+        node.stateMessage(),
         node.actionMessage(),
         node.configDiff().filter(ConfigDiff::compared).isPresent(),
         node.configChanges().stream().map(Config::of).toList(),
         match.flatMap(RollNode::host).orElse(null),
         match.flatMap(RollNode::rack).orElse(null),
         node.server().version().orElse(null),
-        node.server().knownOfflineLogDirs());
+        node.server().knownOfflineLogDirs(),
+        node.failedCheck().orElse(null),
+        node.state() instanceof NodeState.CatchingUp(var phase, int seconds, _)
+                && phase == NodeState.CatchingUp.Phase.SOAK
+            ? seconds
+            : null);
   }
 }

@@ -6,6 +6,7 @@ import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollState;
 import dev.sluice.planner.model.WaitReason;
+import dev.sluice.roller.CanaryStats;
 import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.status.RollForecast;
 import dev.sluice.roller.status.RollReport;
@@ -85,7 +86,8 @@ public record RollJson(
       List<Batch> batches,
       Map<String, Long> waitedSeconds,
       List<String> underMinIsr,
-      double maxObservationSeconds) {
+      double maxObservationSeconds,
+      @Nullable Canary canaryBaseline) {
     static Report of(RollReport report) {
       var waited = new LinkedHashMap<String, Long>();
       report.waitTimes().forEach((reason, time) -> waited.put(reason, time.toSeconds()));
@@ -95,18 +97,32 @@ public record RollJson(
           report.batches().stream().map(Batch::of).toList(),
           waited,
           report.underMinIsr(),
-          seconds(report.maxObservationTime()));
+          seconds(report.maxObservationTime()),
+          report.canaryBaseline().map(Canary::of).orElse(null));
     }
   }
 
   /** A batch that has started. */
-  public record Batch(String at, String stage, List<NodeAction> nodes, List<OutageJson> outages) {
+  public record Batch(
+      String at,
+      String stage,
+      List<NodeAction> nodes,
+      List<OutageJson> outages,
+      @Nullable Canary canary) {
     static Batch of(RollReport.Batch batch) {
       return new Batch(
           batch.startedAt().toString(),
           Json.label(batch.stage()),
           batch.actions().stream().map(NodeAction::of).toList(),
-          batch.outages().stream().map(OutageJson::of).toList());
+          batch.outages().stream().map(OutageJson::of).toList(),
+          batch.canary().map(Canary::of).orElse(null));
+    }
+  }
+
+  /** What the canary clients experienced; see {@link CanaryStats}. */
+  public record Canary(long roundTrips, long errors, double longestPauseSeconds) {
+    static Canary of(CanaryStats stats) {
+      return new Canary(stats.roundTrips(), stats.errors(), seconds(stats.longestPause()));
     }
   }
 

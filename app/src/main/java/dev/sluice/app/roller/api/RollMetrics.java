@@ -113,6 +113,9 @@ public final class RollMetrics implements RollListener {
       }
     }
     rollState.set(RollState.of(decision).label());
+    if (decision instanceof RollDecision.Done) {
+      rollOutcome.compareAndSet(RollOutcome.Halted.LABEL, ""); // A halt can end without a roll.
+    }
     blockedPartitions.set(
         RollJson.blockedNodes(decision).stream()
             .mapToInt(RollMetrics::blockingPartitionCount)
@@ -122,6 +125,7 @@ public final class RollMetrics implements RollListener {
   @Override
   public void onBatchStarted(RollDecision.Execute act) {
     batchSize.set(act.targets().size());
+    rollOutcome.set("");
   }
 
   @Override
@@ -145,7 +149,9 @@ public final class RollMetrics implements RollListener {
    */
   @Override
   public void onRollEnded(RollOutcome outcome) {
-    rollOutcome.set(outcome.label());
+    // A rollback needs the same attention as any other halt.
+    rollOutcome.set(
+        outcome instanceof RollOutcome.Halted ? RollOutcome.Halted.LABEL : outcome.label());
     if (outcome instanceof RollOutcome.Stopped) {
       rollState.set("");
       blockedPartitions.set(0);

@@ -6,6 +6,7 @@ import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.model.RollState;
+import dev.sluice.planner.model.UnverifiedListeners;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollRequest;
@@ -27,6 +28,7 @@ public record RollPlanJson(
     List<NodeJson> nodes,
     @JsonUnwrapped Schedule schedule,
     List<String> warnings,
+    List<String> unverifiedListeners,
     @Nullable Unfinished unfinishedRoll) {
 
   /**
@@ -93,6 +95,7 @@ public record RollPlanJson(
                     .flatMap(change -> change.warning().stream())
                     .distinct())
             .toList(),
+        UnverifiedListeners.describe(decision.nodes()),
         unfinishedRoll.orElse(null));
   }
 
@@ -110,6 +113,7 @@ public record RollPlanJson(
         message,
         List.of(),
         new Schedule(steps, List.of()),
+        List.of(),
         List.of(),
         null);
   }

@@ -65,13 +65,18 @@ record PlatformSection(Optional<Command> command, Optional<Kubernetes> kubernete
     }
   }
 
-  record Hooks(Optional<Hook> beforeStop, Optional<Hook> whileStopped, Optional<Hook> afterReady) {
+  record Hooks(
+      Optional<Hook> beforeStop,
+      Optional<Hook> whileStopped,
+      Optional<Hook> afterReady,
+      Optional<Hook> rollback) {
 
     Map<MaintenanceStep, StepCommand> toConfig() {
       var hooks = new EnumMap<MaintenanceStep, StepCommand>(MaintenanceStep.class);
       beforeStop.ifPresent(hook -> hooks.put(MaintenanceStep.BEFORE_STOP, hook.toConfig()));
       whileStopped.ifPresent(hook -> hooks.put(MaintenanceStep.WHILE_STOPPED, hook.toConfig()));
       afterReady.ifPresent(hook -> hooks.put(MaintenanceStep.AFTER_READY, hook.toConfig()));
+      rollback.ifPresent(hook -> hooks.put(MaintenanceStep.ROLLBACK, hook.toConfig()));
       return hooks;
     }
   }

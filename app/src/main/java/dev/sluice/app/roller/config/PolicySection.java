@@ -7,6 +7,7 @@ import dev.sluice.planner.policy.Exemption;
 import dev.sluice.planner.policy.MaintenanceWindow;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.RollTimeouts;
+import dev.sluice.planner.policy.VerifyPolicy;
 import java.time.DayOfWeek;
 import java.time.Duration;
 import java.time.LocalTime;
@@ -26,7 +27,7 @@ record PolicySection(
     List<ExemptionSection> exemptions,
     List<Window> maintenanceWindows) {
 
-  RollPolicy toConfig(RollTimeouts timeouts, Set<Integer> skippedNodes) {
+  RollPolicy toConfig(RollTimeouts timeouts, Set<Integer> skippedNodes, VerifyPolicy verify) {
     return new RollPolicy(
         timeouts,
         maxParallel,
@@ -37,7 +38,8 @@ record PolicySection(
         exemptions.stream().map(e -> new Exemption(e.node, e.rule)).collect(Collectors.toSet()),
         maintenanceWindows.stream().flatMap(window -> window.toConfig().stream()).toList(),
         ConfigApprovals.NONE,
-        Optional.empty());
+        Optional.empty(),
+        verify);
   }
 
   record ExemptionSection(int node, SafetyRule rule) {}

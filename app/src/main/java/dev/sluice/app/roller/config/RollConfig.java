@@ -29,6 +29,7 @@ public record RollConfig(
     SortedMap<Integer, Map<String, String>> variables,
     RecoveryConfig recovery,
     ComparisonConfig comparison,
+    VerifyConfig verify,
     RollPolicy policy,
     Path stateDir,
     Optional<StepCommand> restartCommand) {
@@ -45,6 +46,7 @@ public record RollConfig(
         variables,
         recovery,
         comparison,
+        verify,
         policy,
         stateDir,
         Optional.of(command));
@@ -62,6 +64,7 @@ public record RollConfig(
         variables,
         recovery,
         comparison,
+        verify,
         newPolicy,
         stateDir,
         restartCommand);
@@ -115,4 +118,12 @@ public record RollConfig(
    * @param ignoredKeys the keys to exclude
    */
   public record ComparisonConfig(Optional<String> file, Set<String> ignoredKeys, boolean enabled) {}
+
+  /**
+   * The optional checks of a changed node.
+   *
+   * @param canaries the properties file of each canary client
+   */
+  public record VerifyConfig(
+      List<Path> canaries, Optional<String> canaryTopic, Optional<StepCommand> hook) {}
 }

@@ -6,7 +6,9 @@ import dev.sluice.app.roller.config.RollConfig.AdminConfig;
 import dev.sluice.app.roller.config.RollConfig.ComparisonConfig;
 import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
 import dev.sluice.app.roller.config.RollConfig.RecoveryConfig;
+import dev.sluice.app.roller.config.RollConfig.VerifyConfig;
 import dev.sluice.planner.policy.RollTimeouts;
+import dev.sluice.planner.policy.VerifyPolicy;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.ConfigKey;
@@ -14,6 +16,7 @@ import dev.sluice.proxy.tls.PasswordSource;
 import dev.sluice.proxy.tls.TlsConfig;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.platform.CommandPlatform;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -32,6 +35,7 @@ record RollFile(
     List<Node> nodes,
     Recovery recovery,
     Comparison configuration,
+    Verify verify,
     PolicySection policy,
     @ConfigKey("policy") RollTimeouts timeouts,
     Optional<Path> stateDir) {
@@ -59,7 +63,9 @@ record RollFile(
         variables,
         recovery.toConfig(),
         configuration.toConfig(),
-        policy.toConfig(timeouts, skipped),
+        verify.toConfig(),
+        policy.toConfig(
+            timeouts, skipped, new VerifyPolicy(verify.soak(), verify.ignoredListeners())),
         stateDir.orElse(defaultStateDir),
         Optional.empty());
   }
@@ -129,6 +135,24 @@ record RollFile(
 
     ComparisonConfig toConfig() {
       return new ComparisonConfig(file.map(Path::toString), new TreeSet<>(ignored), compare);
+    }
+  }
+
+  record Verify(
+      ConfigNode node,
+      List<Path> canaries,
+      Optional<String> canaryTopic,
+      Duration soak,
+      Optional<PlatformSection.Hook> hook,
+      Set<String> ignoredListeners) {
+    VerifyConfig toConfig() {
+      canaries.stream()
+          .filter(file -> !Files.isReadable(file) || Files.isDirectory(file))
+          .forEach(file -> node.error("canaries", "cannot read properties file " + file));
+      if (canaryTopic.isPresent() && canaries.isEmpty()) {
+        node.error("canaryTopic", "requires a canary; set verify.canaries or pass --canary");
+      }
+      return new VerifyConfig(canaries, canaryTopic, hook.map(PlatformSection.Hook::toConfig));
     }
   }
 }

@@ -107,10 +107,16 @@ class RollExecutionOptionsTest {
   }
 
   private int print(RollOutcome outcome, String... arguments) {
-    var batch = new RollReport.Batch(NOW, RollStage.BROKER, List.of(), List.of());
+    var batch = new RollReport.Batch(NOW, RollStage.BROKER, List.of(), List.of(), Optional.empty());
     var report =
         new RollReport(
-            NOW, NOW.plusSeconds(60), List.of(batch), Map.of(), List.of(), Duration.ZERO);
+            NOW,
+            NOW.plusSeconds(60),
+            List.of(batch),
+            Map.of(),
+            List.of(),
+            Duration.ZERO,
+            Optional.empty());
     var plan =
         new RollPlan(DONE, List.of(), List.of(), Optional.empty(), List.of("no leader for logs-0"));
     return parse(arguments)

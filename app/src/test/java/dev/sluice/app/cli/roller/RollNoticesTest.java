@@ -2,6 +2,7 @@ package dev.sluice.app.cli.roller;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.MaintenanceStep;
@@ -9,8 +10,10 @@ import dev.sluice.roller.RollJournal.UnfinishedRoll;
 import dev.sluice.roller.RollRequest;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class RollNoticesTest {
@@ -51,6 +54,29 @@ class RollNoticesTest {
   }
 
   @Test
+  void shouldWarnThatFailedNodeGetsOnlyChecksOfThisRun() {
+    var failed =
+        new NodeHistory(
+            Optional.empty(),
+            Optional.of(NOW),
+            new TreeMap<>(),
+            Optional.empty(),
+            0,
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            List.of());
+    var history = RollHistory.EMPTY.withNodes(Map.of(2, failed), Optional.empty());
+
+    assertThat(RollNotices.failedEarlier(new UnfinishedRoll(REQUEST, history, NOW)).orElseThrow())
+        .contains("node 2 failed in an earlier run");
+    assertThat(
+            RollNotices.failedEarlier(roll(NodeMaintenance.Status.PENDING, MaintenanceStep.START)))
+        .isEmpty();
+  }
+
+  @Test
   void shouldQuoteOptionsForShell() {
     assertThat(REQUEST.toCommandLine()).isEqualTo("--reason 'Bo'\\''s patch' --node 1,3");
   }
@@ -59,7 +85,8 @@ class RollNoticesTest {
     return new UnfinishedRoll(
         REQUEST,
         RollHistory.EMPTY.afterStep(
-            new NodeMaintenance(3, List.of(steps), status, NOW, Optional.empty(), "")),
+            new NodeMaintenance(
+                3, List.of(steps), status, NOW, Optional.empty(), "", Optional.empty())),
         NOW);
   }
 }

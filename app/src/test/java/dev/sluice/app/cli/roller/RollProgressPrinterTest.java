@@ -3,6 +3,8 @@ package dev.sluice.app.cli.roller;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.app.console.Terminal;
+import dev.sluice.planner.config.ConfigOperation;
+import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeAssessment.RestartStatus;
 import dev.sluice.planner.model.NodeState;
@@ -12,7 +14,10 @@ import dev.sluice.planner.model.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.model.WaitReason;
+import dev.sluice.planner.snapshot.ClientChecks;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.ListenerProperty;
+import dev.sluice.planner.snapshot.ListenerReport;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.Obstacles;
@@ -50,6 +55,7 @@ class RollProgressPrinterTest {
   private final StringWriter err = new StringWriter();
   private final TreeMap<Integer, NodeAssessment> nodes = new TreeMap<>();
   private RollProgressPrinter printer = newPrinter(false);
+  private ClientChecks checks = ClientChecks.NONE;
 
   RollProgressPrinterTest() {
     List.of(1, 2, 3).forEach(id -> nodes.put(id, node(id, READY, RestartStatus.NONE)));
@@ -110,6 +116,75 @@ class RollProgressPrinterTest {
         .containsExactly("[1/3]", "[2/3]", "[2/3]", "[2/3]", "[3/3]", "[3/3]", "[3/3]");
   }
 
+  @Test
+  void shouldShowSoakWithoutCountingItAsTimeToLead() {
+    startBatch(0, 1);
+    observe(30, 1, new CatchingUp(CatchingUp.Phase.SOAK, 600), RestartStatus.IN_PROGRESS);
+    observe(630, 1, READY, RestartStatus.COMPLETED);
+
+    assertThat(err.toString().lines().skip(1))
+        .containsExactly(
+            "[1/3] node 1  soaking for another 10m",
+            "[1/3] node 1  stopped 30s, started 30s, in sync 30s, leading 30s  OK");
+  }
+
+  @Test
+  void shouldNameCauseOfRollbackAndTimeItsRestartSeparately() {
+    startBatch(0, 1);
+    printer.onRollbackStarted(1, "node 1 failed verification: it has exited");
+    observe(40, 1, new NodeState.NotRunning("exited", Instant.EPOCH), RestartStatus.NEEDS_REPAIR);
+    nodes.put(1, node(1, READY, RestartStatus.NONE));
+    var rollback = new RequiredAction.Restart(List.of(new RestartReason.Rollback()));
+    startBatch(50, RollStage.NOT_RUNNING, rollback, 1);
+    observe(55, 1, READY, RestartStatus.COMPLETED);
+
+    assertThat(err.toString().lines().skip(1))
+        .containsExactly(
+            "node 1 failed verification: it has exited. Rolling it back.",
+            "[1/3] node 1  " + rollback.message(),
+            "[1/3] node 1  stopped 5s, started 5s, in sync 5s, leading 5s  OK");
+  }
+
+  @Test
+  void shouldReportVerifiedUpdateWithoutCountingItAsRestart() {
+    var update =
+        new RequiredAction.Reconfigure(
+            List.of(
+                new ConfigOperation.Set(
+                    "num.io.threads", ConfigUpdateMode.PER_BROKER, "9", false)));
+    startBatch(0, RollStage.RECONFIGURE, update, 1);
+    observe(1, 1, new CatchingUp(CatchingUp.Phase.LISTENERS, 0), RestartStatus.IN_PROGRESS);
+    observe(2, 1, READY, RestartStatus.COMPLETED);
+
+    assertThat(err.toString().lines())
+        .containsExactly("node 1  " + update.message(), "node 1  reconfigured  OK");
+  }
+
+  @Test
+  void shouldNameUnverifiedListenersOncePerRoll() {
+    var check =
+        new ListenerReport.Check(
+            new ListenerProperty("EXTERNAL", ListenerProperty.Kind.CONNECTS, ""),
+            "kafka:9094",
+            Optional.of("Connection refused"));
+    checks =
+        new ClientChecks(
+            Observed.known(new ListenerReport(List.of(check), Optional.empty()), Instant.EPOCH),
+            List.of(),
+            Optional.empty());
+    nodes.replaceAll((id, _) -> node(id, READY, RestartStatus.NONE));
+
+    startBatch(0, 1);
+    startBatch(1, 2);
+    printer.onRollEnded(new RollOutcome.Stopped("lost the lease"));
+    startBatch(2, 3);
+
+    assertThat(err.toString().lines().filter(line -> line.startsWith("Not verified")))
+        .hasSize(2)
+        .containsOnly(
+            "Not verified: listener EXTERNAL of nodes 1, 2, 3: cannot confirm that it accepts connections (kafka:9094: Connection refused)");
+  }
+
   private void restartFirstNode() {
     startBatch(0, 1);
     observe(4, 1, new NodeState.Starting(Instant.EPOCH), RestartStatus.IN_PROGRESS);
@@ -119,15 +194,19 @@ class RollProgressPrinterTest {
   }
 
   private void startBatch(int second, int... nodeIds) {
+    startBatch(second, RollStage.BROKER, RESTART, nodeIds);
+  }
+
+  private void startBatch(int second, RollStage stage, RequiredAction action, int... nodeIds) {
     var targets = new TreeMap<Integer, RequiredAction>();
     for (int id : nodeIds) {
-      targets.put(id, RESTART);
+      targets.put(id, action);
     }
     var batch =
         new RollDecision.Execute(
             Instant.ofEpochSecond(second),
             List.copyOf(nodes.values()),
-            RollStage.BROKER,
+            stage,
             targets,
             List.of(),
             List.of(),
@@ -151,7 +230,7 @@ class RollProgressPrinterTest {
   }
 
   /** A node without a pending restart needs one, and any other runs a new process. */
-  private static NodeAssessment node(int id, NodeState state, RestartStatus status) {
+  private NodeAssessment node(int id, NodeState state, RestartStatus status) {
     boolean outdated = status == RestartStatus.NONE;
     return new NodeAssessment(
         id,
@@ -164,7 +243,9 @@ class RollProgressPrinterTest {
         0,
         false,
         status,
-        ServerInfo.UNKNOWN);
+        ServerInfo.UNKNOWN,
+        checks,
+        Optional.empty());
   }
 
   private RollProgressPrinter newPrinter(boolean interactive) {

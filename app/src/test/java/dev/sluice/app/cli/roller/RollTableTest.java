@@ -17,11 +17,15 @@ import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.model.WaitReason;
+import dev.sluice.planner.snapshot.ClientChecks;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.ServerInfo;
+import dev.sluice.roller.CanaryStats;
+import dev.sluice.roller.status.RollReport;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -67,7 +71,8 @@ class RollTableTest {
             Map.of(),
             List.of(),
             Optional.empty(),
-            true);
+            true,
+            List.of());
     var node =
         new NodeAssessment(
             1,
@@ -80,7 +85,9 @@ class RollTableTest {
             0,
             false,
             NodeAssessment.RestartStatus.NONE,
-            ServerInfo.UNKNOWN);
+            ServerInfo.UNKNOWN,
+            ClientChecks.NONE,
+            Optional.empty());
     var output = new StringWriter();
     var printer =
         new RollProgressPrinter(
@@ -139,6 +146,32 @@ class RollTableTest {
         .startsWith("With --max-parallel 2, the 6 brokers restart in 3 batches.");
   }
 
+  @Test
+  void shouldListCanaryResultsOfEachBatchBelowBaseline() {
+    var action = new RollReport.NodeAction(1, "restart", Optional.empty(), Optional.empty());
+    var batch =
+        new RollReport.Batch(
+            Instant.EPOCH,
+            RollStage.BROKER,
+            List.of(action),
+            List.of(),
+            Optional.of(new CanaryStats(90, 2, Duration.ofMillis(4_200))));
+
+    assertThat(
+            RollTable.formatCanary(
+                report(batch, Optional.of(new CanaryStats(12, 0, Duration.ofMillis(9))))))
+        .containsExactly(
+            "CANARY            ROUND TRIPS  ERRORS  LONGEST PAUSE",
+            "baseline          12           0       9ms",
+            "batch 1 (node 1)  90           2       4200ms");
+    assertThat(RollTable.formatCanary(report(batch, Optional.empty()))).isEmpty();
+  }
+
+  private static RollReport report(RollReport.Batch batch, Optional<CanaryStats> baseline) {
+    return new RollReport(
+        Instant.EPOCH, Instant.EPOCH, List.of(batch), Map.of(), List.of(), Duration.ZERO, baseline);
+  }
+
   private static NodeAssessment readyNode(int id) {
     return new NodeAssessment(
         id,
@@ -151,6 +184,8 @@ class RollTableTest {
         0,
         false,
         NodeAssessment.RestartStatus.NONE,
-        new ServerInfo(Optional.of("4.4").filter(_ -> id == 1), Observed.missing("not observed")));
+        new ServerInfo(Optional.of("4.4").filter(_ -> id == 1), Observed.missing("not observed")),
+        ClientChecks.NONE,
+        Optional.empty());
   }
 }

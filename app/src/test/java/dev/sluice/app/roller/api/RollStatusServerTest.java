@@ -9,6 +9,7 @@ import dev.sluice.kubernetes.RollControllerHealth;
 import dev.sluice.planner.Planner;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollState;
@@ -27,9 +28,11 @@ import dev.sluice.planner.snapshot.Reassignments;
 import dev.sluice.planner.snapshot.ServerInfo;
 import dev.sluice.planner.snapshot.StartupConfig;
 import dev.sluice.proxy.metrics.MetricDefinition;
+import dev.sluice.roller.CanaryStats;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollActionExecutor.ActionResult;
 import dev.sluice.roller.RollOutcome;
+import dev.sluice.roller.status.RollReport;
 import dev.sluice.roller.status.RollStatusTracker;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
@@ -204,6 +207,69 @@ class RollStatusServerTest {
 
     simulateFailedRestart();
     assertThat(tracker.status().orElseThrow().report().batches()).hasSize(1);
+  }
+
+  @Test
+  void shouldMeasureNewCanaryBaselineForEachRoll() {
+    var stats = new CanaryStats(4, 1, Duration.ofMillis(20));
+    var observation = Observation.of(snapshot());
+    for (int roll = 0; roll < 2; roll++) {
+      // The controller reports the decision that makes it start a roll, which starts the canary.
+      tracker.onDecision(
+          observation, Planner.decide(snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT));
+      tracker.onCanaryStats(stats);
+      simulateFailedRestart();
+      tracker.onCanaryStats(stats);
+      tracker.onCanaryStats(new CanaryStats(1, 0, Duration.ofSeconds(2)));
+      tracker.onDecision(observation, new RollDecision.Done(NOW, List.of(), List.of()));
+
+      var report = tracker.status().orElseThrow().report();
+      assertThat(report.canaryBaseline()).hasValue(stats);
+      assertThat(report.batches())
+          .extracting(RollReport.Batch::canary)
+          .containsExactly(Optional.of(new CanaryStats(5, 1, Duration.ofSeconds(2))));
+    }
+  }
+
+  @Test
+  void shouldReportRollbackAndAlertOnItLikeHalt() {
+    var outcome =
+        endRoll(
+            new HaltReason.RolledBack(new TreeMap<>(Map.of(3, "node 3 failed")), false, List.of()));
+
+    try (var server = RollStatusServer.start(0, Optional.empty(), tracker, registry::scrape)) {
+      var text = new StringWriter();
+      var output = new PrintWriter(text);
+      CommandLineFactory.create(new Terminal(output, output, false))
+          .execute("roll", "status", "--management-url", "http://127.0.0.1:" + server.port());
+
+      assertThat(text.toString())
+          .startsWith(outcome.message())
+          .startsWith("rolled back: node 3 failed.");
+      assertThat(registry.scrape()).contains("sluice_roll_outcome{outcome=\"halted\"} 1.0");
+    }
+  }
+
+  @Test
+  void shouldClearHaltedOutcomeWhenClusterIsUpToDateOrRollContinues() {
+    endRoll(new HaltReason.CanaryFailed("denied"));
+    metrics.onDecision(
+        Observation.of(snapshot()), new RollDecision.Done(NOW, List.of(), List.of()));
+    assertThat(registry.scrape()).contains("sluice_roll_outcome{outcome=\"halted\"} 0.0");
+
+    endRoll(new HaltReason.CanaryFailed("denied"));
+    simulateFailedRestart();
+    assertThat(registry.scrape()).contains("sluice_roll_outcome{outcome=\"halted\"} 0.0");
+  }
+
+  private RollOutcome endRoll(HaltReason reason) {
+    var halt = new RollDecision.Halt(NOW, List.of(), reason);
+    var outcome = new RollOutcome.Halted(halt, new TreeMap<>(), List.of());
+    for (var listener : List.of(tracker, metrics)) {
+      listener.onDecision(Observation.of(snapshot()), halt);
+      listener.onRollEnded(outcome);
+    }
+    return outcome;
   }
 
   @Test

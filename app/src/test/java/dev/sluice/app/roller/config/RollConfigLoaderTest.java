@@ -86,7 +86,8 @@ class RollConfigLoaderTest {
       strings = {
         "kafka: { bootstrapServers: 'a:1' }\nrecovery: { agent: 'http://a:1', token: s3cret }",
         "kafka: { bootstrapServers: 'a:1', properties: 'ssl.key.password=s3cret' }",
-        "kafka: { bootstrapServers: 'a:1', sasl: 'bob:s3cret' }"
+        "kafka: { bootstrapServers: 'a:1', sasl: 'bob:s3cret' }",
+        "kafka: { bootstrapServers: 'a:1' }\nverify: { canaries: 'ssl.key.password=s3cret' }"
       })
   void shouldNotRepeatInvalidValueThatMayBeSecret(String sections) {
     assertThat(
@@ -247,6 +248,27 @@ class RollConfigLoaderTest {
           """)
   void shouldRejectInconsistentRecoveryCredentials(String recovery, String message) {
     assertThat(issues(COMMAND_CONFIG + "recovery: { " + recovery + " }"))
+        .singleElement()
+        .asString()
+        .contains(message);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          canaries: [missing.properties] | verify.canaries: cannot read properties file /etc/roll/missing.properties
+          canaries: [/]                  | verify.canaries: cannot read properties file /
+          canaries: client.properties    | verify.canaries: must be a list of file paths
+          canaryTopic: probe             | verify.canaryTopic: requires a canary
+          soak: 10                       | verify.soak: must be a duration
+          hook: { timeout: 5s }          | command
+          hook: { command: check }       | verify.hook.command: must be a list
+          ignoredListener: [OLD]         | did you mean 'ignoredListeners'?
+          """)
+  void shouldRejectInvalidVerifySetting(String setting, String message) {
+    assertThat(issues(MINIMAL_CONFIG + "verify: { " + setting + " }"))
         .singleElement()
         .asString()
         .contains(message);

@@ -1,0 +1,117 @@
+package dev.sluice.app.cli.roller;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.sluice.app.console.Terminal;
+import dev.sluice.app.roller.config.RollConfig;
+import dev.sluice.planner.model.MaintenanceStep;
+import dev.sluice.planner.policy.VerifyPolicy;
+import dev.sluice.roller.platform.StepCommand;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+
+class RollVerifyOptionsTest {
+  @TempDir private Path dir;
+
+  private final StringWriter output = new StringWriter();
+
+  static final class TestCommand {
+    @Mixin final RollRequestOptions options = new RollRequestOptions();
+  }
+
+  @Test
+  void shouldOverrideOnlyGivenKeysOfFile() throws IOException {
+    Files.writeString(dir.resolve("old.properties"), "");
+    var first = Files.writeString(dir.resolve("a.properties"), "ssl.key.password=s3cret");
+    var second = Files.writeString(dir.resolve("b.properties"), "");
+    var file =
+        Files.writeString(
+            dir.resolve("roll.yaml"),
+            """
+            platform: { command: { status: [a], restart: [b], hooks: { rollback: { command: [old], timeout: 1h } } } }
+            kafka: { bootstrapServers: "kafka:9092" }
+            verify: { canaries: [old.properties], canaryTopic: probe, soak: 1s }
+            """);
+
+    var config =
+        load(
+            "--config=" + file,
+            "--canary=" + first,
+            "--canary=" + second,
+            "--soak=10m",
+            "--verify-command=check {id}",
+            "--ignore-listener=old,Legacy",
+            "--rollback-command=undo {id}");
+
+    assertThat(config.verify().canaries()).containsExactly(first, second);
+    assertThat(config.verify().canaryTopic()).hasValue("probe");
+    assertThat(config.verify().hook().orElseThrow().template().arguments())
+        .containsExactly("sh", "-c", "check {id}");
+    assertThat(config.policy().verify())
+        .isEqualTo(new VerifyPolicy(Duration.ofMinutes(10), Set.of("OLD", "LEGACY")));
+    assertThat(rollbackHook(config).template().arguments())
+        .containsExactly("sh", "-c", "undo {id}");
+    assertThat(rollbackHook(config).timeout()).hasHours(1);
+    assertThat(config.toString() + output).doesNotContain("s3cret");
+  }
+
+  @Test
+  void shouldRunRollbackCommandOnHostWithSsh() {
+    var config =
+        load(
+            "--bootstrap-server=kafka:9092",
+            "--ssh",
+            "--systemd-unit=kafka",
+            "--rollback-command=undo");
+
+    assertThat(rollbackHook(config).template().arguments())
+        .startsWith("ssh")
+        .last()
+        .asString()
+        .contains("undo");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          --canary=missing.properties | Cannot read the --canary file missing.properties.
+          --canary=.                  | Cannot read the --canary file .
+          --canary-topic=probe        | requires a canary; set verify.canaries or pass --canary
+          --canary-topic=a/b          | must be a topic name
+          --soak=10                   | is not a duration such as 90s
+          --soak=-1s                  | verify.soak: must be a duration
+          --rollback-command=undo     | --rollback-command requires --ssh or platform.command
+          """)
+  void shouldExplainInvalidOption(String option, String message) {
+    assertThatThrownBy(() -> load("--bootstrap-server=kafka:9092", option))
+        .isInstanceOf(CommandLine.ParameterException.class)
+        .satisfies(error -> assertThat(output + error.getMessage()).contains(message));
+  }
+
+  private static StepCommand rollbackHook(RollConfig config) {
+    var commands = ((RollConfig.PlatformConfig.Command) config.platform()).commands();
+    return Objects.requireNonNull(commands.hooks().get(MaintenanceStep.ROLLBACK));
+  }
+
+  private RollConfig load(String... arguments) {
+    var writer = new PrintWriter(output);
+    return CommandLine.populateCommand(new TestCommand(), arguments)
+        .options
+        .loadConfig(new Terminal(writer, writer, false));
+  }
+}
