@@ -11,8 +11,10 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.kubernetes.HelmChart;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
+import io.fabric8.kubernetes.client.utils.Serialization;
 import java.nio.file.Files;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -318,6 +320,31 @@ class HelmChartsIT {
   void shouldReplaceRollerPodsWhenConfigChanges() {
     assertThat(podTemplate(ROLLER.render(STATEFUL_SET_VALUES, "--set=config.policy.maxParallel=2")))
         .isNotEqualTo(podTemplate(ROLLER.render(STATEFUL_SET_VALUES)));
+  }
+
+  @Test
+  void shouldConfigureCanaryFromSecretWithSoakAndHook() {
+    var resources =
+        ROLLER.render(
+            STATEFUL_SET_VALUES
+                + """
+                  verify:
+                    canaries: [ /etc/sluice/secrets/canary/client.properties ]
+                    soak: 10m
+                    hook: { command: [ sh, -c, 'check {pod} up{job="kafka"}' ] }
+                secretMounts: { canary: orders-client }
+                """);
+    var pod = podTemplate(resources);
+    var yaml = find(resources, "ConfigMap").at("/data/roll.yaml").asText();
+    var verify =
+        new ObjectMapper().valueToTree(Serialization.unmarshal(yaml, Map.class)).path("verify");
+
+    assertThat(pod.findValuesAsText("secretName")).containsExactly("orders-client");
+    assertThat(pod.findValuesAsText("mountPath")).contains("/etc/sluice/secrets/canary");
+    assertThat(verify.at("/canaries/0").asText())
+        .isEqualTo("/etc/sluice/secrets/canary/client.properties");
+    assertThat(verify.at("/soak").asText()).isEqualTo("10m");
+    assertThat(verify.at("/hook/command/2").asText()).isEqualTo("check {pod} up{job=\"kafka\"}");
   }
 
   private static JsonNode podTemplate(List<GenericKubernetesResource> resources) {

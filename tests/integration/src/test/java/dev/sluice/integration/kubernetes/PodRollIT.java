@@ -3,6 +3,7 @@ package dev.sluice.integration.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.audit.Audit;
 import dev.sluice.audit.client.LogbackSource;
 import dev.sluice.audit.config.AuditConfig;
@@ -23,9 +24,11 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -84,11 +87,20 @@ class PodRollIT {
     }
   }
 
+  /** Also covers the client checks of {@code roll serve}, which need the same expensive setup. */
   @Test
   void shouldFailOverWithoutRestartingPodTwiceWhenLeaderIsKilled() throws Exception {
+    var verifiedPods = dir.resolve("verified");
+    String[] options = {
+      "--port=0",
+      "--poll-interval=2",
+      "--soak=2s",
+      "--canary=" + Files.writeString(dir.resolve("client.properties"), ""),
+      "--verify-command=echo {pod} >> " + verifiedPods
+    };
     try (var harness = PodRollTestHarness.start(LocalClusterConfig.combined(3), dir);
-        var first = harness.startRoller("serve", "--port", "0", "--poll-interval", "2");
-        var second = harness.startRoller("serve", "--port", "0", "--poll-interval", "2")) {
+        var first = harness.startRoller("serve", options);
+        var second = harness.startRoller("serve", options)) {
       var kubernetes = harness.kubernetes();
       // The first restart cannot finish while all nodes are cordoned.
       kubernetes.kubectl("cordon", "node-1", "node-2", "node-3");
@@ -103,19 +115,68 @@ class PodRollIT {
       leader.signal("KILL");
       kubernetes.kubectl("uncordon", "node-1", "node-2", "node-3");
 
-      await("the standby has finished the roll")
-          .atMost(ROLL_TIMEOUT)
-          .pollInterval(Duration.ofSeconds(1))
-          .untilAsserted(
-              () ->
-                  assertThat(ProbeResponse.get(standby, "/readyz").body())
-                      .as(standby::output)
-                      .contains("idle"));
+      awaitStatus(standby, "idle");
       harness.pods().awaitReady();
       assertThat(creationCounts(harness)).containsExactly(2, 2, 1);
       assertThat(kubernetes.kubectl("get", "event", "--field-selector=source=sluice"))
           .contains("combined-0", "combined-1", "new disk");
+      assertThat(Files.readAllLines(verifiedPods)).containsOnly("combined-0", "combined-1");
+      var report =
+          new ObjectMapper()
+              .readTree(ProbeResponse.get(standby, "/api/v1/rolls/current").body())
+              .path("report");
+      assertThat(report.at("/batches/0/canary/roundTrips").asLong()).as("%s", report).isPositive();
+
+      assertBadRevisionReachesOnePodUntilUndone(harness, standby);
     }
+  }
+
+  /** Replication does not reveal this change, and the pods stay ready. */
+  private static void assertBadRevisionReachesOnePodUntilUndone(
+      PodRollTestHarness harness, SluiceProcess roller) {
+    int created = totalCreations(harness);
+    setMaxMessageBytes(harness, 500);
+    harness.pods().updateRevision("two");
+
+    awaitStatus(roller, "halted until");
+
+    assertThat(harness.kubernetes().kubectl("get", "event", "--field-selector=reason=RollHalted"))
+        .as(roller::output)
+        .contains("does not serve the canary client.properties", "max message size");
+    assertThat(totalCreations(harness)).isEqualTo(created + 1);
+
+    setMaxMessageBytes(harness, 1_000_000);
+    harness.kubernetes().kubectl("rollout", "undo", "statefulset/combined");
+
+    awaitStatus(roller, "idle");
+
+    assertThat(totalCreations(harness)).as(roller::output).isEqualTo(created + 2);
+    assertThat(harness.pods().names())
+        .allMatch(pod -> harness.pods().isReadyAtRevision(pod, "one"));
+  }
+
+  /** Stands in for the pod template, which the nodes of a local cluster do not read. */
+  private static void setMaxMessageBytes(PodRollTestHarness harness, int bytes) {
+    harness
+        .kafka()
+        .nodes()
+        .forEach(
+            node -> node.updateProperties(Map.of("message.max.bytes", Integer.toString(bytes))));
+  }
+
+  private static int totalCreations(PodRollTestHarness harness) {
+    return creationCounts(harness).stream().mapToInt(Integer::intValue).sum();
+  }
+
+  private static void awaitStatus(SluiceProcess roller, String status) {
+    await("the roller is " + status)
+        .atMost(ROLL_TIMEOUT)
+        .pollInterval(Duration.ofSeconds(1))
+        .untilAsserted(
+            () ->
+                assertThat(ProbeResponse.get(roller, "/readyz").body())
+                    .as(roller::output)
+                    .contains(status));
   }
 
   @Test

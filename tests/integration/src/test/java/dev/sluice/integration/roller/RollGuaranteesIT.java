@@ -211,7 +211,10 @@ class RollGuaranteesIT {
     assertThat(dir.resolve("runs")).exists();
   }
 
-  /** Rolls out a wrong inter-broker port, and returns the only node that has loaded it. */
+  /**
+   * Rolls out a wrong inter-broker port, and returns the only node that has loaded it. The listener
+   * is not probed, as if Sluice could not reach it, so only replication reveals the fault.
+   */
   private int haltAtUnreachableLeader(String topic) throws Exception {
     for (var node : cluster.kafka().nodes()) {
       var listeners = requireNonNull(node.properties().getProperty(ADVERTISED_LISTENERS));
@@ -226,7 +229,12 @@ class RollGuaranteesIT {
     var minReadyTime = MAX_REPLICA_LAG.toSeconds() + "s";
     var roller = cluster.roller(dir).withPolicy("minReadyTime", minReadyTime);
     try (var isrMonitor = new MinIsrMonitor(cluster.kafka());
-        var roll = roller.start("run", "--reason=a test", "--node=1,2")) {
+        var roll =
+            roller.start(
+                "run",
+                "--reason=a test",
+                "--node=1,2",
+                "--ignore-listener=" + INTER_BROKER_LISTENER)) {
       cluster.assertExit(roll, 3, 1);
       int badNodeId = cluster.assertHaltNamesOnlyRestartedNode(roll);
       cluster.assertIsr(topic, badNodeId - 1, List.of(badNodeId));

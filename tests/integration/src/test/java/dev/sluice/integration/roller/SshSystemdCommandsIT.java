@@ -114,7 +114,8 @@ class SshSystemdCommandsIT {
               NodeMaintenance.Status.RUNNING,
               Instant.now(),
               Optional.empty(),
-              "");
+              "",
+              Optional.empty());
       executor.start(running);
       var result =
           await()

@@ -1,0 +1,5 @@
+/** Rolls out changes that break a broker, and publishes how far they get. */
+@NullMarked
+package dev.sluice.integration.roller.badchange;
+
+import org.jspecify.annotations.NullMarked;
