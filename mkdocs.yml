@@ -96,6 +96,7 @@ nav:
       - Tenant APIs: reference/tenant-apis.md
       - Filter API guarantees: reference/filter-guarantees.md
       - Node states: reference/node-states.md
+      - Bad change results: reference/bad-changes.md
       - Glossary: reference/glossary.md
       - Dependencies: reference/dependencies.md
   - Design:
