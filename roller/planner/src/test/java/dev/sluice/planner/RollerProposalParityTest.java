@@ -585,7 +585,7 @@ class RollerProposalParityTest {
     cluster.expandIsr("a", 0).advanceTime(Duration.ofSeconds(6));
     RollDecision awaitingMinReadyTime =
         Planner.decide(cluster.snapshot(), history, RollPolicy.DEFAULT);
-    assertThat(awaitingMinReadyTime.message()).contains("waiting for minReadyTime");
+    assertThat(awaitingMinReadyTime.message()).contains("healthy, but not yet for minReadyTime");
     history = history.after(awaitingMinReadyTime);
     cluster.advanceTime(Duration.ofSeconds(10));
     assertThat(Planner.decide(cluster.snapshot(), history, RollPolicy.DEFAULT))
