@@ -76,7 +76,7 @@ final class ListenerMonitor implements AutoCloseable {
   /** Probes the serving nodes whose report is missing or outdated, and waits for the results. */
   void refresh(Observation observation, RollHistory history, RollPolicy policy)
       throws InterruptedException {
-    List<ListenerProbe.Target> targets = new ArrayList<>();
+    List<AdvertisedListenerProbe.Target> targets = new ArrayList<>();
     ClusterSnapshot snapshot = observation.snapshot();
     for (RollNode node : observation.nodes()) {
       NodeStatus status = snapshot.node(node.id());
@@ -96,7 +96,7 @@ final class ListenerMonitor implements AutoCloseable {
                       () ->
                           Optional.of(List.<ListenerProperty>of())
                               .filter(_ -> policy.skippedNodes().contains(node.id())));
-          targets.add(new ListenerProbe.Target(clusterId, node, expected));
+          targets.add(new AdvertisedListenerProbe.Target(clusterId, node, expected));
         }
       }
     }
@@ -105,7 +105,7 @@ final class ListenerMonitor implements AutoCloseable {
   }
 
   /** What fails before a change is not required after it, so one slow response must not decide. */
-  private boolean hasDoubtfulBaseline(ListenerProbe.Target target) {
+  private boolean hasDoubtfulBaseline(AdvertisedListenerProbe.Target target) {
     return target.expected().isEmpty()
         && report(target.node().id()).toOptional().stream()
             .flatMap(report -> report.checks().stream())
@@ -114,11 +114,11 @@ final class ListenerMonitor implements AutoCloseable {
   }
 
   private void probeAll(
-      List<ListenerProbe.Target> targets, ClusterSnapshot snapshot, RollPolicy policy)
+      List<AdvertisedListenerProbe.Target> targets, ClusterSnapshot snapshot, RollPolicy policy)
       throws InterruptedException {
     long deadlineNanos = runner.newDeadlineNanos();
     Map<Integer, PendingProbe<Result>> probes = new HashMap<>();
-    for (ListenerProbe.Target target : targets) {
+    for (AdvertisedListenerProbe.Target target : targets) {
       int nodeId = target.node().id();
       probes.put(
           nodeId,
@@ -183,7 +183,7 @@ final class ListenerMonitor implements AutoCloseable {
     return new ListenerReport(checks, result.report().obstacle());
   }
 
-  private Result probe(ListenerProbe.Target target, Set<String> ignored)
+  private Result probe(AdvertisedListenerProbe.Target target, Set<String> ignored)
       throws ExecutionException, InterruptedException, TimeoutException {
     RollNode node = target.node();
     Optional<Admin> admin = adminClients.forNode(node);
@@ -222,7 +222,7 @@ final class ListenerMonitor implements AutoCloseable {
   }
 
   private List<Check> probe(
-      AdvertisedListener listener, ListenerProbe.Target target, Set<String> ignored) {
+      AdvertisedListener listener, AdvertisedListenerProbe.Target target, Set<String> ignored) {
     if (ignored.contains(listener.name())) {
       return List.of(
           new Check(
@@ -230,7 +230,7 @@ final class ListenerMonitor implements AutoCloseable {
               listener.address(),
               Optional.of("it is ignored on request")));
     }
-    return new ListenerProbe(
+    return new AdvertisedListenerProbe(
             listener,
             target,
             listener.controller() ? adminClients.controllerConfig() : adminClients.brokerConfig(),

@@ -44,7 +44,7 @@ import org.apache.kafka.common.security.auth.SecurityProtocol;
  * <p>Sluice's credentials go only to a listener that it already uses, or over TLS that its own
  * stores have verified. An instance is used once, on one thread, and blocks.
  */
-final class ListenerProbe {
+final class AdvertisedListenerProbe {
 
   private static final String PROTOCOL = AdminClientConfig.SECURITY_PROTOCOL_CONFIG;
 
@@ -68,7 +68,7 @@ final class ListenerProbe {
    * @param sluiceConfig Sluice's client settings for this kind of listener
    * @param timeout applies separately to each connection and request
    */
-  ListenerProbe(
+  AdvertisedListenerProbe(
       AdvertisedListener listener,
       Target target,
       Map<String, Object> sluiceConfig,

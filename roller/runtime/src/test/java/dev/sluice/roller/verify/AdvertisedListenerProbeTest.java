@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class ListenerProbeTest {
+class AdvertisedListenerProbeTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   private final Instant tomorrow = Instant.now().plus(Duration.ofDays(1));
@@ -41,7 +41,7 @@ class ListenerProbeTest {
   private Optional<List<ListenerProperty>> expected = Optional.empty();
   private boolean controller;
 
-  ListenerProbeTest() throws Exception {
+  AdvertisedListenerProbeTest() throws Exception {
     sluiceConfig.put("bootstrap.servers", "localhost:1");
     sluiceConfig.put("sasl.mechanism", "PLAIN");
     sluiceConfig.put(
@@ -178,9 +178,9 @@ class ListenerProbeTest {
   private List<Check> probe(int port, SecurityProtocol protocol) {
     sluiceConfig.putIfAbsent("security.protocol", protocol.name);
     var mechanism = Optional.of("PLAIN").filter(_ -> protocol.name.startsWith("SASL"));
-    return new ListenerProbe(
+    return new AdvertisedListenerProbe(
             new AdvertisedListener("EXTERNAL", "localhost", port, protocol, mechanism, controller),
-            new ListenerProbe.Target(
+            new AdvertisedListenerProbe.Target(
                 clusterId, new RollNode(nodeId, Set.of(NodeRole.BROKER), usedAddress), expected),
             sluiceConfig,
             TIMEOUT)
