@@ -8,7 +8,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
  *
  * <p>The proxy buffers each selected message completely, up to {@code limits.maxFrameSize}, then
  * decodes and re-encodes it. Other messages are streamed. Selecting Produce or Fetch is the most
- * expensive, because they carry most of the traffic.
+ * expensive, because they carry most of the traffic. {@link FilterContext#skipResponse} and {@link
+ * FilterContext#patchResponse} avoid that for a response.
  *
  * <p>The versions that Kafka 4.0 removed (KIP-896) cannot be decoded. If a filter selects an API's
  * {@linkplain ApiKeys#oldestVersion() oldest version} or an earlier one, the proxy leaves that

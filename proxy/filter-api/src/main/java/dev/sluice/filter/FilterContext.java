@@ -1,6 +1,10 @@
 package dev.sluice.filter;
 
 import java.net.InetSocketAddress;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import java.util.function.Supplier;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +21,10 @@ public final class FilterContext {
   private final FilterExecutor executor;
   private final Runnable rejectionCounter;
 
+  private final ConcurrentMap<Class<?>, Object> connectionStates;
   private @Nullable Object attachment;
+  private @Nullable FetchResponsePatch responsePatch;
+  private boolean responseSkipped;
 
   /** Creates a context without a broker connection. */
   public FilterContext(RequestHeader header, InetSocketAddress clientAddress) {
@@ -46,17 +53,30 @@ public final class FilterContext {
       ClientIdentity clientIdentity,
       FilterKafkaClient upstream,
       FilterExecutor executor) {
-    this(header, clientAddress, clientIdentity, upstream, executor, () -> {});
+    this(
+        header,
+        clientAddress,
+        clientIdentity,
+        upstream,
+        executor,
+        () -> {},
+        new ConcurrentHashMap<>());
   }
 
-  /** Creates a context in which {@link #countRejection} runs the given action. */
+  /**
+   * Creates a context in which {@link #countRejection} runs the given action.
+   *
+   * @param connectionStates backs {@link #connectionState}; the same map for a whole connection
+   */
   public FilterContext(
       RequestHeader header,
       InetSocketAddress clientAddress,
       ClientIdentity clientIdentity,
       FilterKafkaClient upstream,
       FilterExecutor executor,
-      Runnable rejectionCounter) {
+      Runnable rejectionCounter,
+      ConcurrentMap<Class<?>, Object> connectionStates) {
+    this.connectionStates = connectionStates;
     this.rejectionCounter = rejectionCounter;
     this.clientIdentity = clientIdentity;
     this.executor = executor;
@@ -124,5 +144,48 @@ public final class FilterContext {
   /** Returns the attachment, or null if there is none of the given type. */
   public <T> @Nullable T attachment(Class<T> type) {
     return type.isInstance(attachment) ? type.cast(attachment) : null;
+  }
+
+  /**
+   * Returns the client connection's instance of a class, and creates it if there is none. It lasts
+   * as long as the connection, so it outlives a filter that a reload replaces, and all filters that
+   * name the class share it. It must be small and thread-safe, because a request and a response can
+   * be filtered at the same time.
+   */
+  public <T> T connectionState(Class<T> type, Supplier<T> factory) {
+    return type.cast(connectionStates.computeIfAbsent(type, _ -> factory.get()));
+  }
+
+  /**
+   * Declares that this filter does not need the response to this request, although it selects such
+   * responses. The proxy streams a response that no filter needs. Call it while handling the
+   * request.
+   */
+  public void skipResponse() {
+    responseSkipped = true;
+  }
+
+  /** Returns whether {@link #skipResponse} was called. */
+  public boolean isResponseSkipped() {
+    return responseSkipped;
+  }
+
+  /**
+   * Patches the response to this Fetch request, whether or not the filter selects responses. The
+   * patch applies after the later filters have handled the response, and before this one does. Call
+   * it while handling the request. It replaces any previous patch.
+   *
+   * @throws IllegalStateException if the request is not a Fetch request
+   */
+  public void patchResponse(FetchResponsePatch patch) {
+    if (header.apiKey() != ApiKeys.FETCH.id) {
+      throw new IllegalStateException("Only Fetch responses can be patched");
+    }
+    responsePatch = patch;
+  }
+
+  /** Returns the argument of {@link #patchResponse}, or null if it was not called. */
+  public @Nullable FetchResponsePatch responsePatch() {
+    return responsePatch;
   }
 }

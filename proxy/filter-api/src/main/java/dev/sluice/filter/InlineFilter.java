@@ -15,7 +15,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
  * <ul>
  *   <li>Have the same effect on the message as {@code onRequest} or {@code onResponse}.
  *   <li>Have no other effect, except that {@link #tryFilterRequest} may {@linkplain
- *       FilterContext#attach attach} a value.
+ *       FilterContext#attach attach} a value, and skip or patch the response.
  *   <li>Never block, and take at most a few microseconds for each topic and partition. <b>No
  *       timeout applies, and a slow call delays all virtual clusters.</b>
  * </ul>

@@ -48,7 +48,7 @@ public final class DefaultFilterKafkaClient implements FilterKafkaClient {
 
   static final int MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
 
-  private static final ByteBufAllocator HEAP_ALLOCATOR = new UnpooledByteBufAllocator(false);
+  static final ByteBufAllocator HEAP_ALLOCATOR = new UnpooledByteBufAllocator(false);
 
   private final FilterConfig filter;
   private final UpstreamCluster upstream;

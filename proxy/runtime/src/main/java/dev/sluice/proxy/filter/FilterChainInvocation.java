@@ -29,10 +29,12 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -69,6 +71,9 @@ public final class FilterChainInvocation {
 
     void countRejection();
 
+    /** Returns the map behind {@link FilterContext#connectionState}. */
+    ConcurrentMap<Class<?>, Object> filterStates();
+
     /** Closes the connection. */
     void fail(Throwable failure);
   }
@@ -88,6 +93,9 @@ public final class FilterChainInvocation {
 
   /** Whether {@link InlineFilter}s are running, which must not start asynchronous work. */
   private boolean inline;
+
+  /** The patches of the filters from this index on have been handed to a streaming patcher. */
+  private int firstPatchedFilter = Integer.MAX_VALUE;
 
   public FilterChainInvocation(FilterChain chain, RequestHeader header, Connection connection) {
     this(chain, header, connection, 0);
@@ -109,7 +117,8 @@ public final class FilterChainInvocation {
               connection.clientIdentity(),
               new UpstreamClient(i),
               executor,
-              connection::countRejection));
+              connection::countRejection,
+              connection.filterStates()));
     }
   }
 
@@ -129,6 +138,73 @@ public final class FilterChainInvocation {
   public long clientIdBytes() {
     var clientId = header.clientId();
     return clientId == null ? 0 : (long) clientId.length() * Character.BYTES;
+  }
+
+  /** Returns whether a filter has a patch for the response. Call after {@link #filterRequest}. */
+  public boolean hasPatches() {
+    for (var context : contexts) {
+      if (context.responsePatch() != null) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns whether a filter needs the decoded response. Call after {@link #filterRequest}. */
+  public boolean needsResponse() {
+    for (int i = 0; i < chain.size(); i++) {
+      if (needsResponse(i)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean needsResponse(int index) {
+    return chain.entry(index).selector().matchesResponse(header.apiKey(), header.apiVersion())
+        && !contexts.get(index).isResponseSkipped();
+  }
+
+  /**
+   * Takes the patches that apply before any filter sees the decoded response. Call at most once.
+   *
+   * @param frameBytes the size of the broker's response, including its length prefix
+   * @return the patcher to pass that response through, or null if there are no such patches
+   */
+  public @Nullable FetchResponsePatcher takePatcher(long frameBytes) {
+    var patches = new ArrayList<FetchResponsePatcher.Patch>(1);
+    for (int i = chain.size() - 1; i >= 0; i--) {
+      findPatch(i).ifPresent(patches::add);
+      firstPatchedFilter = i;
+      if (needsResponse(i)) {
+        break;
+      }
+    }
+    return patches.isEmpty()
+        ? null
+        : new FetchResponsePatcher(patches, header.apiVersion(), frameBytes);
+  }
+
+  /** Returns a filter's patch, unless it has none or {@link #takePatcher} has taken it. */
+  private Optional<FetchResponsePatcher.Patch> findPatch(int index) {
+    return Optional.ofNullable(
+            index < firstPatchedFilter ? contexts.get(index).responsePatch() : null)
+        .map(patch -> new FetchResponsePatcher.Patch(chain.entry(index).config(), patch));
+  }
+
+  /** Patches a response that a later filter has handled or created, by encoding it again. */
+  private ApiMessage patchDecoded(FetchResponsePatcher.Patch patch, ApiMessage body) {
+    try {
+      var frame =
+          DecodedResponse.create(header.apiKey(), header.correlationId(), body)
+              .encode(
+                  header.apiKey(), header.apiVersion(), DefaultFilterKafkaClient.HEAP_ALLOCATOR);
+      new FetchResponsePatcher(List.of(patch), header.apiVersion(), frame.readableBytes())
+          .patch(frame, frame.readerIndex(), frame.writerIndex());
+      return DecodedResponse.decode(header.apiKey(), header.apiVersion(), frame).body();
+    } catch (MalformedFrameException e) {
+      throw new CompletionException(e);
+    }
   }
 
   public CompletionStage<Result> filterRequest(ApiMessage body) {
@@ -204,9 +280,10 @@ public final class FilterChainInvocation {
       var body = ApiMessageType.fromApiKey(apiKey).newResponse();
       codec.decode(responseHeader, headerVersion, body, version);
       for (int i = chain.size() - 1; i >= 0; i--) {
-        var entry = chain.entry(i);
-        if (entry.selector().matchesResponse(apiKey, version)
-            && !((InlineFilter) entry.filter()).tryFilterResponse(contexts.get(i), body)) {
+        if (findPatch(i).isPresent()
+            || (needsResponse(i)
+                && !((InlineFilter) chain.entry(i).filter())
+                    .tryFilterResponse(contexts.get(i), body))) {
           return null;
         }
       }
@@ -244,12 +321,13 @@ public final class FilterChainInvocation {
                 });
   }
 
-  private CompletionStage<ApiMessage> filterResponseFrom(int index, ApiMessage body) {
+  private CompletionStage<ApiMessage> filterResponseFrom(int index, ApiMessage unpatched) {
     if (index < firstFilter) {
-      return completedFuture(body);
+      return completedFuture(unpatched);
     }
     var entry = chain.entry(index);
-    if (!entry.selector().matchesResponse(header.apiKey(), header.apiVersion())) {
+    var body = findPatch(index).map(patch -> patchDecoded(patch, unpatched)).orElse(unpatched);
+    if (!needsResponse(index)) {
       return filterResponseFrom(index - 1, body);
     }
     return new TimedCall<ResponseFilterResult>(entry.config())

@@ -10,6 +10,7 @@ import dev.sluice.proxy.connection.forward.ReadController.PauseReason;
 import dev.sluice.proxy.connection.state.ClientInfo;
 import dev.sluice.proxy.connection.state.ConnectionState;
 import dev.sluice.proxy.connection.state.InFlightRequests;
+import dev.sluice.proxy.filter.FetchResponsePatcher;
 import dev.sluice.proxy.filter.FilterChain;
 import dev.sluice.proxy.filter.FilterChainInvocation;
 import dev.sluice.proxy.filter.FilterException;
@@ -28,6 +29,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -70,6 +73,7 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
   private final ReadController reads;
   private final BrokerConnection broker;
   private final InlineBudget inlineBudget = new InlineBudget();
+  private final ConcurrentMap<Class<?>, Object> filterStates = new ConcurrentHashMap<>();
 
   /** Invocations that await a response, by request position. */
   private @Nullable Map<Long, FilterChainInvocation> invocations;
@@ -103,8 +107,35 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
     return chain().interceptsRequest(header.apiKey(), header.apiVersion());
   }
 
-  boolean interceptsResponse(short apiKey, short version) {
-    return chain().interceptsResponse(apiKey, version);
+  /** Returns whether a filter needs the decoded response to the request at a position. */
+  boolean needsResponse(long position) {
+    var invocation = invocations == null ? null : invocations.get(position);
+    return invocation == null ? selectsResponse(position) : invocation.needsResponse();
+  }
+
+  /** Returns whether a filter needs or patches the response to the request at a position. */
+  boolean interceptsResponse(long position) {
+    return selectsResponse(position) || (invocations != null && invocations.containsKey(position));
+  }
+
+  private boolean selectsResponse(long position) {
+    return chain().interceptsResponse(inFlight.apiKey(position), inFlight.version(position));
+  }
+
+  /**
+   * Called when the broker's response starts, after {@link #needsResponse}.
+   *
+   * @return the patcher that its bytes must pass first, or null if there is none
+   */
+  @Nullable FetchResponsePatcher onResponseStarted(long position, long frameBytes) {
+    var invocation = invocations == null ? null : invocations.get(position);
+    if (invocation == null) {
+      return null;
+    }
+    if (!invocation.needsResponse()) {
+      takeInvocation(position);
+    }
+    return invocation.takePatcher(frameBytes);
   }
 
   /** Returns an accumulator if the intercepted request may be filtered inline, or else null. */
@@ -183,7 +214,7 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
 
   /** Returns the estimated size of what the filters keep until the response. */
   private long keepForResponse(long position, FilterChainInvocation invocation, int elements) {
-    if (!interceptsResponse(inFlight.apiKey(position), inFlight.version(position))) {
+    if (!selectsResponse(position) && !invocation.hasPatches()) {
       return 0;
     }
     if (invocations == null) {
@@ -462,6 +493,11 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
   @Override
   public MemoryReservation reserveMemory(long bytes) {
     return memory.reserveForTask(bytes);
+  }
+
+  @Override
+  public ConcurrentMap<Class<?>, Object> filterStates() {
+    return filterStates;
   }
 
   @Override

@@ -14,6 +14,7 @@ import dev.sluice.proxy.connection.state.ClientInfo;
 import dev.sluice.proxy.connection.state.ConnectionState;
 import dev.sluice.proxy.connection.state.ConnectionTimeouts;
 import dev.sluice.proxy.connection.state.InFlightRequests;
+import dev.sluice.proxy.filter.FetchResponsePatcher;
 import dev.sluice.proxy.memory.MemoryPurpose;
 import dev.sluice.proxy.net.LimitedRecvByteBufAllocator;
 import io.netty.buffer.ByteBuf;
@@ -23,9 +24,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the response frame that is being read from a broker. The matching request determines
- * whether the frame is streamed unchanged, streamed with its trailing endpoints rewritten, buffered
- * for rewriting or filters, or dropped. A large Metadata response is buffered only until its broker
- * list can be rewritten.
+ * whether the frame is streamed unchanged, streamed with fields patched or its trailing endpoints
+ * rewritten, buffered for rewriting or filters, or dropped. A large Metadata response is buffered
+ * only until its broker list can be rewritten.
  *
  * <p>One instance is reused for all responses of an upstream connection. Not thread-safe; use only
  * on the connection's event loop.
@@ -53,6 +54,9 @@ final class ResponseFrameReader {
 
   /** Non-null if the current response throttles the client. */
   private @Nullable ThrottleTimeWriter throttleWriter;
+
+  /** Non-null while filters patch the current response. */
+  private @Nullable FetchResponsePatcher patcher;
 
   /** The position of the matching request. */
   private long position;
@@ -136,12 +140,16 @@ final class ResponseFrameReader {
     long frameBytes = (long) in.getInt(index) + FrameValidator.LENGTH_BYTES;
     short nextApiKey = inFlight.apiKey(inFlight.brokerPosition());
     short nextVersion = inFlight.version(inFlight.brokerPosition());
-    if (filters.interceptsResponse(nextApiKey, nextVersion)) {
+    if (isFiltered(inFlight.brokerPosition())) {
       return memory.tryReserve(
           MemoryPurpose.RESPONSE, FrameMemory.decodedSize(nextApiKey, frameBytes));
     }
     return ApiRegistry.responseDecodeMode(nextApiKey, nextVersion) != DecodeMode.DECODED
         || memory.tryReserve(MemoryPurpose.RESPONSE, bufferedBytes(nextApiKey, frameBytes));
+  }
+
+  private boolean isFiltered(long requestPosition) {
+    return !inFlight.isResponded(requestPosition) && filters.needsResponse(requestPosition);
   }
 
   /** Returns the most bytes that are buffered in order to rewrite an unfiltered frame. */
@@ -177,7 +185,8 @@ final class ResponseFrameReader {
     if (throttleWriter != null) {
       throttleWriter.start(apiKey, version, bodyBytes, throttleTimeMs);
     }
-    filtered = !dropping && filters.interceptsResponse(apiKey, version);
+    filtered = isFiltered(position);
+    patcher = dropping ? null : filters.onResponseStarted(position, remainingBytes);
     sasl = !dropping && ApiRegistry.isAuthentication(apiKey);
     memory.onFrameStarted(filtered || decodeMode == DecodeMode.DECODED);
     if (filtered || sasl) {
@@ -230,6 +239,8 @@ final class ResponseFrameReader {
     }
     decodeMode = DecodeMode.OPAQUE;
     int bodyIndex = index + FrameValidator.LENGTH_BYTES;
+    patch(in, index, (int) remainingBytes);
+    patcher = null;
     maybeWriteThrottleTime(in, bodyIndex, bodyIndex + bodyBytes);
     replacement = rewriteEndpoints(in, bodyIndex, bodyBytes);
   }
@@ -262,6 +273,21 @@ final class ResponseFrameReader {
 
   private ByteBuf allocateBuffer(int initialCapacity) {
     return state.clientChannel().alloc().buffer(initialCapacity);
+  }
+
+  /**
+   * Patches the next bytes in place, and returns how many of them may be consumed. The others end
+   * within a field, and must be passed again once there are {@link #neededBytes}.
+   */
+  int patch(ByteBuf in, int index, int count) throws MalformedFrameException {
+    return patcher == null || count == 0 ? count : patcher.patch(in, index, index + count) - index;
+  }
+
+  /**
+   * Returns how many bytes must be in one buffer, after some were left because they were too few.
+   */
+  int neededBytes() {
+    return remainingBytes > 0 && patcher != null ? patcher.neededBytes() : HEADER_BYTES;
   }
 
   /** Consumes the next bytes and returns how many of them can be forwarded unchanged. */

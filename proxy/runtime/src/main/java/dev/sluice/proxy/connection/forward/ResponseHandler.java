@@ -5,6 +5,7 @@ import dev.sluice.proxy.connection.forward.ReadController.PauseReason;
 import dev.sluice.proxy.connection.state.ConnectionState;
 import dev.sluice.proxy.connection.state.ConnectionTimeouts;
 import dev.sluice.proxy.connection.state.InFlightRequests;
+import dev.sluice.proxy.filter.FilterException;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.net.SocketChannels;
 import io.netty.buffer.ByteBuf;
@@ -28,7 +29,8 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
   private final ResponseWriter responseWriter;
   private final ResponseFrameReader frameReader;
 
-  private @Nullable ByteBuf partialHeader;
+  /** The end of a chunk that stops within a response header, or within fields that are patched. */
+  private @Nullable ByteBuf partialFields;
 
   private boolean consuming;
 
@@ -113,19 +115,22 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
     consuming = true;
     try {
       if (!state.isClosing()) {
-        if (partialHeader != null) {
-          completeHeader(partialHeader, chunk);
+        if (partialFields != null) {
+          completeFields(partialFields, chunk);
         } else {
           consume(chunk);
         }
       }
     } catch (MalformedFrameException e) {
       state.close(DisconnectCause.BAD_RESPONSE, e.getMessage());
+    } catch (FilterException e) {
+      state.closer().close(DisconnectCause.FILTERED, e.getMessage(), e.getCause());
     } finally {
       consuming = false;
       chunk.release();
     }
-    timeouts.onResponseBytes(partialHeader != null, frameReader.remainingBytes() > 0);
+    boolean withinBody = frameReader.remainingBytes() > 0;
+    timeouts.onResponseBytes(partialFields != null && !withinBody, withinBody);
   }
 
   @Override
@@ -161,9 +166,9 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
   @Override
   public void handlerRemoved(ChannelHandlerContext ctx) {
 
-    if (partialHeader != null) {
-      partialHeader.release();
-      partialHeader = null;
+    if (partialFields != null) {
+      partialFields.release();
+      partialFields = null;
     }
     releaseBufferedChunks();
     frameReader.release();
@@ -186,7 +191,8 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
     int sliceStart = index;
     try {
       while (true) {
-        int length = (int) Math.min(frameReader.remainingBytes(), end - index);
+        int available = (int) Math.min(frameReader.remainingBytes(), end - index);
+        int length = frameReader.patch(chunk, index, available);
         if (length > 0) {
           int unchangedBytes = frameReader.consume(chunk, index, length);
           if (unchangedBytes < length) {
@@ -206,6 +212,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
           responseWriter.writeLocalResponses();
         }
         if (isBlocked()
+            || frameReader.remainingBytes() > 0
             || end - index < ResponseFrameReader.HEADER_BYTES
             || !frameReader.tryReserveMemory(chunk, index)) {
           break;
@@ -217,7 +224,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
           return;
         }
       }
-    } catch (MalformedFrameException e) {
+    } catch (MalformedFrameException | FilterException e) {
       forward(chunk, sliceStart, index); // The responses that precede the malformed one are valid.
       throw e;
     }
@@ -227,7 +234,7 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
       reads.updateBrokerReads();
       requeue(chunk);
     } else if (chunk.isReadable() && !state.isClosing()) {
-      partialHeader = chunk.alloc().buffer(ResponseFrameReader.HEADER_BYTES).writeBytes(chunk);
+      partialFields = chunk.alloc().buffer(frameReader.neededBytes()).writeBytes(chunk);
     }
   }
 
@@ -238,14 +245,14 @@ final class ResponseHandler extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Appends the missing bytes to a partial header, which then becomes a chunk like any other. */
-  private void completeHeader(ByteBuf header, ByteBuf chunk) {
-    int missingBytes = ResponseFrameReader.HEADER_BYTES - header.readableBytes();
-    header.writeBytes(chunk, Math.min(missingBytes, chunk.readableBytes()));
-    if (header.readableBytes() == ResponseFrameReader.HEADER_BYTES) {
-      partialHeader = null;
+  /** Appends the missing bytes to the partial fields, which then become a chunk like any other. */
+  private void completeFields(ByteBuf fields, ByteBuf chunk) {
+    int missingBytes = frameReader.neededBytes() - fields.readableBytes();
+    fields.writeBytes(chunk, Math.min(missingBytes, chunk.readableBytes()));
+    if (fields.readableBytes() == frameReader.neededBytes()) {
+      partialFields = null;
       requeue(chunk);
-      bufferedChunks.addFirst(header);
+      bufferedChunks.addFirst(fields);
     }
   }
 

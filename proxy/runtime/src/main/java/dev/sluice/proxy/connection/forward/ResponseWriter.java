@@ -138,7 +138,7 @@ final class ResponseWriter {
             state.interceptor().onResponse(position),
             inFlight.sessionId(position),
             clientChannel.alloc());
-    if (filters.interceptsResponse(apiKey, version)) {
+    if (filters.interceptsResponse(position)) {
       filters.submitResponse(
           position, response, filtered -> enqueueLocalResponse(position, filtered));
     } else {
