@@ -11,19 +11,21 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
-import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Keeps other tenants' topic IDs and fetch sessions out of requests and responses. Works on
- * broker-side topic names.
+ * Keeps other tenants' topic IDs out of requests and responses. Works on broker-side topic names.
  *
  * <p>In a request, an ID that the tenant does not own is replaced with a random one, and the
  * response gets the original back. The broker therefore responds as it does for any topic that does
- * not exist, in every API. Thread-safe.
+ * not exist, in every API.
+ *
+ * <p>A Produce or Fetch response names only the topics of its request or fetch session. If those
+ * are IDs and none was replaced, the response is streamed without inspection. Thread-safe.
  */
 final class TopicIdGuard {
 
@@ -31,29 +33,21 @@ final class TopicIdGuard {
    * The IDs in the client's request.
    *
    * @param originals maps each topic ID that was sent to the broker to the client's
-   * @param sessionId the client's fetch session ID, or 0
    */
-  private record RequestedIds(Map<Uuid, Uuid> originals, int sessionId) {}
+  private record RequestedIds(Map<Uuid, Uuid> originals) {}
 
   private final TenantPrefix prefix;
   private final TopicIdOwnership ownership;
-  private final FetchSessionMask sessionMask;
 
   TopicIdGuard(TenantPrefix prefix) {
     this.prefix = prefix;
     this.ownership = new TopicIdOwnership(prefix);
-    this.sessionMask = new FetchSessionMask(prefix);
   }
 
   CompletionStage<RequestFilterResult> onRequest(FilterContext context, ApiMessage request) {
     var originals = new HashMap<Uuid, Uuid>();
     var fields = TopicIdField.of(request);
-    if (request instanceof FetchRequestData fetch) {
-      context.attach(new RequestedIds(originals, fetch.sessionId()));
-      fetch.setSessionId(sessionMask.toBroker(fetch.sessionId()));
-    } else if (!fields.isEmpty()) {
-      context.attach(new RequestedIds(originals, 0));
-    }
+
     var unverified = new HashSet<Uuid>();
     for (var field : fields) {
       field.forEach(
@@ -69,7 +63,7 @@ final class TopicIdGuard {
           });
     }
     if (unverified.isEmpty()) {
-      return RequestFilterResult.forward(request);
+      return CompletableFuture.completedFuture(forward(context, request, originals));
     }
     return ownership
         .findOwned(unverified, context.upstream())
@@ -82,8 +76,25 @@ final class TopicIdGuard {
                 originals.put(sentId, id);
               }
               fields.forEach(field -> field.replace(replacements));
-              return new Forward(request);
+              return forward(context, request, originals);
             });
+  }
+
+  private static RequestFilterResult forward(
+      FilterContext context, ApiMessage request, Map<Uuid, Uuid> originals) {
+    boolean allOwned =
+        originals.entrySet().stream().allMatch(id -> id.getKey().equals(id.getValue()));
+    boolean recordsById =
+        (request instanceof FetchRequestData || request instanceof ProduceRequestData)
+            && context.apiVersion() > TopicRewriter.LAST_TOPIC_NAME_VERSION;
+    if (allOwned && recordsById) {
+      context.skipResponse();
+    } else if (!originals.isEmpty()) {
+      context.attach(new RequestedIds(originals));
+    }
+    return request instanceof FetchRequestData fetch
+        ? FetchSessionGuard.onRequest(context, fetch, allOwned)
+        : new Forward(request);
   }
 
   CompletionStage<ApiMessage> onResponse(FilterContext context, ApiMessage response) {
@@ -91,13 +102,7 @@ final class TopicIdGuard {
       ownership.update(metadata);
     }
     var requested = context.attachment(RequestedIds.class);
-    // A response that the proxy creates during a drain may already have the client's session ID.
-    // Masking that ID would tell the client the masked form of any ID that it chooses.
-    if (response instanceof FetchResponseData fetch
-        && requested != null
-        && fetch.sessionId() != requested.sessionId()) {
-      fetch.setSessionId(sessionMask.toClient(fetch.sessionId()));
-    }
+
     Map<Uuid, Uuid> originals = requested == null ? Map.of() : requested.originals();
     var fields = TopicIdField.of(response);
     // An owned ID is never a replacement, so there is nothing to remove or restore.
@@ -141,20 +146,14 @@ final class TopicIdGuard {
   }
 
   /**
-   * A session that contains a foreign topic belongs to another tenant, or still contains a
-   * replacement ID from an earlier request. Clients recover by starting a new session.
+   * A share session that contains a foreign topic still has a replacement ID from an earlier
+   * request. Clients recover by starting a new session.
    */
   private static ApiMessage maybeResetSession(ApiMessage response) {
-    return switch (response) {
-      case FetchResponseData fetch ->
-          new FetchResponseData()
-              .setThrottleTimeMs(fetch.throttleTimeMs())
-              .setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code());
-      case ShareFetchResponseData fetch ->
-          new ShareFetchResponseData()
-              .setThrottleTimeMs(fetch.throttleTimeMs())
-              .setErrorCode(Errors.SHARE_SESSION_NOT_FOUND.code());
-      default -> response;
-    };
+    return response instanceof ShareFetchResponseData fetch
+        ? new ShareFetchResponseData()
+            .setThrottleTimeMs(fetch.throttleTimeMs())
+            .setErrorCode(Errors.SHARE_SESSION_NOT_FOUND.code())
+        : response;
   }
 }

@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
 record TopicRewriter(TenantPrefix prefix) implements NameRewriter {
 
   /** Later versions of Produce and Fetch use topic IDs. */
-  private static final int LAST_TOPIC_NAME_VERSION = 12;
+  static final int LAST_TOPIC_NAME_VERSION = 12;
 
   /** The first version of DeleteTopics that accepts topic IDs. */
   private static final int FIRST_DELETE_BY_ID_VERSION = 6;

@@ -125,7 +125,7 @@ final class KafkaMessageSpec {
   private static int number(String field) {
     return switch (field) {
       case "ReplicaId" -> -1;
-      case "SessionId" -> 0;
+      case "SessionId", "SessionEpoch" -> 0;
       case "KeyType", "EndpointType" -> 1;
       default -> field.contains("PatternType") ? 3 : 2;
     };

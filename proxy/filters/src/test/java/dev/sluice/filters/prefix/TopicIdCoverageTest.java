@@ -148,8 +148,22 @@ class TopicIdCoverageTest {
     var returned = (FetchResponseData) awaitForwarded(filter.onResponse(context, response));
 
     assertThat(sent.topics()).map(FetchTopic::topicId).contains(OWN).doesNotContain(FOREIGN);
-    assertThat(returned.responses()).isEmpty();
-    assertThat(returned.errorCode()).isEqualTo(Errors.FETCH_SESSION_ID_NOT_FOUND.code());
+    assertThat(context.isResponseSkipped()).isFalse();
+    assertThat(returned.responses()).map(FetchableTopicResponse::topicId).containsExactly(OWN, OWN);
+  }
+
+  @Test
+  void shouldStreamFetchResponseOnlyIfItHasTopicIds() {
+    for (short version : ApiKeys.FETCH.allVersions()) {
+      var topic = version < 13 ? new FetchTopic().setTopic("t") : new FetchTopic().setTopicId(OWN);
+      var context = newContext(ApiKeys.FETCH, version, TopicIdCoverageTest::lookUp);
+
+      awaitForwarded(
+          filter.onRequest(
+              context, new FetchRequestData().setTopics(new ArrayList<>(List.of(topic)))));
+
+      assertThat(context.isResponseSkipped()).isEqualTo(version >= 13);
+    }
   }
 
   @Test

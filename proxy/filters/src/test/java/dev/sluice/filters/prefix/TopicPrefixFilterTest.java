@@ -101,51 +101,6 @@ class TopicPrefixFilterTest {
     assertThat(factory.findConflict(settings("_a."), settings("_b."))).isEmpty();
   }
 
-  @Test
-  void shouldMaskFetchSessionIdsPerTenant() {
-    var first = newContext(ApiKeys.FETCH, 12);
-    assertForwarded(first, new FetchRequestData().setSessionEpoch(0));
-    var created = new FetchResponseData().setSessionId(42);
-    filterResponse(first, created);
-    int visible = created.sessionId();
-    assertThat(visible).isPositive().isNotEqualTo(42);
-
-    assertThat(sentSessionId("team-a.", visible)).as("after a reload").isEqualTo(42);
-    assertThat(sentSessionId("team-a.", 0)).isZero();
-    assertThat(sentSessionId("team-b.", visible)).isNotEqualTo(42);
-    assertThat(sentSessionId("team-b.", 42)).isNotEqualTo(42);
-  }
-
-  @Test
-  void shouldUnmaskEveryFetchSessionId() {
-    var mask = new FetchSessionMask(new TenantPrefix("a."));
-    for (int i = 0; i < 500; i++) {
-      for (int id : List.of(1 + i, Integer.MAX_VALUE - i)) {
-        assertThat(mask.toClient(id)).isPositive();
-        assertThat(mask.toBroker(mask.toClient(id))).isEqualTo(id);
-      }
-    }
-  }
-
-  @Test
-  void shouldKeepClientsSessionIdInResponseCreatedByProxy() {
-    var forwarded = newContext(ApiKeys.FETCH, 12);
-    assertForwarded(forwarded, new FetchRequestData().setSessionId(7).setSessionEpoch(1));
-    for (var context : List.of(forwarded, newContext(ApiKeys.FETCH, 12))) {
-      assertThat(filterResponse(context, new FetchResponseData().setSessionId(7)))
-          .isEqualTo(new FetchResponseData().setSessionId(7));
-    }
-  }
-
-  private static int sentSessionId(String prefix, int sessionId) {
-    var request = new FetchRequestData().setSessionId(sessionId);
-    new TopicPrefixFilter(new TenantPrefix(prefix))
-        .onRequest(newContext(ApiKeys.FETCH, 12), request)
-        .toCompletableFuture()
-        .join();
-    return request.sessionId();
-  }
-
   private static Settings settings(String prefix) {
     return Settings.of(new TopicPrefixFilterFactory().settings(), Map.of("prefix", prefix));
   }
@@ -364,7 +319,8 @@ class TopicPrefixFilterTest {
     assertThat(inline.tryFilterRequest(newContext(ApiKeys.FETCH, 12), follower)).isFalse();
     var foreign = new FetchResponseData();
     foreign.responses().add(new FetchResponseData.FetchableTopicResponse().setTopic("team-b.t"));
-    assertThat(inline.tryFilterResponse(newContext(ApiKeys.FETCH, 12), foreign)).isFalse();
+    assertThat(inline.tryFilterResponse(newContext(ApiKeys.FETCH, 12), foreign)).isTrue();
+    assertThat(foreign.responses()).isEmpty();
   }
 
   private static DescribeAclsResource resource(String name, PatternType pattern) {

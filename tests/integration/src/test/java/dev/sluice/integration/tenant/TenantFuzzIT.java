@@ -7,6 +7,7 @@ import dev.sluice.filter.Filter;
 import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.FilterFactory;
 import dev.sluice.filter.FilterFactoryContext;
+import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.ResponseFilterResult;
 import dev.sluice.filter.Setting;
 import dev.sluice.filter.Settings;
@@ -31,6 +32,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -47,14 +49,21 @@ class TenantFuzzIT {
   private static final List<ApiKeys> ALL_APIS =
       Stream.of(ApiKeys.values()).filter(ApiKeys::hasValidVersion).toList();
 
-  /** The control shares the sample's broker to save time, and runs last because it does damage. */
+  /** The controls share the sample's broker to save time, and run last because they do damage. */
   @Test
-  void shouldIsolateTenantsUnlessTopicIdCheckIsDisabled() throws Exception {
+  void shouldIsolateTenantsUnlessTopicIdOrSessionCheckIsDisabled() throws Exception {
     long seed = Long.getLong("seed", 1);
     try (var cluster = new TenantCluster(KafkaVersion.V4_4)) {
       cluster.fuzz(seed, 1, 2);
-      assertFinds(cluster, seed + 1, ApiKeys.FETCH, "A response contains tenant b's data: Fetch");
-      assertFinds(cluster, seed + 2, ApiKeys.PRODUCE, "Produce changed tenant b's state");
+      assertFinds(cluster, "any-session", seed + 3, ApiKeys.FETCH, "tenant b's");
+      assertFinds(
+          cluster,
+          "unchecked",
+          seed + 1,
+          ApiKeys.FETCH,
+          "A response contains tenant b's data: Fetch");
+      assertFinds(
+          cluster, "unchecked", seed + 2, ApiKeys.PRODUCE, "Produce changed tenant b's state");
     }
   }
 
@@ -69,9 +78,10 @@ class TenantFuzzIT {
     }
   }
 
-  private static void assertFinds(TenantCluster cluster, long seed, ApiKeys api, String violation) {
-    try (var fuzzer = cluster.fuzzer("unchecked", seed)) {
-      assertThatThrownBy(() -> fuzzer.run(List.of(api), 10, 10)).hasMessageStartingWith(violation);
+  private static void assertFinds(
+      TenantCluster cluster, String virtualCluster, long seed, ApiKeys api, String violation) {
+    try (var fuzzer = cluster.fuzzer(virtualCluster, seed)) {
+      assertThatThrownBy(() -> fuzzer.run(List.of(api), 10, 10)).hasMessageContaining(violation);
     }
   }
 
@@ -89,17 +99,17 @@ class TenantFuzzIT {
       closers.add(kafka::close);
       try {
         var prefixA = prefixFilter(AttackingTenant.PREFIX);
-        var forger =
-            new FilterConfig(
-                "forger",
-                new OwnershipForger(),
-                Settings.of(List.of(), Map.of()),
-                JavaClients.TIMEOUT);
+        var forger = new OwnershipForger().toConfig("forger");
         proxy =
             EmbeddedProxy.start(
                 List.of(
                     virtualCluster("a", prefixA),
                     virtualCluster("unchecked", prefixA, forger),
+                    virtualCluster(
+                        "any-session",
+                        new SessionSmuggler(true).toConfig("hide"),
+                        prefixA,
+                        new SessionSmuggler(false).toConfig("restore")),
                     virtualCluster("b", prefixFilter(VictimTenant.PREFIX))),
                 VirtualClusterFailurePolicy.DEFAULT);
         closers.add(proxy::close);
@@ -200,21 +210,7 @@ class TenantFuzzIT {
    * Disables the topic ID check from outside. The lookups of {@code TopicPrefix} pass through this
    * later filter, which reports every topic as tenant a's.
    */
-  private static final class OwnershipForger implements FilterFactory, Filter {
-    @Override
-    public String type() {
-      return "OwnershipForger";
-    }
-
-    @Override
-    public List<Setting<?>> settings() {
-      return List.of();
-    }
-
-    @Override
-    public Filter create(Settings settings, FilterFactoryContext context) {
-      return this;
-    }
+  private static final class OwnershipForger extends Sabotage {
 
     @Override
     public ApiSelector selector() {
@@ -230,6 +226,57 @@ class TenantFuzzIT {
             .forEach(topic -> topic.setName(AttackingTenant.PREFIX + topic.name()));
       }
       return ResponseFilterResult.forward(response);
+    }
+  }
+
+  /**
+   * Disables the fetch session check from outside. One instance hides the session from {@code
+   * TopicPrefix}, and a later one puts it back.
+   */
+  private static final class SessionSmuggler extends Sabotage {
+    private final boolean hides;
+
+    SessionSmuggler(boolean hides) {
+      this.hides = hides;
+    }
+
+    @Override
+    public ApiSelector selector() {
+      return ApiSelector.NONE.withRequests(ApiKeys.FETCH);
+    }
+
+    @Override
+    public CompletionStage<RequestFilterResult> onRequest(
+        FilterContext context, ApiMessage request) {
+      var fetch = (FetchRequestData) request;
+      var hidden = context.connectionState(FetchRequestData.class, FetchRequestData::new);
+      if (hides) {
+        hidden.setSessionId(fetch.sessionId()).setSessionEpoch(fetch.sessionEpoch());
+        return RequestFilterResult.forward(fetch.setSessionId(0).setSessionEpoch(-1));
+      }
+      return RequestFilterResult.forward(
+          fetch.setSessionId(hidden.sessionId()).setSessionEpoch(hidden.sessionEpoch()));
+    }
+  }
+
+  private abstract static class Sabotage implements FilterFactory, Filter {
+    FilterConfig toConfig(String name) {
+      return new FilterConfig(name, this, Settings.of(List.of(), Map.of()), JavaClients.TIMEOUT);
+    }
+
+    @Override
+    public String type() {
+      return getClass().getSimpleName();
+    }
+
+    @Override
+    public List<Setting<?>> settings() {
+      return List.of();
+    }
+
+    @Override
+    public Filter create(Settings settings, FilterFactoryContext context) {
+      return this;
     }
   }
 }
