@@ -1,8 +1,9 @@
 package dev.sluice.filters.prefix;
 
-import static dev.sluice.filters.prefix.TenantPrefix.rename;
+import static dev.sluice.filters.message.MessageArrays.rename;
 
 import dev.sluice.filter.FilterContext;
+import dev.sluice.filters.message.MessageArrays;
 import java.util.ArrayList;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
@@ -91,7 +92,7 @@ record ConfigRewriter(TenantPrefix prefix) implements NameRewriter {
         result.setResourceName(prefix.strip(result.resourceName()));
         result.configs().forEach(config -> strip(result.resourceType(), config));
       } else {
-        TenantPrefix.retain(
+        MessageArrays.retain(
             result.configs(), config -> TenantAllowList.BROKER_CONFIGS.contains(config.name()));
       }
     }

@@ -1,6 +1,7 @@
 package dev.sluice.filters.prefix;
 
 import dev.sluice.filter.FilterContext;
+import dev.sluice.filters.message.MessageArrays;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -28,7 +29,7 @@ record DeniedResults(List<@Nullable Object> results) {
     var results = new ArrayList<@Nullable Object>();
     resources.forEach(
         resource -> results.add(allowed.test(resource) ? null : deny.apply(resource)));
-    TenantPrefix.retain(resources, allowed);
+    MessageArrays.retain(resources, allowed);
     context.attach(new DeniedResults(results));
     return null;
   }

@@ -1,6 +1,6 @@
 package dev.sluice.filters.prefix;
 
-import static dev.sluice.filters.prefix.TenantPrefix.rename;
+import static dev.sluice.filters.message.MessageArrays.rename;
 
 import com.google.re2j.PatternSyntaxException;
 import dev.sluice.filter.FilterContext;

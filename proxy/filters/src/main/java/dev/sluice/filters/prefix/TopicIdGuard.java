@@ -3,6 +3,7 @@ package dev.sluice.filters.prefix;
 import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.Forward;
 import dev.sluice.filter.RequestFilterResult;
+import dev.sluice.filters.message.TopicIdField;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

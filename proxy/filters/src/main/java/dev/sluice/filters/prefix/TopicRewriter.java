@@ -1,8 +1,9 @@
 package dev.sluice.filters.prefix;
 
-import static dev.sluice.filters.prefix.TenantPrefix.rename;
+import static dev.sluice.filters.message.MessageArrays.rename;
 
 import dev.sluice.filter.FilterContext;
+import dev.sluice.filters.message.MessageArrays;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsResponseData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
@@ -160,7 +161,7 @@ record TopicRewriter(TenantPrefix prefix) implements NameRewriter {
 
   /** Ends the pagination when the cursor reaches another tenant's topic. */
   private void describeTopicPartitions(DescribeTopicPartitionsResponseData body) {
-    TenantPrefix.retain(
+    MessageArrays.retain(
         body.topics(), topic -> topic.name() == null || isTenantTopic(topic.name()));
     rename(body.topics(), topic -> topic.setName(prefix.stripOrNull(topic.name())));
     var next = body.nextCursor();

@@ -1,9 +1,10 @@
 package dev.sluice.filters.prefix;
 
-import static dev.sluice.filters.prefix.TenantPrefix.rename;
+import static dev.sluice.filters.message.MessageArrays.rename;
 
 import com.google.re2j.PatternSyntaxException;
 import dev.sluice.filter.FilterContext;
+import dev.sluice.filters.message.MessageArrays;
 import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
 import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
@@ -91,7 +92,7 @@ record TransactionRewriter(TenantPrefix prefix) implements NameRewriter {
   private void describeTransactions(DescribeTransactionsResponseData body) {
     for (var transaction : body.transactionStates()) {
       transaction.setTransactionalId(prefix.strip(transaction.transactionalId()));
-      TenantPrefix.retain(transaction.topics(), topic -> prefix.owns(topic.topic()));
+      MessageArrays.retain(transaction.topics(), topic -> prefix.owns(topic.topic()));
       rename(transaction.topics(), topic -> topic.setTopic(prefix.strip(topic.topic())));
     }
   }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.Forward;
 import dev.sluice.filter.RequestHeader;
+import dev.sluice.filters.message.KafkaMessageSpec;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.Map;

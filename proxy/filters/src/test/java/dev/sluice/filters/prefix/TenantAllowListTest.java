@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.RequestHeader;
 import dev.sluice.filter.ShortCircuit;
+import dev.sluice.filters.message.KafkaMessageSpec;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;

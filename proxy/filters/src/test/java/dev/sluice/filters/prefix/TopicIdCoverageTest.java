@@ -7,6 +7,7 @@ import dev.sluice.filter.FilterKafkaClient;
 import dev.sluice.filter.Forward;
 import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.RequestHeader;
+import dev.sluice.filters.message.KafkaMessageSpec;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;

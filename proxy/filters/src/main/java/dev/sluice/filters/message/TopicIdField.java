@@ -1,4 +1,4 @@
-package dev.sluice.filters.prefix;
+package dev.sluice.filters.message;
 
 import java.util.Collection;
 import java.util.List;
@@ -37,18 +37,17 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
 /** An array in a message whose elements carry a topic ID and possibly the topic's name. */
-record TopicIdField<T>(
+public record TopicIdField<T>(
     Collection<T> topics,
     Function<T, Uuid> getId,
     BiConsumer<T, Uuid> setId,
     Function<T, @Nullable String> getName) {
 
   /**
-   * Returns a message's topic ID fields. Group descriptions are omitted because {@link
-   * GroupRewriter} filters them by name. {@code TopicIdCoverageTest} checks both against Kafka's
-   * specifications.
+   * Returns a message's topic ID fields. Group descriptions are omitted, because they also name
+   * each topic. The filters' coverage tests check this against Kafka's specifications.
    */
-  static List<TopicIdField<?>> of(ApiMessage message) {
+  public static List<TopicIdField<?>> of(ApiMessage message) {
     return switch (message) {
       case ProduceRequestData m ->
           List.of(field(m.topicData(), t -> t.topicId(), (t, id) -> t.setTopicId(id)));
@@ -150,11 +149,11 @@ record TopicIdField<T>(
   }
 
   /** Visits each topic's ID and name. An absent ID is zero and an absent name is empty. */
-  void forEach(BiConsumer<Uuid, String> action) {
+  public void forEach(BiConsumer<Uuid, String> action) {
     topics.forEach(topic -> action.accept(getId.apply(topic), name(topic)));
   }
 
-  boolean allMatch(BiPredicate<Uuid, String> condition) {
+  public boolean allMatch(BiPredicate<Uuid, String> condition) {
     for (var topic : topics) {
       if (!condition.test(getId.apply(topic), name(topic))) {
         return false;
@@ -164,14 +163,15 @@ record TopicIdField<T>(
   }
 
   /** Keeps only the matching topics and returns whether any was removed. */
-  boolean retain(BiPredicate<Uuid, String> allowed) {
-    return TenantPrefix.retain(topics, topic -> allowed.test(getId.apply(topic), name(topic)));
+  public boolean retain(BiPredicate<Uuid, String> allowed) {
+    return MessageArrays.retain(topics, topic -> allowed.test(getId.apply(topic), name(topic)));
   }
 
-  void replace(Map<Uuid, Uuid> replacements) {
+  /** Replaces the IDs that are keys of the map. */
+  public void replace(Map<Uuid, Uuid> replacements) {
     Function<T, Uuid> newId = getId.andThen(id -> replacements.getOrDefault(id, id));
     if (topics.stream().anyMatch(topic -> !newId.apply(topic).equals(getId.apply(topic)))) {
-      TenantPrefix.rename(topics, topic -> setId.accept(topic, newId.apply(topic)));
+      MessageArrays.rename(topics, topic -> setId.accept(topic, newId.apply(topic)));
     }
   }
 

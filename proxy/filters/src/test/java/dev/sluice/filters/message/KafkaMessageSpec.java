@@ -1,4 +1,4 @@
-package dev.sluice.filters.prefix;
+package dev.sluice.filters.message;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -8,7 +8,9 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
@@ -17,7 +19,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /** Loads Kafka's JSON specification of a message and generates messages from it. */
-final class KafkaMessageSpec {
+public final class KafkaMessageSpec {
 
   private static final Set<String> NAME_ENTITY_TYPES =
       Set.of("topicName", "groupId", "transactionalId");
@@ -46,27 +48,27 @@ final class KafkaMessageSpec {
     }
   }
 
-  static KafkaMessageSpec request(ApiKeys key) {
+  public static KafkaMessageSpec request(ApiKeys key) {
     return new KafkaMessageSpec(key.messageType.name + "Request");
   }
 
-  static KafkaMessageSpec response(ApiKeys key) {
+  public static KafkaMessageSpec response(ApiKeys key) {
     return new KafkaMessageSpec(key.messageType.name + "Response");
   }
 
   /** Returns a copy that fills each UUID field according to its path. */
-  KafkaMessageSpec withUuids(Function<String, Uuid> byPath) {
+  public KafkaMessageSpec withUuids(Function<String, Uuid> byPath) {
     return new KafkaMessageSpec(this, byPath);
   }
 
-  String name() {
+  public String name() {
     return name;
   }
 
   /** A string field in one version of the message. */
-  record Field(String path, short version, boolean isName) {}
+  public record Field(String path, short version, boolean isName) {}
 
-  List<Field> stringFields(short version) {
+  public List<Field> stringFields(short version) {
     var fields = new ArrayList<Field>();
     populate(
         version,
@@ -77,8 +79,30 @@ final class KafkaMessageSpec {
     return fields;
   }
 
+  /** Returns the type of every field that is not a struct, or of its elements, by path. */
+  public Map<String, String> fieldTypes(short version) {
+    var types = new LinkedHashMap<String, String>();
+    addFieldTypes(root.path("fields"), "", version, types);
+    return types;
+  }
+
+  private void addFieldTypes(
+      JsonNode fields, String path, short version, Map<String, String> types) {
+    for (var field : fields) {
+      if (includesVersion(field.path("versions").asText(), version)) {
+        var fieldPath = path + field.path("name").asText();
+        var type = field.path("type").asText().replace("[]", "");
+        if (Character.isUpperCase(type.charAt(0))) {
+          addFieldTypes(fieldsOf(field, type), fieldPath + ".", version, types);
+        } else {
+          types.put(fieldPath, type);
+        }
+      }
+    }
+  }
+
   /** Returns a message with a value in every field and one element in every array. */
-  JsonNode populate(short version, Function<Field, String> stringValues) {
+  public JsonNode populate(short version, Function<Field, String> stringValues) {
     return object(root.path("fields"), "", version, stringValues);
   }
 
@@ -155,7 +179,7 @@ final class KafkaMessageSpec {
         && version <= Integer.parseInt(bounds[bounds.length - 1]);
   }
 
-  ApiMessage fromJson(JsonNode json, short version) {
+  public ApiMessage fromJson(JsonNode json, short version) {
     try {
       return (ApiMessage)
           converter().getMethod("read", JsonNode.class, short.class).invoke(null, json, version);
@@ -164,7 +188,7 @@ final class KafkaMessageSpec {
     }
   }
 
-  JsonNode toJson(ApiMessage message, short version) {
+  public JsonNode toJson(ApiMessage message, short version) {
     for (var method : converter().getMethods()) {
       if (method.getName().equals("write") && method.getParameterCount() == 2) {
         try {
