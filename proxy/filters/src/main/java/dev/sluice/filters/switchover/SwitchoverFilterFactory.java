@@ -1,6 +1,5 @@
 package dev.sluice.filters.switchover;
 
-import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.Filter;
 import dev.sluice.filter.FilterFactory;
 import dev.sluice.filter.FilterFactoryContext;
@@ -19,7 +18,7 @@ public record SwitchoverFilterFactory(SwitchoverMap map) implements FilterFactor
    * Returns whether clients may use a version of an API after the move. The others are withheld.
    */
   public static boolean translates(ApiKeys api, short version) {
-    return version >= api.oldestVersion() && version <= api.latestVersion(); // TODO(map)
+    return TranslatedApis.contains(api, version);
   }
 
   @Override
@@ -40,6 +39,6 @@ public record SwitchoverFilterFactory(SwitchoverMap map) implements FilterFactor
 
   @Override
   public Filter create(Settings settings, FilterFactoryContext context) {
-    return () -> ApiSelector.NONE; // TODO(map)
+    return new SwitchoverFilter(map, System::nanoTime);
   }
 }
