@@ -94,6 +94,7 @@ nav:
       - Client compatibility: reference/compatibility.md
       - Kafka APIs: reference/apis.md
       - Tenant APIs: reference/tenant-apis.md
+      - Switchover map: reference/switchover-map.md
       - Filter API guarantees: reference/filter-guarantees.md
       - Node states: reference/node-states.md
       - Bad change results: reference/bad-changes.md
