@@ -13,6 +13,7 @@ import dev.sluice.proxy.cluster.DryRunResult;
 import dev.sluice.proxy.cluster.LifecycleListener;
 import dev.sluice.proxy.cluster.RestartMode;
 import dev.sluice.proxy.cluster.ShutdownResult;
+import dev.sluice.proxy.cluster.SwitchoverProgress;
 import dev.sluice.proxy.cluster.VirtualCluster;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
@@ -226,6 +227,19 @@ public final class Proxy {
         .map(
             cluster ->
                 controlExecutor.supply(() -> cluster.closeConnections(selector, description)));
+  }
+
+  /**
+   * Reads the markers of a virtual cluster's switchover now, and acts on them. Allowed in any
+   * state.
+   *
+   * @return empty if the cluster does not exist. The stage is empty if it has no switchover, and
+   *     waits for the read, which can take as long as the connect timeout for each server.
+   */
+  public Optional<CompletionStage<Optional<SwitchoverProgress>>> syncSwitchover(String name) {
+    return clusterManager
+        .cluster(name)
+        .map(cluster -> controlExecutor.compose(cluster::syncSwitchover));
   }
 
   /** Returns the lifecycle snapshots of all virtual clusters. */

@@ -93,12 +93,15 @@ public final class ProxyFixture implements AutoCloseable {
   }
 
   private ProxyFixture(ProxyConfig config, LifecycleListener listener) {
-    this(config, listener, Optional.empty());
+    this(config, listener, Optional.empty(), Clock.systemUTC());
   }
 
   private ProxyFixture(
-      ProxyConfig config, LifecycleListener listener, Optional<TakeOverControl.State> inherited) {
-    this.proxy = Proxy.start(config, registry, Clock.systemUTC(), List.of(listener), inherited);
+      ProxyConfig config,
+      LifecycleListener listener,
+      Optional<TakeOverControl.State> inherited,
+      Clock clock) {
+    this.proxy = Proxy.start(config, registry, clock, List.of(listener), inherited);
   }
 
   /** Starts a proxy that binds its own ports, but routes as a previous process did. */
@@ -114,7 +117,8 @@ public final class ProxyFixture implements AutoCloseable {
             new ProxyConfig(
                 TestLimits.NETWORK, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster)),
             (_, _, _) -> {},
-            Optional.of(new TakeOverControl.State(List.of(), routing, clusterIds)));
+            Optional.of(new TakeOverControl.State(List.of(), routing, clusterIds)),
+            Clock.systemUTC());
     var takeOver = fixture.proxy.takeOver();
     takeOver
         .whenPrepared()
@@ -184,6 +188,18 @@ public final class ProxyFixture implements AutoCloseable {
       List<VirtualClusterConfig> clusters,
       LifecycleListener listener) {
     return new ProxyFixture(new ProxyConfig(network, policy, clusters), listener);
+  }
+
+  /** Starts a proxy that keeps running if its virtual cluster fails. */
+  public static ProxyFixture start(VirtualClusterConfig cluster, Clock clock) {
+    var policy =
+        new VirtualClusterFailurePolicy(
+            VirtualClusterFailurePolicy.Serve.REMAINING, Optional.empty());
+    return new ProxyFixture(
+        new ProxyConfig(TestLimits.NETWORK, policy, List.of(cluster)),
+        (_, _, _) -> {},
+        Optional.empty(),
+        clock);
   }
 
   /** Starts a proxy with the given shutdown settings and waits until it is serving. */

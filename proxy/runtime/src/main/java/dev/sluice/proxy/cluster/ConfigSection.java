@@ -28,6 +28,7 @@ public enum ConfigSection {
   UPSTREAM_ADDRESSES("upstream addresses", SwitchMode.IN_PLACE),
   UPSTREAM_TLS("upstream TLS", SwitchMode.IN_PLACE),
   DISCOVERY("discovery credentials", SwitchMode.IN_PLACE),
+  SWITCHOVER("switchover", SwitchMode.IN_PLACE),
   /** Everything about the gateways except their keys and whom they trust. */
   GATEWAYS("gateways", SwitchMode.HANDOVER),
   /** A client presents its certificate only in the handshake. */
@@ -63,6 +64,7 @@ public enum ConfigSection {
       case UPSTREAM_ADDRESSES -> List.of(config.bootstrapServers(), config.clusterId());
       case UPSTREAM_TLS -> config.upstreamTls();
       case DISCOVERY -> config.discoveryProperties();
+      case SWITCHOVER -> config.switchover();
       case GATEWAYS ->
           List.of(
               config.gateways().stream().map(gateway -> gateway.withTls(Optional.empty())).toList(),

@@ -6,7 +6,9 @@ import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ClientConnection;
 import dev.sluice.proxy.connection.quiesce.ConnectionImpact;
+import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.proxy.upstream.ClusterIdRegistry;
 import dev.sluice.proxy.upstream.UpstreamCluster;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -62,7 +64,13 @@ public final class DryRun {
       VirtualClusterConfig config, boolean closeConnections) {
     var generations = cluster.generations();
     var current = generations.get(cluster.lifecycle().generation());
-    return toStage(generations.prepareDryRun(cluster.lifecycle().nextGeneration(), config, current))
+    int number = cluster.lifecycle().nextGeneration();
+    var chosen = cluster.switchover().choose(config, true);
+    return toStage(
+            NettyFutures.then(
+                chosen,
+                proxy.controlExecutor(),
+                it -> generations.prepareDryRun(number, it, current)))
         .handle(
             (next, failure) ->
                 failure != null
@@ -90,12 +98,15 @@ public final class DryRun {
 
   /**
    * Checks a virtual cluster that a reload would start. The result is empty unless its bootstrap
-   * servers cannot be resolved or its TLS files cannot be used.
+   * servers cannot be resolved, its TLS files cannot be used, or a switchover rules it out.
    */
   public static CompletionStage<Optional<DryRunResult>> start(
-      VirtualClusterConfig config, ProxyContext proxy) {
-    return toStage(UpstreamCluster.resolveBootstrapServers(config, proxy))
-        .thenCompose(_ -> TlsContextsFactory.loadAsync(config, proxy))
+      VirtualClusterConfig requested, ClusterIdRegistry clusterIds, ProxyContext proxy) {
+    return toStage(SwitchoverController.predict(requested, clusterIds, proxy))
+        .thenCompose(
+            config ->
+                toStage(UpstreamCluster.resolveBootstrapServers(config, proxy))
+                    .thenCompose(_ -> TlsContextsFactory.loadAsync(config, proxy)))
         .handle(
             (_, failure) ->
                 Optional.ofNullable(failure)

@@ -28,6 +28,8 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Holds the generations of one virtual cluster, from the start of their preparation until they are
@@ -37,12 +39,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GenerationManager {
 
+  private static final Logger LOG = LoggerFactory.getLogger(GenerationManager.class);
+
   private final ClusterResources resources;
   private final ListenerManager listenerManager;
   private final NavigableMap<Integer, Generation> active = new ConcurrentSkipListMap<>();
 
   /** The active generations that remain only for connections that wait for their switch. */
   private final Set<Integer> retired = new TreeSet<>();
+
+  /** The configuration of the generation that is being prepared, until it is known. */
+  private @Nullable Future<VirtualClusterConfig> choosing;
 
   /** The factory of the generation that is being prepared, if any. */
   private @Nullable GenerationFactory preparing;
@@ -77,24 +84,58 @@ public final class GenerationManager {
   /**
    * Starts preparing a generation. Only one is prepared at a time.
    *
+   * @param config see {@link SwitchoverController#choose}
    * @param serving the generation that is serving meanwhile, if any
    * @param onResult receives the result, unless the preparation is cancelled
    */
   void prepare(
       int number,
+      Future<VirtualClusterConfig> config,
+      Optional<Generation> serving,
+      Consumer<Future<Generation>> onResult) {
+    var control = resources.proxy().controlExecutor();
+    Runnable proceed =
+        () -> {
+          if (config.equals(choosing)) {
+            choosing = null;
+            if (config.isSuccess()) {
+              startFactory(number, config.getNow(), serving, onResult);
+            } else {
+              onResult.accept(control.newFailedFuture(config.cause()));
+            }
+          }
+        };
+    choosing = config;
+    if (config.isSuccess()) {
+      proceed.run();
+    } else {
+      // Deferred so that the caller can finish its transition first.
+      config.addListener(_ -> control.execute(proceed));
+    }
+  }
+
+  private void startFactory(
+      int number,
       VirtualClusterConfig config,
       Optional<Generation> serving,
       Consumer<Future<Generation>> onResult) {
     var process = Optional.ofNullable(inherited);
+    var previous =
+        serving.map(Generation::routing).or(() -> process.flatMap(InheritedRouting::namesake));
+    // The ports of a switchover's target must be those that an instance would assign after a
+    // restart.
+    boolean keepsPorts =
+        !config.hasMoved() || config.clusterId().equals(resources.clusterIds().find(config));
     var gateways = new ArrayList<NodeAddressMapping>();
     for (var gateway : config.gateways()) {
       var nodeIds = process.map(routing -> routing.nodeIdsByPort(gateway)).orElse(Map.of());
-      var mapping = new NodeAddressMapping(gateway, admittedGateways, nodeIds);
+      var mapping =
+          keepsPorts
+              ? new NodeAddressMapping(gateway, admittedGateways, nodeIds)
+              : new NodeAddressMapping(gateway);
       mapping.sniHosts().ifPresent(listenerManager::addKnownHosts);
       gateways.add(mapping);
     }
-    var previous =
-        serving.map(Generation::routing).or(() -> process.flatMap(InheritedRouting::namesake));
     var factory =
         new GenerationFactory(number, config, gateways, resources, serving, previous, false);
     preparing = factory;
@@ -142,8 +183,36 @@ public final class GenerationManager {
     active.values().forEach(instance -> instance.connections().enforce(policy));
   }
 
-  /** Sends new connections to a generation. */
+  /** Exchanges the numbers of a drained generation and its successor, so that it serves again. */
+  void swap(int drained, int successor) {
+    var resumed = get(drained);
+    active.put(drained, get(successor));
+    active.put(successor, resumed);
+    resumed.connections().setDrainListener(null);
+  }
+
+  /**
+   * Closes the generations of a Kafka cluster that a switchover has left, and queues new clients.
+   */
+  void closeAbandoned() {
+    for (var generation : active.values()) {
+      if (!generation.connections().isClosed()
+          && resources.clusterIds().hasLeft(generation.config())) {
+        listenerManager.pauseAccepting();
+        generation.connections().close();
+      }
+    }
+  }
+
+  /** Sends new connections to a generation, unless a switchover has left its Kafka cluster. */
   void admit(Generation generation) {
+    if (resources.clusterIds().hasLeft(generation.config())) {
+      LOG.atWarn()
+          .addKeyValue("virtualCluster", generation.config().name())
+          .log("Not serving the Kafka cluster that a switchover has left");
+      closeAbandoned();
+      return;
+    }
     inherited = null;
     generation.upstream().identity().onServing();
     admittedGateways = generation.endpoints().gateways();
@@ -169,6 +238,7 @@ public final class GenerationManager {
   }
 
   private void cancelPreparation() {
+    choosing = null;
     var factory = preparing;
     preparing = null;
     if (factory != null) {

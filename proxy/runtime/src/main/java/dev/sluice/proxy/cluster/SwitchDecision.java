@@ -6,6 +6,7 @@ import dev.sluice.proxy.connection.quiesce.Successor;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * How a prepared generation replaces the serving one. Reloads, restarts and their dry runs all get
@@ -20,11 +21,13 @@ public record SwitchDecision(SwitchMode mode, Set<ConfigSection> changedSections
    * Chooses the least disruptive mode that is safe, unless the operator asks for new connections.
    */
   static SwitchDecision choose(Generation current, Generation next, boolean closeConnections) {
-    return choose(
-        ConfigSection.differences(current.config(), next.config()),
-        current.clusterId(),
-        next.clusterId(),
-        closeConnections);
+    var changed = new TreeSet<>(ConfigSection.differences(current.config(), next.config()));
+    if (changed.contains(ConfigSection.SWITCHOVER)
+        && current.clusterId().equals(next.clusterId())
+        && current.config().bootstrapServers().equals(next.config().bootstrapServers())) {
+      changed.remove(ConfigSection.UPSTREAM_ADDRESSES); // A map only pins the ID that is in use.
+    }
+    return choose(changed, current.clusterId(), next.clusterId(), closeConnections);
   }
 
   static SwitchDecision choose(

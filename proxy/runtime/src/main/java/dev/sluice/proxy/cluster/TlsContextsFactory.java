@@ -55,7 +55,12 @@ final class TlsContextsFactory {
         upstreamContext =
             SslContextLoader.forBrokers(
                 config.upstreamTls().get(), jdkEngineLogger(config, location));
-        var previous = serving.map(Generation::tlsContexts).map(TlsContexts::upstreamContext);
+        // The two clusters of a switchover have TLS settings of their own.
+        var previous =
+            serving
+                .filter(current -> current.config().hasMoved() == config.hasMoved())
+                .map(Generation::tlsContexts)
+                .map(TlsContexts::upstreamContext);
         if (previous.isPresent()) {
           var previousConfig = serving.orElseThrow().config().upstreamTls().orElseThrow();
           PeerVerifier.of(upstreamContext)

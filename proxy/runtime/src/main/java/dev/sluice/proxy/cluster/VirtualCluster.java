@@ -18,6 +18,7 @@ import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.ProxyConfig;
+import dev.sluice.proxy.config.SwitchoverTarget;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ClientConnection;
 import dev.sluice.proxy.connection.ConnectionInfo;
@@ -43,6 +44,7 @@ import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.VirtualClusterTimers;
 import dev.sluice.proxy.upstream.ClusterIdRegistry;
 import dev.sluice.proxy.upstream.UpstreamHealthMonitor;
+import io.netty.util.concurrent.Future;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -94,6 +96,7 @@ public final class VirtualCluster {
   private final GenerationManager generations;
   private final DrainManager drainManager;
   private final VirtualClusterTimers timers;
+  private final SwitchoverController switchover;
   private final List<Waiter> waiters = new ArrayList<>();
 
   private volatile Snapshot snapshot;
@@ -154,6 +157,7 @@ public final class VirtualCluster {
     this.timers = new VirtualClusterTimers(proxy);
     this.latestConfig = config;
     this.snapshot = new Snapshot(initial, config, ConfigHash.of(config, proxyConfig));
+    this.switchover = new SwitchoverController(this, clusterIds, metrics, proxy);
   }
 
   public VirtualClusterLifecycle lifecycle() {
@@ -168,7 +172,16 @@ public final class VirtualCluster {
     return generations;
   }
 
-  /** Returns the configuration of the current generation. */
+  SwitchoverController switchover() {
+    return switchover;
+  }
+
+  /** Reads the switchover's markers and acts on them. The stage is empty without a switchover. */
+  public CompletionStage<Optional<SwitchoverProgress>> syncSwitchover() {
+    return toStage(switchover.sync()).thenApply(_ -> switchover.progress(lifecycle()));
+  }
+
+  /** Returns the configuration of the current generation, as it was requested. */
   public VirtualClusterConfig config() {
     return snapshot.config;
   }
@@ -228,7 +241,8 @@ public final class VirtualCluster {
         healthMonitor.health(),
         generations.discoveryStatus(number),
         startedLater,
-        generation.isPresent() ? OptionalLong.of(current.configHash) : OptionalLong.empty());
+        generation.isPresent() ? OptionalLong.of(current.configHash) : OptionalLong.empty(),
+        switchover.progress(current.lifecycle));
   }
 
   /**
@@ -238,6 +252,7 @@ public final class VirtualCluster {
     generations.checkTimeouts();
     generations.releaseSwitched();
     healthMonitor.poll();
+    var _ = switchover.sync();
     updatePortMetrics();
     maybeLogBackpressure();
     logLimiter.flushSuppressed(
@@ -302,6 +317,7 @@ public final class VirtualCluster {
    */
   public void restoreConfig(VirtualClusterConfig config) {
     snapshot = new Snapshot(lifecycle(), config, ConfigHash.of(config, proxyConfig));
+    switchover.followConfig();
   }
 
   /** Returns the event that starts an operator's drain now. */
@@ -316,11 +332,15 @@ public final class VirtualCluster {
 
   /**
    * Applies a new configuration. A serving virtual cluster keeps serving while the next generation
-   * is prepared. One that is initializing or has failed starts over.
+   * is prepared. One that is initializing or has failed starts over. The pause of a switchover ends
+   * first.
    *
    * @return the result of the commit, of the failed preparation or of the new start, or a rejection
    */
   public CompletionStage<TransitionResult> reconfigure(VirtualClusterConfig config) {
+    if (config().switchover().isPresent() && state().isReloading()) {
+      return awaitState(it -> !it.state().isReloading()).thenCompose(_ -> reconfigure(config));
+    }
     return state() instanceof Serving
         ? replaceGeneration(config, Optional.empty())
         : CompletableFuture.completedFuture(submit(config));
@@ -360,6 +380,16 @@ public final class VirtualCluster {
       // The preparation has failed, or a shutdown has cancelled it.
       return new TransitionResult.Updated(state(), List.of(), lifecycle().reason());
     }
+    if (switchover.isMove(current, next)) {
+      var deadline = proxy.clock().instant().plus(switchover.drainTimeout());
+      var description =
+          "Pausing for the switchover to Kafka cluster "
+              + generations.get(next).clusterId().orElseThrow()
+              + ".";
+      return handle(
+          new LifecycleEvent.SwitchRequested(
+              next, VirtualClusterState.SwitchMode.DRAIN, deadline, false, description));
+    }
     boolean close = restart.equals(Optional.of(RestartMode.CLOSE_CONNECTIONS));
     var decision = SwitchDecision.choose(generations.get(current), generations.get(next), close);
     restarting = restart.isPresent();
@@ -397,6 +427,7 @@ public final class VirtualCluster {
       VirtualClusterLifecycle.Update update, VirtualClusterConfig config) {
     var before = lifecycle();
     snapshot = new Snapshot(update.snapshot(), config, ConfigHash.of(config, proxyConfig));
+    switchover.followConfig();
     proxy.memoryManager().reconfigure(memory, config.limits().maxMemory());
     listener.onTransition(before, update.snapshot(), update.result());
     if (!waiters.isEmpty()) {
@@ -457,6 +488,7 @@ public final class VirtualCluster {
     metrics.remove();
     proxy.memoryManager().deregister(memory);
     portMetrics.update(Map.of());
+    switchover.removeMetrics();
     healthMonitor.stop();
     certificateMetrics.update(Map.of());
   }
@@ -467,7 +499,7 @@ public final class VirtualCluster {
           prepare(generation, attempt);
       // Deferred so that the remaining actions of this transition run first.
       case LifecycleAction.InstallGeneration(int generation) ->
-          proxy.controlExecutor().execute(() -> handle(new LifecycleEvent.Prepared(generation, 1)));
+          proxy.controlExecutor().execute(() -> install(generation));
       case LifecycleAction.AdmitClients(int generation) -> {
         drainManager.complete();
         admit(generations.get(generation));
@@ -493,20 +525,43 @@ public final class VirtualCluster {
     }
   }
 
+  private void install(int generation) {
+    if (switchover.isMoving(state())) {
+      drainManager.complete();
+      switchover.reconcile();
+    } else {
+      handle(new LifecycleEvent.Prepared(generation, 1));
+    }
+  }
+
   private void prepare(int generation, int attempt) {
     var serving =
         state() instanceof Serving
             ? generations.find(lifecycle().generation())
             : Optional.<Generation>empty();
+    var config = switchover.choose(latestConfig, false);
     generations.prepare(
         generation,
-        latestConfig,
+        config,
         serving,
-        result ->
-            handle(
-                result.isSuccess()
-                    ? new LifecycleEvent.Prepared(generation, attempt)
-                    : prepareFailed(generation, attempt, result.cause())));
+        result -> handle(onPrepared(generation, attempt, config, result)));
+  }
+
+  private LifecycleEvent onPrepared(
+      int generation, int attempt, Future<VirtualClusterConfig> config, Future<Generation> result) {
+    var cause = result.cause();
+    if (result.isSuccess() && switchover.isObsolete(result.getNow())) {
+      cause =
+          new InitializationException(
+              "switchover_aborted", "The attempt to switch over has ended.");
+    } else if (cause instanceof InitializationException e
+        && config.isSuccess()
+        && config.getNow().hasMoved()) {
+      cause = new InitializationException(e.code(), SwitchoverTarget.withOwnKeys(e.message()));
+    }
+    return cause == null
+        ? new LifecycleEvent.Prepared(generation, attempt)
+        : prepareFailed(generation, attempt, cause);
   }
 
   private LifecycleEvent prepareFailed(int generation, int attempt, Throwable cause) {
@@ -580,6 +635,11 @@ public final class VirtualCluster {
         quiesce.deadline(),
         () -> handle(new LifecycleEvent.Quiesced(quiesce.generation())));
     scheduleDeadline(quiesce.deadline());
+    if (switchover.isMoving(state())) {
+      generations
+          .connections()
+          .forEach(connection -> connection.closePromptly(switchover.drainTimeout()));
+    }
     if (!(quiesce.purpose() instanceof DrainPurpose.Reload)) {
       drainToStop(quiesce.purpose());
     }

@@ -40,6 +40,7 @@ import java.util.SortedSet;
  * @param startedLater whether a reload or a command started the virtual cluster, rather than the
  *     start of the process
  * @param configHash the {@link ConfigHash} of {@code config}, or empty if it is not running
+ * @param switchover empty if {@code config} has none
  */
 public record VirtualClusterStatus(
     VirtualClusterLifecycle lifecycle,
@@ -56,4 +57,5 @@ public record VirtualClusterStatus(
     UpstreamHealth upstream,
     DiscoveryStatus discovery,
     boolean startedLater,
-    OptionalLong configHash) {}
+    OptionalLong configHash,
+    Optional<SwitchoverProgress> switchover) {}

@@ -8,6 +8,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /**
  * Computes a number that is equal on instances that treat a virtual cluster's clients alike.
@@ -35,11 +36,7 @@ public final class ConfigHash {
             cluster.name(),
             cluster.drain(),
             cluster.limits(),
-            cluster.bootstrapServers().stream().map(Object::toString).sorted().toList(),
-            cluster.upstreamTlsSettings()
-                + cluster.upstreamTls().map(ConfigHash::crlSetting).orElse(""),
-            cluster.discoveryProperties().isPresent(),
-            cluster.clusterId(),
+            cluster.upstreams().map(ConfigHash::upstreamSettings).collect(Collectors.joining(", ")),
             cluster.filters().stream().map(ConfigHash::settings).toList(),
             cluster.gateways().stream()
                 .sorted(Comparator.comparing(GatewayConfig::name))
@@ -61,6 +58,17 @@ public final class ConfigHash {
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("SHA-256 is not available", e);
     }
+  }
+
+  private static String upstreamSettings(VirtualClusterConfig cluster) {
+    return "%s, %s%s, %s, %s%s"
+        .formatted(
+            cluster.bootstrapServers().stream().map(Object::toString).sorted().toList(),
+            cluster.upstreamTlsSettings(),
+            cluster.upstreamTls().map(ConfigHash::crlSetting).orElse(""),
+            cluster.discoveryProperties().isPresent(),
+            cluster.clusterId(),
+            cluster.switchover().map(SwitchoverTarget::mapHash).orElse(""));
   }
 
   private static String crlSetting(TlsConfig tls) {

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The configuration of a virtual cluster.
@@ -21,6 +22,8 @@ import java.util.function.Predicate;
  * @param discoveryProperties the Kafka client properties with which the proxy discovers the brokers
  * @param clusterId the ID that the upstream cluster must have; otherwise it is learned
  * @param source the configuration as the operator wrote it, without secrets
+ * @param switchover where the virtual cluster moves to. A generation then has the configuration
+ *     {@link #onSource} or {@link #onTarget}.
  */
 public record VirtualClusterConfig(
     String name,
@@ -32,12 +35,39 @@ public record VirtualClusterConfig(
     Optional<TlsConfig> upstreamTls,
     Optional<FileReference> discoveryProperties,
     Optional<String> clusterId,
-    RedactedSource source) {
+    RedactedSource source,
+    Optional<SwitchoverTarget> switchover) {
 
   public VirtualClusterConfig {
     bootstrapServers = List.copyOf(bootstrapServers);
     gateways = List.copyOf(gateways);
     filters = List.copyOf(filters);
+  }
+
+  /** Creates a configuration without a switchover. */
+  public VirtualClusterConfig(
+      String name,
+      DrainConfig drain,
+      List<Endpoint> bootstrapServers,
+      List<GatewayConfig> gateways,
+      LimitsConfig limits,
+      List<FilterConfig> filters,
+      Optional<TlsConfig> upstreamTls,
+      Optional<FileReference> discoveryProperties,
+      Optional<String> clusterId,
+      RedactedSource source) {
+    this(
+        name,
+        drain,
+        bootstrapServers,
+        gateways,
+        limits,
+        filters,
+        upstreamTls,
+        discoveryProperties,
+        clusterId,
+        source,
+        Optional.empty());
   }
 
   /** Returns a copy with the given gateways. */
@@ -52,7 +82,55 @@ public record VirtualClusterConfig(
         upstreamTls,
         discoveryProperties,
         clusterId,
-        source);
+        source,
+        switchover);
+  }
+
+  /** Returns the configuration that serves the source of the switchover, which must be present. */
+  public VirtualClusterConfig onSource() {
+    var id = Optional.of(switchover.orElseThrow().sourceClusterId());
+    return new VirtualClusterConfig(
+        name,
+        drain,
+        bootstrapServers,
+        gateways,
+        limits,
+        filters,
+        upstreamTls,
+        discoveryProperties,
+        id,
+        source,
+        switchover);
+  }
+
+  /** Returns the configuration that serves the target of the switchover, which must be present. */
+  public VirtualClusterConfig onTarget() {
+    var to = switchover.orElseThrow();
+    var mapped = Stream.concat(filters.stream(), Stream.of(to.filter())).toList();
+    var id = Optional.of(to.targetClusterId());
+    return new VirtualClusterConfig(
+        name,
+        drain,
+        to.bootstrapServers(),
+        gateways,
+        limits,
+        mapped,
+        to.tls(),
+        to.discoveryProperties(),
+        id,
+        source,
+        switchover);
+  }
+
+  /** Returns whether this is a result of {@link #onTarget}. */
+  public boolean hasMoved() {
+    return switchover.isPresent()
+        && switchover.get().targetClusterId().equals(clusterId.orElse(""));
+  }
+
+  /** Returns one configuration for each Kafka cluster that the virtual cluster may connect to. */
+  public Stream<VirtualClusterConfig> upstreams() {
+    return switchover.isPresent() ? Stream.of(this, onTarget()) : Stream.of(this);
   }
 
   /**

@@ -10,6 +10,7 @@ import dev.sluice.proxy.connection.quiesce.ConnectionImpact;
 import dev.sluice.proxy.connection.quiesce.ConnectionQuiescer;
 import dev.sluice.proxy.connection.quiesce.GenerationSwitch;
 import dev.sluice.proxy.connection.quiesce.GracefulClose;
+import dev.sluice.proxy.connection.quiesce.PromptClose;
 import dev.sluice.proxy.connection.quiesce.Successor;
 import dev.sluice.proxy.connection.setup.ConnectionLimiter;
 import dev.sluice.proxy.connection.setup.ConnectionSetup;
@@ -29,6 +30,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,6 +60,8 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
 
   /** Whether a drain or an operator has decided to close the connection. */
   private volatile boolean markedClosing;
+
+  private boolean closingPromptly;
 
   ClientConnection(
       ConnectionRegistry registry,
@@ -184,6 +188,19 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
     eventLoop().execute(() -> closeBy(deadline));
   }
 
+  /** Closes the connection as described in {@link PromptClose}. */
+  public void closePromptly(Duration timeout) {
+    markClosing();
+    var age =
+        Duration.ofMillis(Math.max(0, state.context().proxy().clock().millis() - connectedAtMs));
+    eventLoop()
+        .execute(
+            () -> {
+              closingPromptly = true;
+              closeBy(PromptClose.deadline(path, age, timeout));
+            });
+  }
+
   private void closeBy(DrainDeadline deadline) {
     cancelSwitch();
     if (state.interceptor() instanceof GracefulClose close) {
@@ -299,6 +316,9 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
   @Override
   public void onHalfClosed() {
     registry.onHalfClosed(this);
+    if (closingPromptly) {
+      PromptClose.afterHalfClose(path).ifPresent(this::tightenDeadline);
+    }
   }
 
   @Override
@@ -320,6 +340,7 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
         DrainCounts.ofClosed(
             forced, unanswered + broker.pendingAcksZero() + broker.failedAcksZero());
     if (outcome.complete(counts)) {
+      state.metrics().recordUnansweredProduce(path.inFlight().count(ApiKeys.PRODUCE.id));
       registry.count(counts);
     }
   }

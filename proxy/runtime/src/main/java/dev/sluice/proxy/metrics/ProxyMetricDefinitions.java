@@ -1,5 +1,6 @@
 package dev.sluice.proxy.metrics;
 
+import dev.sluice.lifecycle.switchover.InstancePhase;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.metrics.MetricDefinition.Label;
 import java.util.Arrays;
@@ -229,6 +230,33 @@ public final class ProxyMetricDefinitions {
               NODE_ID_LABEL,
               ADDRESS_LABEL)
           .withUnit("seconds");
+
+  static final MetricDefinition SWITCHOVER_PHASE =
+      MetricDefinition.gauge(
+          "sluice.switchover.phase",
+          "Phase of the virtual cluster's switchover: 1 for the current phase, 0 for the others. Present only with `switchover`.",
+          "Checking that every instance has moved. `sluice status NAME` shows why one has not.",
+          CLUSTER_LABEL,
+          Label.of(
+              "phase",
+              "the phase on this instance",
+              Arrays.stream(InstancePhase.values()).map(InstancePhase::label)));
+  static final MetricDefinition SWITCHOVER_SERVING =
+      MetricDefinition.gauge(
+          "sluice.switchover.serving",
+          "Whether the virtual cluster serves a Kafka cluster of its switchover: 1 if it does, otherwise 0. Present only with `switchover`.",
+          "Finding out which cluster clients use. Both are 0 during the pause.",
+          CLUSTER_LABEL,
+          Label.of(
+              "kafka_cluster",
+              "the Kafka cluster's role in the switchover",
+              Stream.of("source", "target")));
+  static final MetricDefinition SWITCHOVER_MIRROR_LAG =
+      MetricDefinition.gauge(
+          "sluice.switchover.mirror.lag",
+          "Records of the mapped topics that the target of the switchover lacks. Absent if it cannot be read, and after the move.",
+          "Choosing when to switch over. Clients are paused until the mirror has caught up.",
+          CLUSTER_LABEL);
 
   private ProxyMetricDefinitions() {}
 }

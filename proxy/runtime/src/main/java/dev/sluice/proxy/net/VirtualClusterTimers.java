@@ -17,7 +17,9 @@ public final class VirtualClusterTimers {
     /** The time to close the next retired listener. */
     RETIRED_LISTENER,
     /** The next automatic retry. */
-    RETRY
+    RETRY,
+    /** The next look at the markers during the pause of a switchover. */
+    SWITCHOVER
   }
 
   private final ProxyContext proxy;

@@ -263,7 +263,7 @@ final class Reload {
     var config = plan.config(change.name());
     return cluster.isPresent() && cluster.get().state() instanceof Serving
         ? new DryRun(cluster.get(), proxy).reconfigure(config).thenApply(Optional::of)
-        : DryRun.start(config, proxy);
+        : DryRun.start(config, clusters.clusterIds(), proxy);
   }
 
   private ClusterReport planned(ClusterChange change, Optional<DryRunResult> result) {

@@ -1,5 +1,7 @@
 package dev.sluice.proxy.upstream;
 
+import dev.sluice.lifecycle.switchover.Markers;
+import dev.sluice.proxy.config.SwitchoverTarget;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -27,6 +29,12 @@ import java.util.stream.Stream;
 public final class ClusterIdRegistry {
   private static final int MAX_REMEMBERED = 100_000;
 
+  /** Starts the keys of the ID of the Kafka cluster that a switchover has left. */
+  private static final String LEFT = "left/";
+
+  /** Starts the keys of the hash of the map that clients have moved with, and of the attempt. */
+  private static final String MAP = "map/";
+
   /**
    * By virtual cluster name, by a gateway's {@code host:port}, and by {@link #targetKey}. The keys
    * are part of the take-over protocol.
@@ -51,13 +59,95 @@ public final class ClusterIdRegistry {
 
   /** Returns the ID of the Kafka cluster that the clients of this virtual cluster have used. */
   public synchronized Optional<String> find(VirtualClusterConfig config) {
-    return keys(config).stream().map(clusterIds::get).filter(Objects::nonNull).findFirst();
+    return find("", config);
   }
 
-  /** Returns a warning if the configuration moves a virtual cluster to another Kafka cluster. */
-  public Optional<String> changeWarning(VirtualClusterConfig config) {
+  private Optional<String> find(String prefix, VirtualClusterConfig config) {
+    return keys(config).stream()
+        .map(key -> clusterIds.get(prefix + key))
+        .filter(Objects::nonNull)
+        .findFirst();
+  }
+
+  /** Remembers that an attempt of the configuration's switchover was committed, with any map. */
+  public synchronized void onCommitted(VirtualClusterConfig config, Markers.Attempt attempt) {
+    var switchover = config.switchover().orElseThrow();
+    for (var key : keys(config)) {
+      clusterIds.putIfAbsent(key, switchover.sourceClusterId());
+      clusterIds.putLast(LEFT + key, switchover.sourceClusterId());
+      if (attempt.state() == Markers.State.COMMITTED) {
+        clusterIds.putLast(MAP + key, switchover.mapHash() + attempt.number());
+      }
+    }
+  }
+
+  /** Returns the attempt that is known to have been committed with the configuration's map. */
+  public synchronized Optional<Markers.Attempt> findCommit(VirtualClusterConfig config) {
+    return config
+        .switchover()
+        .map(SwitchoverTarget::mapHash)
+        .flatMap(
+            hash ->
+                find(MAP, config)
+                    .filter(entry -> entry.startsWith(hash))
+                    .map(
+                        entry ->
+                            new Markers.Attempt(
+                                Integer.parseInt(entry.substring(hash.length())),
+                                Markers.State.COMMITTED)));
+  }
+
+  /** Returns whether a generation would serve a Kafka cluster that a switchover has left. */
+  public synchronized boolean hasLeft(VirtualClusterConfig config) {
+    var left = find(LEFT, config);
+    return left.isPresent()
+        && !config.hasMoved()
+        && left.equals(config.clusterId().or(() -> find(config)));
+  }
+
+  /** Returns why a generation must not have this configuration because of a switchover, if so. */
+  public synchronized Optional<String> findSwitchoverConflict(VirtualClusterConfig config) {
+    var subject = "Virtual cluster " + config.name();
+    if (hasLeft(config)) {
+      return find(LEFT, config)
+          .map(
+              id ->
+                  "%s has been switched over, and cannot return to Kafka cluster %s. Restore its switchover and the map that was committed."
+                      .formatted(subject, id));
+    }
+    boolean leavesMap = config.switchover().isEmpty() && config.clusterId().isPresent();
+    if (find(MAP, config).isPresent() && findCommit(config).isEmpty() && !leavesMap) {
+      return Optional.of(
+          subject
+              + " has been switched over, and its clients would see other offsets without that map. Restore it. To leave the map, remove switchover, set targetCluster.clusterId, and restart the clients.");
+    }
+    return config
+        .switchover()
+        .map(SwitchoverTarget::sourceClusterId)
+        .flatMap(
+            source ->
+                find(config)
+                    .filter(id -> !id.equals(source) && !config.clusterId().equals(Optional.of(id)))
+                    .map(
+                        id ->
+                            "%s belongs to Kafka cluster %s, but the source of its map is %s. Check switchover.map."
+                                .formatted(subject, id, source)));
+  }
+
+  /**
+   * Returns a warning if the configuration gives clients another Kafka cluster or other offsets.
+   */
+  public synchronized Optional<String> changeWarning(VirtualClusterConfig config) {
+    boolean mapped = find(MAP, config).isPresent();
+    var target = config.switchover().map(SwitchoverTarget::targetClusterId);
+    if (target.isEmpty() ? mapped : (!mapped && target.equals(find(config)))) {
+      return Optional.of(
+          "%s the switchover of virtual cluster %s changes the offsets that its clients see. Once that is applied, restart them, because they can skip or repeat records."
+              .formatted(mapped ? "Removing" : "Adding", config.name()));
+    }
     return config
         .clusterId()
+        .filter(_ -> target.isEmpty())
         .flatMap(
             next ->
                 find(config)
@@ -88,6 +178,9 @@ public final class ClusterIdRegistry {
   synchronized void remember(VirtualClusterConfig config, String clusterId) {
     clusterIds.putLast(targetKey(config), clusterId);
     keys(config).forEach(key -> clusterIds.putLast(key, clusterId));
+    if (config.switchover().isEmpty()) {
+      keys(config).forEach(key -> clusterIds.remove(MAP + key));
+    }
     while (clusterIds.size() > MAX_REMEMBERED) {
       clusterIds.pollFirstEntry();
     }

@@ -86,12 +86,27 @@ public final class DiscoveryCredentials {
           "has its own TLS settings, to which the CRLs of targetCluster.tls.trust cannot be applied. Remove its ssl.* settings.");
     }
     if (upstreamTls != null && !ownTls) {
-      properties.put(SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG, UpstreamSslEngineFactory.class);
-      properties.put(SSL_CONTEXT_CONFIG, upstreamTls);
+      properties.putAll(engineOf(upstreamTls));
     }
     var credentials = new DiscoveryCredentials(file, protocol, properties);
     credentials.validate(upstreamTls != null && ownTls);
     return credentials;
+  }
+
+  /** Returns the settings for a listener without SASL; see {@link #load}. */
+  static DiscoveryCredentials anonymous(@Nullable SslContext upstreamTls) {
+    var origin = Path.of("targetCluster.tls");
+    return upstreamTls == null
+        ? new DiscoveryCredentials(origin, SecurityProtocol.PLAINTEXT, Map.of())
+        : new DiscoveryCredentials(origin, SecurityProtocol.SSL, engineOf(upstreamTls));
+  }
+
+  private static Map<String, Object> engineOf(SslContext tls) {
+    return Map.of(
+        SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG,
+        UpstreamSslEngineFactory.class,
+        SSL_CONTEXT_CONFIG,
+        tls);
   }
 
   private static Map<String, Object> read(Path file) throws InitializationException {

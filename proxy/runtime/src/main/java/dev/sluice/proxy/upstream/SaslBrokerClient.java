@@ -35,13 +35,13 @@ import org.apache.kafka.common.utils.internals.LogContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests with the discovery credentials, one at a time and each on a new connection.
+ * Sends requests with the discovery credentials, one at a time.
  *
  * <p>Kafka's network layer authenticates, so every mechanism of the Java client works. Unlike an
  * Admin client, this class asks only the server that the caller has chosen, so a hung broker does
  * not delay it. The login is kept between requests.
  *
- * <p>Thread-safe. No method blocks; each request runs on a virtual thread.
+ * <p>Thread-safe. Only {@link #call} blocks.
  */
 final class SaslBrokerClient implements AutoCloseable {
 
@@ -154,13 +154,15 @@ final class SaslBrokerClient implements AutoCloseable {
           Selectable.USE_DEFAULT_BUFFER_SIZE,
           Selectable.USE_DEFAULT_BUFFER_SIZE);
       if (verifier != null) {
-        var metadata = exchange(current, server, MetadataProbeCodec::metadataRequest, startNanos);
+        var metadata =
+            exchange(
+                current, CONNECTION_ID, server, MetadataProbeCodec::metadataRequest, startNanos);
         var refusal = verifier.verify(MetadataProbeCodec.parse(metadata));
         if (refusal.isPresent()) {
           throw new IOException(refusal.get());
         }
       }
-      return exchange(current, server, request, startNanos);
+      return exchange(current, CONNECTION_ID, server, request, startNanos);
     } catch (CredentialsRejectedException e) {
       logOut(); // The next attempt gets a new token and reads a rotated keytab or keystore.
       throw e;
@@ -168,6 +170,39 @@ final class SaslBrokerClient implements AutoCloseable {
       if (selector != null) {
         selector.close(CONNECTION_ID);
       }
+    }
+  }
+
+  /**
+   * Sends one request on a connection that stays open for the next. Blocks.
+   *
+   * @throws IOException with a message that contains no secret
+   */
+  synchronized <T> T call(
+      Endpoint server,
+      InetAddress address,
+      Function<ByteBufAllocator, ByteBuf> request,
+      BrokerClient.Parser<T> parser)
+      throws IOException {
+    if (closed) {
+      throw new IOException("the client is closed");
+    }
+    var current = selector == null ? logIn() : selector;
+    selector = current;
+    var socket = new InetSocketAddress(address, server.port());
+    var id = socket.toString();
+    try {
+      if (current.channel(id) == null) {
+        current.connect(
+            id, socket, Selectable.USE_DEFAULT_BUFFER_SIZE, Selectable.USE_DEFAULT_BUFFER_SIZE);
+      }
+      return parser.parse(exchange(current, id, server, request, System.nanoTime()));
+    } catch (CredentialsRejectedException e) {
+      logOut();
+      throw e;
+    } catch (IOException | MalformedFrameException | RuntimeException e) {
+      current.close(id);
+      throw new IOException(server + ": " + credentials.describe(e));
     }
   }
 
@@ -190,6 +225,7 @@ final class SaslBrokerClient implements AutoCloseable {
 
   private ByteBuf exchange(
       Selector current,
+      String id,
       Endpoint server,
       Function<ByteBufAllocator, ByteBuf> request,
       long startNanos)
@@ -199,15 +235,15 @@ final class SaslBrokerClient implements AutoCloseable {
     frame.release();
     boolean sent = false;
     while (!closed && System.nanoTime() - startNanos < timeout.toNanos()) {
-      if (!sent && current.isChannelReady(CONNECTION_ID)) {
-        current.send(new NetworkSend(CONNECTION_ID, new ByteBufferSend(bytes)));
+      if (!sent && current.isChannelReady(id)) {
+        current.send(new NetworkSend(id, new ByteBufferSend(bytes)));
         sent = true;
       }
       current.poll(POLL_TIMEOUT_MS);
       if (!current.completedReceives().isEmpty()) {
         return Unpooled.wrappedBuffer(current.completedReceives().iterator().next().payload());
       }
-      var disconnect = current.disconnected().get(CONNECTION_ID);
+      var disconnect = current.disconnected().get(id);
       if (disconnect != null) {
         AuthenticationException cause = disconnect.exception();
         throw cause == null

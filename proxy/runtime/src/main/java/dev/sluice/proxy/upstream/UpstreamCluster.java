@@ -41,6 +41,10 @@ import org.jspecify.annotations.Nullable;
 /** The Kafka cluster behind one generation. Discovers its brokers and opens connections to them. */
 public final class UpstreamCluster {
 
+  /** How long after a switchover clients are expected on the ports of the source's brokers. */
+  private static final Duration STALE_ROUTES_PERIOD = Duration.ofMinutes(1);
+
+  private final long createdNanos = System.nanoTime();
   private final ProxyContext proxy;
   private final List<Endpoint> bootstrapServers;
   private final BrokerAddressCache brokers;
@@ -322,13 +326,20 @@ public final class UpstreamCluster {
    */
   public Future<Channel> connect(IntSupplier node, EventLoop eventLoop) {
     int nodeId = node.getAsInt();
-    if (brokers.addresses().containsKey(nodeId)) {
+    if (brokers.addresses().containsKey(nodeId) || expectsStaleRoutes()) {
       return connectToBroker(nodeId, discovery.hasCredentials(), eventLoop);
     }
     return then(
         discovery.refreshOnDemand(),
         eventLoop,
         _ -> connectToBroker(node.getAsInt(), false, eventLoop));
+  }
+
+  /** Looking for an unknown broker would then only prolong its clients' pause. */
+  private boolean expectsStaleRoutes() {
+    return identity.config().hasMoved()
+        && !brokers.addresses().isEmpty()
+        && System.nanoTime() - createdNanos < STALE_ROUTES_PERIOD.toNanos();
   }
 
   /**

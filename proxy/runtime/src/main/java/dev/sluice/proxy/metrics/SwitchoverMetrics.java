@@ -1,0 +1,45 @@
+package dev.sluice.proxy.metrics;
+
+import dev.sluice.lifecycle.switchover.InstancePhase;
+import dev.sluice.lifecycle.switchover.InstanceState.Serve;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Publishes the switchover of a virtual cluster. Use only on the control thread. */
+public final class SwitchoverMetrics {
+
+  private final String virtualCluster;
+  private final GaugeSet phases;
+  private final GaugeSet serving;
+  private final GaugeSet lag;
+
+  public SwitchoverMetrics(MeterRegistry registry, String virtualCluster) {
+    this.virtualCluster = virtualCluster;
+    this.phases = new GaugeSet(registry, ProxyMetricDefinitions.SWITCHOVER_PHASE);
+    this.serving = new GaugeSet(registry, ProxyMetricDefinitions.SWITCHOVER_SERVING);
+    this.lag = new GaugeSet(registry, ProxyMetricDefinitions.SWITCHOVER_MIRROR_LAG);
+  }
+
+  public void update(InstancePhase phase, Serve served, Optional<Long> mirrorLag) {
+    phases.update(oneOf(Stream.of(InstancePhase.values()), phase));
+    serving.update(oneOf(Stream.of(Serve.SOURCE, Serve.TARGET), served));
+    lag.update(mirrorLag.map(records -> Map.of(List.of(virtualCluster), records)).orElse(Map.of()));
+  }
+
+  private <T extends Enum<T>> Map<List<String>, Long> oneOf(Stream<T> values, T current) {
+    return values.collect(
+        Collectors.toMap(
+            value -> List.of(virtualCluster, value.name().toLowerCase(Locale.ROOT)),
+            value -> value.equals(current) ? 1L : 0L));
+  }
+
+  /** Removes all series. */
+  public void clear() {
+    Stream.of(phases, serving, lag).forEach(gauges -> gauges.update(Map.of()));
+  }
+}

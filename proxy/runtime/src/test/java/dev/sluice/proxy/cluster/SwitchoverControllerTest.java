@@ -1,0 +1,524 @@
+package dev.sluice.proxy.cluster;
+
+import static dev.sluice.proxy.ProxyFixture.NAME;
+import static dev.sluice.proxy.ProxyOperations.awaitResult;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.filter.ApiSelector;
+import dev.sluice.lifecycle.Readiness;
+import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState.Failed;
+import dev.sluice.lifecycle.switchover.InstancePhase;
+import dev.sluice.lifecycle.switchover.InstanceState;
+import dev.sluice.lifecycle.switchover.InstanceState.Serve;
+import dev.sluice.lifecycle.switchover.Markers;
+import dev.sluice.localcluster.ports.FreePorts;
+import dev.sluice.proxy.ConfigOverrides;
+import dev.sluice.proxy.KafkaFrames;
+import dev.sluice.proxy.ProxyFixture;
+import dev.sluice.proxy.ProxyTlsFixture;
+import dev.sluice.proxy.ScriptedFilter;
+import dev.sluice.proxy.TestLimits;
+import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
+import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.config.RoutingSnapshot;
+import dev.sluice.proxy.config.SwitchoverTarget;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.metrics.ApiUsage;
+import dev.sluice.proxy.reload.ReloadReport;
+import dev.sluice.proxy.reload.ReloadReport.Outcome;
+import dev.sluice.proxy.tls.FileReference;
+import dev.sluice.proxy.tls.TlsConfig;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.ListGroupsRequestData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The source has broker 1 and the target broker 2. The proxy's clock moves only when told to. */
+class SwitchoverControllerTest {
+
+  private static final Markers MARKERS = new Markers("id", "a".repeat(16));
+  private static final Markers OTHER_MAP = new Markers("id", "b".repeat(16));
+
+  private final SwitchoverStubCluster source = new SwitchoverStubCluster("old", 1);
+  private final SwitchoverStubCluster target = new SwitchoverStubCluster("new", 2);
+  private final ScriptedFilter mapFilter = new ScriptedFilter(ApiSelector.NONE).rewritingNames();
+  private final VirtualClusterConfig plain =
+      plain(TestLimits.NEVER, FreePorts.allocateRange(ProxyFixture.NODES + 1));
+  private final VirtualClusterConfig config = withSwitchover(plain, MARKERS);
+  private final AtomicInteger correlationIds = new AtomicInteger(1000);
+
+  private volatile Instant now = Instant.now();
+
+  SwitchoverControllerTest() throws IOException {}
+
+  @AfterEach
+  void closeClusters() throws IOException {
+    source.close();
+    target.close();
+  }
+
+  @Test
+  void shouldAnswerRequestsInFlightAndServeQueuedConnectionsOnTarget() throws Exception {
+    try (var proxy = serving(config);
+        var producer = TestSocket.connect(proxy.node(1));
+        var consumer = TestSocket.connect(proxy.node(1));
+        var idle = proxy.connect()) {
+      assertServedBy(source, idle);
+      var produce = KafkaFrames.produce(1, -1, 0);
+      producer.write(produce);
+      consumer.write(
+          KafkaFrames.request(
+              ApiKeys.FETCH, 12, 2, new FetchRequestData().setMaxWaitMs(3_600_000)));
+      await().until(() -> source.received.containsAll(List.of(1, 2)));
+      assertThat(sync(proxy).apisInUse())
+          .contains(new ApiUsage.Entry(ApiKeys.PRODUCE.id, (short) 9, "a-client"))
+          .hasSize(3);
+
+      now = now.plusSeconds(1); // New connections would get a grace period.
+      start(1);
+      assertThat(KafkaFrames.correlationIdOfResponse(consumer.readFrame())).isEqualTo(2);
+      assertThat(sync(proxy).phase()).isEqualTo(InstancePhase.PAUSING);
+      proxy.awaitPendingTasks();
+      producer.write(KafkaFrames.heartbeat(4));
+      proxy.awaitPendingTasks();
+      source.produceResponses.release();
+      assertThat(producer.readFrame()).isEqualTo(KafkaFrames.echoResponse(produce));
+
+      var paused = awaitPhase(proxy, InstancePhase.PAUSED);
+      assertThat(paused.unansweredRequests()).isZero();
+      assertThat(source.received).as("sent after the pause began").doesNotContain(4);
+      assertThat(paused.serving()).isEqualTo(Serve.NOTHING);
+      assertThat(mapFilter.createCount).as("prepared before the decision").hasValue(1);
+      assertThat(Readiness.of(proxy.status().lifecycle(), Map.of(), now).ready()).isTrue();
+      assertThat(proxy.status().connections()).isZero();
+
+      try (var queued = TestSocket.connect(proxy.node(1))) { // The target has no broker 1.
+        queued.write(KafkaFrames.heartbeat(3));
+        decide(1, Markers.COMMITTED_PARTITIONS);
+        assertThat(KafkaFrames.correlationIdOfResponse(queued.readFrame())).isEqualTo(3);
+      }
+      assertThat(target.received).containsExactly(3);
+      assertThat(awaitPhase(proxy, InstancePhase.MOVED).serving()).isEqualTo(Serve.TARGET);
+      assertThat(proxy.clusterManager().clusterIds().find(config)).contains("new");
+      assertThat(proxy.clusterManager().clusterIds().changeWarning(config)).isEmpty();
+      assertThat(target.topics).hasSize(3);
+    }
+  }
+
+  @Test
+  void shouldCountUnansweredProduceAndResumeAfterAbort() throws Exception {
+    var impatient =
+        plain(Duration.ofMillis(100), plain.gateways().getFirst().bootstrapAddress().port());
+    try (var proxy = serving(withSwitchover(impatient, MARKERS));
+        var producer = proxy.connect()) {
+      producer.write(KafkaFrames.produce(1, -1, 0));
+      await().until(() -> source.received.contains(1));
+
+      start(1);
+      assertThat(awaitPhase(proxy, InstancePhase.PAUSED).unansweredRequests()).isEqualTo(1);
+      try (var queued = proxy.connect()) {
+        decide(1, Markers.ABORTED_PARTITIONS);
+        assertServedBy(source, queued);
+      }
+      assertThat(awaitPhase(proxy, InstancePhase.READY).attempt()).isEqualTo(2);
+      await().until(() -> mapFilter.closeCount.get() == 1);
+
+      start(2);
+      assertThat(awaitPhase(proxy, InstancePhase.PAUSED).unansweredRequests()).isZero();
+    }
+  }
+
+  @Test
+  void shouldResumeAtEndOfPauseAndStillFollowCommit() throws Exception {
+    try (var proxy = paused()) {
+      target.denyTopics = true;
+      now = now.plus(InstanceState.MAX_PAUSE);
+      try (var client = proxy.connect()) {
+        assertServedBy(source, client);
+        target.denyTopics = false;
+        await().until(() -> sync(proxy).error().isEmpty());
+        assertThat(sync(proxy).phase()).isEqualTo(InstancePhase.READY);
+        assertServedBy(source, client);
+
+        decide(1, Markers.COMMITTED_PARTITIONS);
+        awaitPhase(proxy, InstancePhase.MOVED);
+        assertThat(client.awaitData()).isFalse();
+      }
+      assertServedBy(target, proxy);
+    }
+  }
+
+  @Test
+  void shouldNotPauseWithoutTargetGenerationNorServeSourceAfterCommit() throws Exception {
+    mapFilter.failOnInitialize("broken");
+    try (var proxy = serving(config);
+        var client = proxy.connect()) {
+      start(1);
+      await().until(() -> sync(proxy).error().orElse("").contains("broken"));
+      assertThat(sync(proxy).phase()).isEqualTo(InstancePhase.PAUSING);
+      assertServedBy(source, client);
+
+      decide(1, Markers.COMMITTED_PARTITIONS);
+      assertThat(client.awaitData()).isFalse();
+      try (var queued = proxy.connect()) {
+        mapFilter.onInitialize(() -> null);
+        now = now.plusSeconds(10);
+        assertServedBy(target, queued);
+      }
+    }
+  }
+
+  @Test
+  void shouldStayOnTargetWithoutMarkersAfterRestartReloadAndTakeOver() throws Exception {
+    List<RoutingSnapshot> routing;
+    Map<String, String> clusterIds;
+    try (var proxy = moved()) {
+      target.topics.clear();
+      awaitResult(proxy.proxy().runToCompletion(NAME, proxy.proxy()::drain));
+      awaitResult(proxy.proxy().runToCompletion(NAME, proxy.proxy()::start));
+      assertServedBy(target, proxy);
+      assertThat(reload(proxy).outcome()).isEqualTo(Outcome.APPLIED);
+      assertThat(reload(proxy, config).warnings()).isEmpty();
+      assertServedBy(target, proxy);
+      routing = awaitResult(proxy.proxy().takeOver().routing());
+      clusterIds = proxy.clusterManager().clusterIds().snapshot();
+    }
+    try (var next = ProxyFixture.takingOver(config, routing, clusterIds)) {
+      assertServedBy(target, next);
+    }
+  }
+
+  @Test
+  void shouldLeaveMapOnlyForExplicitClusterIdWithWarning() throws Exception {
+    var onTarget =
+        ConfigOverrides.withUpstream(plain, List.of(target.endpoint()), Optional.empty());
+    try (var proxy = moved();
+        var client = proxy.connect()) {
+      target.topics.clear();
+      for (var refused :
+          List.of(
+              plain,
+              ConfigOverrides.withClusterId(plain, "old"),
+              onTarget,
+              withSwitchover(plain, OTHER_MAP))) {
+        var planned = awaitResult(proxy.proxy().planReload(List.of(refused)));
+        for (var report : List.of(planned, reload(proxy, refused))) {
+          assertThat(report.clusters().getFirst().outcome()).isEqualTo(Outcome.FAILED);
+          assertThat(report.clusters().getFirst().message()).contains("has been switched over");
+        }
+        assertServedBy(target, client);
+      }
+
+      var report = reload(proxy, ConfigOverrides.withClusterId(onTarget, "new"));
+      assertThat(report.outcome()).isEqualTo(Outcome.APPLIED);
+      assertThat(report.warnings()).singleElement().asString().contains("changes the offsets");
+      assertThat(client.awaitData()).isFalse();
+      assertThat(reload(proxy, ConfigOverrides.withClusterId(plain, "old")).outcome())
+          .isEqualTo(Outcome.FAILED);
+    }
+  }
+
+  @Test
+  void shouldServeNothingUntilItHasTheMapThatWasCommitted() throws Exception {
+    try (var proxy = serving(withSwitchover(plain, OTHER_MAP));
+        var client = proxy.connect()) {
+      assertServedBy(source, client);
+      start(1);
+      decide(1, Markers.COMMITTED_PARTITIONS);
+
+      assertThat(client.awaitData()).isFalse();
+      assertThat(sync(proxy).error().orElseThrow()).contains("another map");
+      assertThat(reload(proxy, plain).outcome()).isEqualTo(Outcome.FAILED);
+      try (var queued = proxy.connect()) {
+        assertThat(reload(proxy, config).outcome()).isEqualTo(Outcome.APPLIED);
+        assertServedBy(target, queued);
+      }
+    }
+  }
+
+  @Test
+  void shouldStartOnlyWithReadableMarkersButKeepServingWithout() throws Exception {
+    target.denyTopics = true;
+    try (var proxy = start(config)) {
+      assertThat(failure(proxy)).contains("not allowed to describe", Markers.PREFIX);
+
+      target.denyTopics = false;
+      target.clusterId = "third";
+      await().until(() -> sync(proxy).error().orElse("").contains("third instead of new"));
+      awaitResult(proxy.proxy().runToCompletion(NAME, proxy.proxy()::start));
+      assertThat(failure(proxy)).contains("third instead of new");
+
+      target.clusterId = "new";
+      await().until(() -> sync(proxy).error().isEmpty());
+      awaitResult(proxy.proxy().runToCompletion(NAME, proxy.proxy()::start));
+      target.denyTopics = true;
+      await().until(() -> sync(proxy).error().isPresent());
+      assertThat(reload(proxy, withLimits(config)).outcome()).isEqualTo(Outcome.APPLIED);
+      assertServedBy(source, proxy);
+    }
+  }
+
+  @Test
+  void shouldWaitForDecisionWhenStartedDuringAttempt() throws Exception {
+    decide(1, Markers.ABORTED_PARTITIONS);
+    start(2);
+    try (var proxy = start(config)) {
+      var waiting = awaitPhase(proxy, InstancePhase.PAUSING);
+      assertThat(waiting.attempt()).isEqualTo(2);
+      assertThat(waiting.serving()).isEqualTo(Serve.NOTHING);
+
+      decide(2, Markers.COMMITTED_PARTITIONS);
+      proxy.awaitServing(NAME);
+      assertServedBy(target, proxy);
+      assertThat(proxy.status().lifecycle().generation()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void shouldAddSwitchoverInPlaceAndReportLag() throws Exception {
+    source.endOffset = 100;
+    target.endOffset = 85;
+    try (var proxy = serving(plain);
+        var client = proxy.connect()) {
+      assertServedBy(source, client);
+      assertThat(awaitResult(proxy.proxy().syncSwitchover(NAME))).isEmpty();
+
+      assertThat(reload(proxy, config).clusters().getFirst().message())
+          .isEqualTo("Changed switchover.");
+      assertThat(sync(proxy).apisInUse()).isEmpty();
+      assertServedBy(source, client);
+      await().until(() -> proxy.registry().find("sluice.switchover.mirror.lag").gauge() != null);
+      assertThat(proxy.metricValue("sluice.switchover.mirror.lag")).isEqualTo(5);
+      assertThat(
+              proxy.registry().get("sluice.switchover.phase").tag("phase", "ready").gauge().value())
+          .isEqualTo(1);
+      assertThat(
+              proxy
+                  .registry()
+                  .get("sluice.switchover.serving")
+                  .tag("kafka_cluster", "source")
+                  .gauge()
+                  .value())
+          .isEqualTo(1);
+
+      assertThat(reload(proxy, plain).warnings()).isEmpty();
+      assertServedBy(source, client);
+      await().until(() -> proxy.registry().find("sluice.switchover.phase").gauges().isEmpty());
+    }
+  }
+
+  @Test
+  void shouldRefuseMapOfAnotherSource() {
+    source.clusterId = "third";
+    try (var proxy = serving(plain)) {
+      assertThat(reload(proxy, config).clusters().getFirst().message())
+          .contains("belongs to Kafka cluster third, but the source of its map is old");
+    }
+  }
+
+  @Test
+  void shouldDelayReloadAndTakeOverAndRejectDrainDuringPause() throws Exception {
+    try (var proxy = paused()) {
+      assertThat(awaitResult(proxy.proxy().drain(NAME)))
+          .isInstanceOf(TransitionResult.Rejected.class);
+      assertThat(awaitResult(proxy.proxy().takeOver().suspend())).isEmpty();
+      var reload = proxy.proxy().reload(List.of(withLimits(config)));
+      assertThat(sync(proxy).phase()).isEqualTo(InstancePhase.PAUSED);
+
+      decide(1, Markers.COMMITTED_PARTITIONS);
+      assertThat(awaitResult(reload).outcome()).isEqualTo(Outcome.APPLIED);
+      assertThat(proxy.status().config()).isEqualTo(withLimits(config));
+      assertServedBy(target, proxy);
+    }
+  }
+
+  @Test
+  void shouldShutDownDuringPauseWithoutServingQueuedConnections() throws Exception {
+    try (var proxy = paused();
+        var queued = proxy.connect()) {
+      queued.write(KafkaFrames.heartbeat(1));
+      proxy.stop();
+
+      assertThat(queued.awaitData()).isFalse();
+      assertThat(source.received).isEmpty();
+    }
+  }
+
+  @Test
+  void shouldReportTargetBrokerWithoutPortAndNotPause() throws Exception {
+    target.nodeId = 7;
+    try (var proxy = serving(config)) {
+      assertThat(sync(proxy).error().orElseThrow()).contains("no port", ": 7.", "nodeIdRanges");
+
+      start(1);
+      await().until(() -> proxy.status().lifecycle().lastFailure().isPresent());
+      assertServedBy(source, proxy);
+    }
+  }
+
+  /** Both brokers want the port of node 2, and the source's has it. */
+  @Test
+  void shouldAssignAutomaticPortsOfTargetAsNewProcessWould() throws Exception {
+    source.nodeId = 3;
+    target.nodeId = 5;
+    var gateway = plain.gateways().getFirst();
+    var automatic =
+        gateway.withNodeRouting(((NodeRouting.ByPort) gateway.nodeRouting()).withAutomaticPorts(2));
+    try (var proxy = serving(config.withGateways(List.of(automatic)))) {
+      start(1);
+      awaitPhase(proxy, InstancePhase.PAUSED);
+      assertThat(proxy.status().advertisedBrokers())
+          .extractingByKey("local")
+          .isEqualTo(Map.of(5, proxy.node(2)));
+
+      decide(1, Markers.COMMITTED_PARTITIONS);
+      try (var unassigned = TestSocket.connect(proxy.node(1))) {
+        assertServedBy(target, unassigned);
+        unassigned.write(
+            KafkaFrames.request(ApiKeys.LIST_GROUPS, 0, 1, new ListGroupsRequestData()));
+        assertThat(unassigned.awaitData()).as("a stand-in must not list its own groups").isFalse();
+      }
+    }
+  }
+
+  @Test
+  @Tag("tls")
+  void shouldReadMarkersWithTls(@TempDir Path dir) throws Exception {
+    var tls = new ProxyTlsFixture(dir);
+    try (var secured = new SwitchoverStubCluster("new", 2, tls.listen(tls.issue("broker")));
+        var proxy =
+            serving(withSwitchover(plain, MARKERS, secured, Optional.of(tls.clientConfig())))) {
+      secured.topics.put(MARKERS.startMarker(1), 1);
+      secured.topics.put(MARKERS.decisionMarker(1), Markers.COMMITTED_PARTITIONS);
+      awaitPhase(proxy, InstancePhase.MOVED);
+      assertServedBy(secured, proxy);
+    }
+  }
+
+  private VirtualClusterConfig plain(Duration drainTimeout, int port) {
+    return ProxyFixture.clusterConfig(
+        NAME, List.of(source.endpoint()), port, LimitsConfig.DEFAULT, drainTimeout);
+  }
+
+  private VirtualClusterConfig withSwitchover(VirtualClusterConfig base, Markers markers) {
+    return withSwitchover(base, markers, target, Optional.empty());
+  }
+
+  private VirtualClusterConfig withSwitchover(
+      VirtualClusterConfig base,
+      Markers markers,
+      SwitchoverStubCluster to,
+      Optional<TlsConfig> tls) {
+    var filter = ScriptedFilter.addTo(base, mapFilter).filters().getFirst();
+    var switchover =
+        new SwitchoverTarget(
+            List.of(to.endpoint()),
+            tls,
+            Optional.empty(),
+            new FileReference(Path.of("map.json"), ""),
+            markers,
+            "old",
+            "new",
+            Map.of("t", List.of(10L)),
+            filter);
+    return new VirtualClusterConfig(
+        base.name(),
+        base.drain(),
+        base.bootstrapServers(),
+        base.gateways(),
+        base.limits(),
+        base.filters(),
+        base.upstreamTls(),
+        base.discoveryProperties(),
+        base.clusterId(),
+        base.source(),
+        Optional.of(switchover));
+  }
+
+  private VirtualClusterConfig withLimits(VirtualClusterConfig base) {
+    return withSwitchover(
+        ConfigOverrides.withLimits(base, new LimitsConfig(1 << 20, 10, 10)), MARKERS);
+  }
+
+  private void start(int attempt) {
+    target.topics.put(MARKERS.startMarker(attempt), 1);
+  }
+
+  private ProxyFixture start(VirtualClusterConfig cluster) {
+    InstantSource time = () -> now;
+    return ProxyFixture.start(cluster, time.withZone(ZoneOffset.UTC));
+  }
+
+  private void decide(int attempt, int partitions) {
+    target.topics.put(MARKERS.decisionMarker(attempt), partitions);
+  }
+
+  private ProxyFixture serving(VirtualClusterConfig cluster) {
+    var proxy = start(cluster);
+    proxy.awaitServing(NAME);
+    return proxy;
+  }
+
+  private ProxyFixture paused() {
+    var proxy = serving(config);
+    start(1);
+    awaitPhase(proxy, InstancePhase.PAUSED);
+    return proxy;
+  }
+
+  private ProxyFixture moved() {
+    var proxy = paused();
+    decide(1, Markers.COMMITTED_PARTITIONS);
+    awaitPhase(proxy, InstancePhase.MOVED);
+    return proxy;
+  }
+
+  private static SwitchoverProgress sync(ProxyFixture proxy) {
+    return awaitResult(proxy.proxy().syncSwitchover(NAME)).orElseThrow();
+  }
+
+  private static SwitchoverProgress awaitPhase(ProxyFixture proxy, InstancePhase phase) {
+    return await().until(() -> sync(proxy), progress -> progress.phase() == phase);
+  }
+
+  private static ReloadReport reload(ProxyFixture proxy, VirtualClusterConfig... clusters) {
+    return awaitResult(proxy.proxy().reload(List.of(clusters)));
+  }
+
+  private static String failure(ProxyFixture proxy) {
+    proxy.awaitState(NAME, Failed.class);
+    return proxy.status().lifecycle().reason().message();
+  }
+
+  private void assertServedBy(SwitchoverStubCluster cluster, ProxyFixture proxy)
+      throws IOException {
+    try (var client = proxy.connect()) {
+      assertServedBy(cluster, client);
+    }
+  }
+
+  private void assertServedBy(SwitchoverStubCluster cluster, TestSocket client) throws IOException {
+    int id = correlationIds.incrementAndGet();
+    assertThat(
+            KafkaFrames.correlationIdOfResponse(
+                client.write(KafkaFrames.heartbeat(id)).readFrame()))
+        .isEqualTo(id);
+    assertThat(cluster.received).contains(id);
+  }
+}
