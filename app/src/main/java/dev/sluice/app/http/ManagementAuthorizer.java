@@ -55,7 +55,8 @@ public final class ManagementAuthorizer {
     if (tokenFile.isPresent()) {
       LimitedConnector.exemptFromEviction(ctx);
     }
-    if (!readOnly) {
+    // A switchover repeats its request many times a second, and it changes nothing by itself.
+    if (!readOnly && !ctx.path().endsWith("/switchover/sync")) {
       LOG.atInfo()
           .addKeyValue("method", ctx.method().name())
           .addKeyValue("path", ctx.path())

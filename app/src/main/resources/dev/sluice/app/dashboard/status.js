@@ -7,6 +7,8 @@ const EXPIRY_WARNING_MS = 14 * 86_400_000;
 
 const UPSTREAM_TONES = { healthy: "good", degraded: "warning", unreachable: "error" };
 
+const SWITCHOVER_TONES = { pausing: "warning", paused: "warning", moved: "good" };
+
 const DRAIN_PURPOSE_LABELS = {
   manual: "Draining on request",
   reload: "Draining for a reload",
@@ -61,6 +63,9 @@ export function findProblems(cluster) {
   if (upstream?.discoveryError) {
     add("warning", `Cannot discover the brokers: ${upstream.discoveryError}`);
   }
+  if (cluster.switchover?.error && state !== "failed") {
+    add(cluster.switchover.serving ? "warning" : "error", cluster.switchover.error);
+  }
   if (unmappedNodeIds.length > 0) {
     add("warning", `These brokers have no port, so clients cannot use the partitions they lead: ${formatRanges(unmappedNodeIds)}. Increase nodePortCount or, if the gateway already has nodeIdRanges, add the IDs at their end.`);
   }
@@ -74,6 +79,13 @@ export function findProblems(cluster) {
 }
 
 export const renderProblem = ({ tone, message }) => notice(tone, message);
+
+/** Renders the phase of a switchover, the Kafka cluster that is served, and the mirror's lag. */
+export function renderSwitchover({ phase, serving, sourceClusterId, targetClusterId, mirrorLag }) {
+  const served = serving ? [`serving the ${serving}, `, element("code", {}, serving === "source" ? sourceClusterId : targetClusterId)] : ["serving neither cluster"];
+  const lag = mirrorLag === undefined ? "" : ` Mirror lag: ${pluralize(mirrorLag, "record")}.`;
+  return notice(SWITCHOVER_TONES[phase], element("strong", {}, `Switchover ${phase}:`), " ", ...served, `.${lag}`);
+}
 
 /** Renders the progress of draining the virtual cluster or its previous generation. */
 export function renderDrain(cluster, maxBlockers = Infinity) {

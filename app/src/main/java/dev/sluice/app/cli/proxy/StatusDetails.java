@@ -1,5 +1,6 @@
 package dev.sluice.app.cli.proxy;
 
+import dev.sluice.app.console.Plurals;
 import dev.sluice.app.console.TableFormatter;
 import dev.sluice.app.proxy.api.GatewayJson;
 import dev.sluice.app.proxy.api.UpstreamJson;
@@ -9,7 +10,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.StringJoiner;
 
-/** Formats the gateways and brokers that {@code sluice status NAME} shows. */
+/** Formats the gateways, brokers and switchover that {@code sluice status} shows. */
 final class StatusDetails {
   private static final List<String> BROKER_HEADERS =
       List.of("BROKER", "ADDRESS", "REACHABLE", "LAST RESPONSE", "LAST ERROR");
@@ -34,6 +35,31 @@ final class StatusDetails {
       }
     }
     return lines;
+  }
+
+  /** Returns the progress of the switchover and its error, or nothing if there is none. */
+  static List<String> switchover(VirtualClusterJson cluster) {
+    var switchover = cluster.switchover();
+    if (switchover == null) {
+      return List.of();
+    }
+    var serving =
+        switch (Objects.toString(switchover.serving(), "")) {
+          case "source" -> "the source (" + switchover.sourceClusterId() + ")";
+          case "target" -> "the target (" + switchover.targetClusterId() + ")";
+          default -> "neither cluster";
+        };
+    var lag = switchover.mirrorLag();
+    var line =
+        "%s: switchover %s, serving %s%s."
+            .formatted(
+                cluster.name(),
+                switchover.phase(),
+                serving,
+                lag == null ? "" : ", mirror lag " + Plurals.count(lag, "record"));
+    return switchover.error() == null
+        ? List.of(line)
+        : List.of(line, cluster.name() + ": " + switchover.error());
   }
 
   private static String formatTls(GatewayJson.Tls tls) {

@@ -50,6 +50,7 @@ final class StatusTable {
                         : padded));
     for (var cluster : clusters) {
       lines.addAll(blockingConnections(cluster));
+      lines.addAll(StatusDetails.switchover(cluster));
       lines.addAll(StatusWarnings.format(cluster, now));
     }
     return lines;

@@ -13,7 +13,10 @@ import dev.sluice.app.http.QueryFlags;
 import dev.sluice.app.proxy.config.ManagementConfig;
 import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.lifecycle.Readiness;
+import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.lifecycle.switchover.InstanceState.Serve;
 import dev.sluice.proxy.Proxy;
+import dev.sluice.proxy.cluster.SwitchoverProgress;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.ContentType;
@@ -171,6 +174,18 @@ final class ManagementRoutes {
   private Map<String, String> upstreamProblem(
       VirtualClusterStatus status, boolean requiresDiscovery) {
     var name = status.lifecycle().name();
+    // After a commit, an instance that cannot serve the target queues its clients indefinitely.
+    var stuck =
+        status
+            .switchover()
+            .filter(
+                it ->
+                    it.serving() == Serve.NOTHING
+                        && status.lifecycle().state() instanceof VirtualClusterState.Serving)
+            .flatMap(SwitchoverProgress::error);
+    if (stuck.isPresent()) {
+      return Map.of(name, "cannot follow its switchover: " + stuck.get());
+    }
     if (requiresDiscovery && !status.discovery().complete()) {
       return Map.of(
           name,

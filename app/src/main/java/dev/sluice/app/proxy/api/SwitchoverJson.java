@@ -1,5 +1,8 @@
 package dev.sluice.app.proxy.api;
 
+import dev.sluice.app.http.Json;
+import dev.sluice.lifecycle.switchover.InstanceState.Serve;
+import dev.sluice.proxy.cluster.SwitchoverProgress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param unansweredRequests the Produce requests that the pause of this attempt has left unanswered
  * @param mirrorLag the records that the target lacks; absent if unknown, and after the move
  * @param apisInUse the API versions that clients have used on the source, with one client for each
- * @param error why the markers or the lag cannot be read
+ * @param error why the instance cannot follow the switchover: the markers cannot be read, or the
+ *     target cannot be served
  */
 public record SwitchoverJson(
     String phase,
@@ -28,4 +32,21 @@ public record SwitchoverJson(
 
   /** A version of an API that a client has used. */
   public record ApiUse(short apiKey, short version, String clientId) {}
+
+  static SwitchoverJson of(SwitchoverProgress progress) {
+    var config = progress.config();
+    return new SwitchoverJson(
+        progress.phase().label(),
+        progress.serving() == Serve.NOTHING ? null : Json.label(progress.serving()),
+        config.mapHash(),
+        config.sourceClusterId(),
+        config.targetClusterId(),
+        progress.attempt(),
+        progress.unansweredRequests(),
+        progress.mirrorLag().orElse(null),
+        progress.apisInUse().stream()
+            .map(use -> new ApiUse(use.apiKey(), use.version(), use.clientId()))
+            .toList(),
+        progress.error().orElse(null));
+  }
 }

@@ -11,6 +11,7 @@ import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.Initializing;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
+import dev.sluice.lifecycle.switchover.InstanceState.Serve;
 import dev.sluice.proxy.cluster.CommandOutcome;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.config.FilterConfig;
@@ -35,6 +36,7 @@ public record VirtualClusterJson(
     List<String> targetBootstrapServers,
     boolean targetTls,
     @Nullable UpstreamJson upstream,
+    @Nullable SwitchoverJson switchover,
     long connections,
     long requestsInFlight,
     long removedApiRequests,
@@ -144,6 +146,11 @@ public record VirtualClusterJson(
     var snapshot = status.lifecycle();
     var state = snapshot.state();
     boolean serving = state instanceof Serving;
+    boolean moved = status.switchover().filter(it -> it.serving() == Serve.TARGET).isPresent();
+    var config =
+        moved && status.config().switchover().isPresent()
+            ? status.config().onTarget()
+            : status.config();
     var gateways =
         status.config().gateways().stream()
             .map(
@@ -164,10 +171,11 @@ public record VirtualClusterJson(
         status.configHash().isPresent() ? status.configHash().getAsLong() : null,
         gateways.stream().map(GatewayJson::bootstrapAddress).toList(),
         gateways,
-        status.config().filters().stream().map(Filter::of).toList(),
-        status.config().bootstrapServers().stream().map(Object::toString).toList(),
-        status.config().upstreamTls().isPresent(),
+        config.filters().stream().map(Filter::of).toList(),
+        config.bootstrapServers().stream().map(Object::toString).toList(),
+        config.upstreamTls().isPresent(),
         UpstreamJson.of(status.upstream(), status.discovery()),
+        status.switchover().map(SwitchoverJson::of).orElse(null),
         status.connections(),
         status.requestsInFlight(),
         status.removedApiRequests(),

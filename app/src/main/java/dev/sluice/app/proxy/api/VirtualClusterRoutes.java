@@ -31,6 +31,9 @@ final class VirtualClusterRoutes {
   /** Maximum wait for the first transition. A restart prepares a new generation before it. */
   private static final Duration TRANSITION_TIMEOUT = Duration.ofSeconds(15);
 
+  /** Maximum wait for a read of the markers, after which the last known state is returned. */
+  private static final Duration SYNC_TIMEOUT = Duration.ofSeconds(1);
+
   static final String WAIT = "wait";
   private static final String CLOSE_CONNECTIONS = "closeConnections";
 
@@ -59,6 +62,27 @@ final class VirtualClusterRoutes {
     routes.post(clusterPath + "/drain", this::drain);
     routes.post(clusterPath + "/start", this::start);
     routes.post(clusterPath + "/restart", this::restart);
+    routes.post(clusterPath + "/switchover/sync", this::syncSwitchover);
+  }
+
+  private void syncSwitchover(Context ctx) {
+    var _ = QueryFlags.parse(ctx);
+    var name = ctx.pathParam("name");
+    var progress =
+        proxy
+            .syncSwitchover(name)
+            .orElseThrow(() -> notFound(name))
+            .toCompletableFuture()
+            .copy()
+            .completeOnTimeout(Optional.empty(), SYNC_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+            .join()
+            .or(() -> status(ctx).switchover())
+            .orElseThrow(
+                () ->
+                    new ProblemException(
+                        409,
+                        "Virtual cluster " + name + " has no switchover in its configuration."));
+    respond(ctx, SwitchoverJson.of(progress));
   }
 
   private void showTraffic(Context ctx) {

@@ -66,7 +66,11 @@ record ProxyFile(
           .forEach(section.node()::error);
       clusters.add(cluster);
     }
-    var servers = clusters.stream().flatMap(c -> c.bootstrapServers().stream()).toList();
+    var servers =
+        clusters.stream()
+            .flatMap(VirtualClusterConfig::upstreams)
+            .flatMap(c -> c.bootstrapServers().stream())
+            .toList();
     clusters.replaceAll(cluster -> shared.ports().extendDefaultPorts(cluster, servers));
     for (int i = 0; i < clusters.size(); i++) {
       TargetLoopDetector.check(virtualClusters.get(i).node(), clusters.get(i), clusters);

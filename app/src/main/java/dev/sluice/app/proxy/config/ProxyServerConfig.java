@@ -2,6 +2,7 @@ package dev.sluice.app.proxy.config;
 
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.ProxyConfig;
+import dev.sluice.proxy.config.SwitchoverTarget;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.tls.TlsConfig;
 import java.nio.file.Path;
@@ -27,10 +28,16 @@ public record ProxyServerConfig(
     var files = new TreeMap<Path, String>();
     management.tls().ifPresent(tls -> files.putAll(tls.digests()));
     proxy.virtualClusters().stream()
+        .flatMap(VirtualClusterConfig::upstreams)
         .flatMap(ProxyServerConfig::tlsConfigs)
         .forEach(tls -> files.putAll(tls.digests()));
     proxy.virtualClusters().stream()
-        .flatMap(cluster -> cluster.discoveryProperties().stream())
+        .flatMap(VirtualClusterConfig::upstreams)
+        .flatMap(
+            cluster ->
+                Stream.concat(
+                    cluster.discoveryProperties().stream(),
+                    cluster.switchover().map(SwitchoverTarget::mapFile).stream()))
         .forEach(file -> files.put(file.path(), file.digest()));
     return Collections.unmodifiableSortedMap(files);
   }

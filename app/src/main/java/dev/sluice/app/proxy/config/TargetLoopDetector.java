@@ -17,7 +17,17 @@ final class TargetLoopDetector {
    */
   static void check(
       ConfigNode section, VirtualClusterConfig cluster, List<VirtualClusterConfig> all) {
-    var key = section.has("target") ? "target" : "targetCluster";
+    check(section, section.has("target") ? "target" : "targetCluster", cluster, all);
+    if (cluster.switchover().isPresent()) {
+      check(section.child("switchover"), "to", cluster.onTarget(), all);
+    }
+  }
+
+  private static void check(
+      ConfigNode section,
+      String key,
+      VirtualClusterConfig cluster,
+      List<VirtualClusterConfig> all) {
     for (var server : cluster.bootstrapServers()) {
       for (var owner : all) {
         for (var gateway : owner.gateways()) {

@@ -39,6 +39,9 @@ public final class TlsConfigValidator {
   private void check(VirtualClusterConfig cluster) {
     var name = "virtual cluster " + cluster.name();
     check(name + ", target", () -> loadTarget(cluster));
+    if (cluster.switchover().isPresent()) {
+      check(name + ", switchover.to", () -> loadTarget(cluster.onTarget()));
+    }
     for (var gateway : cluster.gateways()) {
       gateway
           .tls()

@@ -23,6 +23,7 @@ record VirtualClusterSection(
     Duration reconnectWait,
     @ConfigKey("target.cluster") ConfigNode targetName,
     ConfigNode targetCluster,
+    Optional<SwitchoverSection> switchover,
     List<GatewaySection> gateways,
     Optional<ConfigNode> filters,
     LimitsConfig limits) {
@@ -52,6 +53,7 @@ record VirtualClusterSection(
         target.flatMap(TargetSection::tls),
         target.flatMap(TargetSection::discoveryProperties),
         target.flatMap(TargetSection::clusterId),
-        ConfigRedactor.redact(this, filterConfigs, shared));
+        ConfigRedactor.redact(this, filterConfigs, shared),
+        switchover.flatMap(section -> section.toConfig(target, filterConfigs)));
   }
 }

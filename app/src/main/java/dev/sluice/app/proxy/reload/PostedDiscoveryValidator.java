@@ -25,9 +25,7 @@ final class PostedDiscoveryValidator {
     var errors = new ArrayList<ConfigIssue>();
     var clusters = posted.proxy().virtualClusters();
     for (int i = 0; i < clusters.size(); i++) {
-      var cluster = clusters.get(i);
-      if (cluster.discoveryProperties().isPresent()
-          && own.proxy().virtualClusters().stream().noneMatch(other -> permits(other, cluster))) {
+      if (!clusters.get(i).upstreams().allMatch(cluster -> permits(own, cluster))) {
         errors.add(
             new ConfigIssue(
                 Severity.ERROR,
@@ -38,6 +36,13 @@ final class PostedDiscoveryValidator {
       }
     }
     return errors;
+  }
+
+  private static boolean permits(ProxyServerConfig own, VirtualClusterConfig posted) {
+    return posted.discoveryProperties().isEmpty()
+        || own.proxy().virtualClusters().stream()
+            .flatMap(VirtualClusterConfig::upstreams)
+            .anyMatch(other -> permits(other, posted));
   }
 
   private static boolean permits(VirtualClusterConfig own, VirtualClusterConfig posted) {

@@ -99,6 +99,12 @@ final class ProtectionChecker {
     if (before.clusterId().isPresent() && after.clusterId().isEmpty()) {
       lost.add("targetCluster.clusterId");
     }
+    if (before.switchover().isPresent() && after.switchover().isEmpty()) {
+      lost.add("its switchover");
+    } else if (before.switchover().isPresent()) {
+      checkTls(before.onTarget().upstreamTls(), after.onTarget().upstreamTls())
+          .forEach(what -> lost.add(what + " for switchover.to"));
+    }
     if (isReset(before.limits(), after.limits())) {
       lost.add("one of its limits");
     }

@@ -53,6 +53,19 @@ class StatusTableTest {
   }
 
   @Test
+  void shouldShowSwitchover() throws Exception {
+    assertThat(
+            format(
+                """
+                {"name":"orders","state":"serving","since":"2026-01-01T00:00:00Z",
+                 "reason":{"message":"Accepting connections."},"switchover":{"phase":"ready",
+                 "serving":"source","sourceClusterId":"old","mirrorLag":12,"error":"No port."}}"""))
+        .endsWith(
+            "orders: switchover ready, serving the source (old), mirror lag 12 records.",
+            "orders: No port.");
+  }
+
+  @Test
   void shouldWarnAboutUnmappedBroker() throws Exception {
     assertThat(
             format(

@@ -10,6 +10,7 @@ import dev.sluice.app.HttpFlood;
 import dev.sluice.app.LoopbackPorts;
 import dev.sluice.app.OpenApiValidator;
 import dev.sluice.app.TestReloaders;
+import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.config.ManagementConfig;
 import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.Filter;
@@ -552,6 +553,22 @@ class ManagementServerTest {
       assertThatThrownBy(() -> OpenApiValidator.validateBody("Proxy", changed))
           .isInstanceOf(AssertionError.class);
     }
+  }
+
+  @Test
+  void shouldRejectSyncWithoutSwitchover() throws Exception {
+    assertThat(post("/api/v1/virtual-clusters/orders/switchover/sync").statusCode()).isEqualTo(409);
+    assertThat(post("/api/v1/virtual-clusters/unknown/switchover/sync").statusCode())
+        .isEqualTo(404);
+    assertThat(clusterStatus("orders").has("switchover")).isFalse();
+  }
+
+  @Test
+  void shouldDocumentEveryFieldOfSwitchover() throws Exception {
+    var apis = List.of(new SwitchoverJson.ApiUse((short) 0, (short) 9, "billing"));
+    var switchover =
+        new SwitchoverJson("ready", "source", "hash", "old", "new", 1, 0, 3L, apis, "No port.");
+    OpenApiValidator.validateBody("Switchover", Json.serialize(switchover));
   }
 
   @Test

@@ -40,7 +40,7 @@ class ConfigRedactorTest {
   void shouldHideSecretInEveryPosition(String secret) throws IOException {
     var redacted = redact(secret, BUILT_IN);
 
-    assertThat(redacted.findValues("bootstrapServers")).hasSize(2);
+    assertThat(redacted.findValues("bootstrapServers")).hasSize(3);
     assertThat(redacted.toString()).doesNotContain("canary");
   }
 
@@ -60,7 +60,7 @@ class ConfigRedactorTest {
             bootstrapAddress bindAddress nodeStartPort nodePortCount start end
             advertisedBootstrapAddress advertisedNodeStartPort advertisedBrokerAddressPattern
             mode trustedSenders certificateFile privateKeyFile storeFile storeType crlFile
-            insecure clientAuth allowed denied type timeout prefix
+            insecure clientAuth allowed denied type timeout prefix map
             """
                 .split("\\s+"));
   }
