@@ -4,20 +4,34 @@ import asyncio
 
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, ConsumerRebalanceListener
 from aiokafka.errors import KafkaError
+from aiokafka.helpers import create_ssl_context
 
-from harness import Task, RateLimiter, RebalanceReporter, emit, forward_logs
+from harness import Task, RateLimiter, RebalanceReporter, emit, forward_logs, security_config
+
+
+def common_config(task):
+    config = security_config(task.security, "security_protocol", {
+        "ca": "cafile",
+        "certificate": "certfile",
+        "key": "keyfile",
+        "mechanism": "sasl_mechanism",
+        "user": "sasl_plain_username",
+        "password": "sasl_plain_password",
+    })
+    if config:
+        files = {name: config.pop(name, None) for name in ("cafile", "certfile", "keyfile")}
+        config["ssl_context"] = create_ssl_context(**files)
+    return {"bootstrap_servers": task.bootstrap, "client_id": task.client, **config}
 
 
 async def produce(task):
-    producer = AIOKafkaProducer(
-        bootstrap_servers=task.bootstrap, client_id=task.client, acks="all"
-    )
+    producer = AIOKafkaProducer(**common_config(task), acks="all")
     await producer.start()
 
     def delivery_callback(sequence):
         def callback(future):
             if future.exception() is None:
-                emit("acked", seq=sequence)
+                emit("acked", seq=sequence, offset=future.result().offset)
             else:
                 emit("exception", text=repr(future.exception()))
 
@@ -53,8 +67,7 @@ class RebalanceListener(ConsumerRebalanceListener):
 
 async def consume(task):
     consumer = AIOKafkaConsumer(
-        bootstrap_servers=task.bootstrap,
-        client_id=task.client,
+        **common_config(task),
         group_id=task.client,
         auto_offset_reset="earliest",
     )
@@ -67,6 +80,7 @@ async def consume(task):
                     emit(
                         "consumed",
                         partition=partition.partition,
+                        offset=record.offset,
                         value=record.value.decode("latin-1"),
                     )
         except KafkaError as error:

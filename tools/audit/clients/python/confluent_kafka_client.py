@@ -31,9 +31,10 @@ def produce(task):
     producer = Producer({**common_config(task), "acks": "all"})
 
     def delivery_callback(sequence):
-        def callback(error, _):
+        def callback(error, message):
             if error is None:
-                emit("acked", seq=sequence)
+                offset = message.offset()
+                emit("acked", seq=sequence, offset=-1 if offset is None else offset)
             else:
                 emit("exception", text=str(error))
 
@@ -72,7 +73,8 @@ def consume(task):
         if message.error():
             emit("exception", text=str(message.error()))
         else:
-            emit("consumed", partition=message.partition(), value=message.value().decode("latin-1"))
+            value = message.value().decode("latin-1")
+            emit("consumed", partition=message.partition(), offset=message.offset(), value=value)
     consumer.close()
 
 

@@ -46,7 +46,8 @@ def produce(task):
         completed = 0
         for line in process.stderr:
             if "delivered to partition" in line:
-                emit("acked", seq=completed)
+                # A retry can reorder the reports, so a report's offset may be another record's.
+                emit("acked", seq=completed, offset=-1)
                 completed += 1
             elif "Delivery failed" in line:
                 emit("exception", text=line.strip())
@@ -84,7 +85,7 @@ def consume(task):
         "-G", task.client,
         "-X", "auto.offset.reset=earliest",
         "-u",
-        "-f", "%p %s\n",
+        "-f", "%p %o %s\n",
         task.topic,
         stdout=subprocess.PIPE,
     )
@@ -103,8 +104,8 @@ def consume(task):
     threading.Thread(target=read_stderr, daemon=True).start()
     threading.Thread(target=terminate_on_stop, daemon=True).start()
     for line in process.stdout:
-        partition, value = line.rstrip("\n").split(" ", 1)
-        emit("consumed", partition=int(partition), value=value)
+        partition, offset, value = line.rstrip("\n").split(" ", 2)
+        emit("consumed", partition=int(partition), offset=int(offset), value=value)
     status = process.wait(15)
     return 0 if task.stopped.is_set() else status or 1
 

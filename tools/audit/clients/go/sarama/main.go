@@ -61,7 +61,7 @@ func produce(task *harness.Task) {
 	var resultReaders sync.WaitGroup
 	resultReaders.Go(func() {
 		for message := range producer.Successes() {
-			harness.EmitAcked(message.Metadata.(int64))
+			harness.EmitAcked(message.Metadata.(int64), message.Offset)
 		}
 	})
 	resultReaders.Go(func() {
@@ -95,7 +95,7 @@ func (*groupHandler) Cleanup(sarama.ConsumerGroupSession) error { return nil }
 
 func (*groupHandler) ConsumeClaim(session sarama.ConsumerGroupSession, claim sarama.ConsumerGroupClaim) error {
 	for record := range claim.Messages() {
-		harness.EmitConsumed(record.Partition, record.Value)
+		harness.EmitConsumed(record.Partition, record.Offset, record.Value)
 		session.MarkMessage(record, "")
 	}
 	return nil

@@ -4,11 +4,13 @@ import dev.sluice.audit.client.ClientLogSource;
 import dev.sluice.audit.client.jvm.CommittedRecordsReader;
 import dev.sluice.audit.config.AuditConfig;
 import dev.sluice.audit.config.AuditRunId;
+import dev.sluice.audit.config.JavaClientProfile;
 import dev.sluice.audit.ledger.AuditMetric;
 import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.AuditReport;
 import dev.sluice.audit.ledger.ClientLogCollector;
 import dev.sluice.audit.ledger.ClientReport;
+import dev.sluice.audit.ledger.ClientReport.Role;
 import dev.sluice.audit.ledger.ConsumerLedger;
 import dev.sluice.audit.ledger.IntervalIncidents;
 import java.time.Duration;
@@ -95,6 +97,21 @@ public final class Audit implements AutoCloseable {
     }
   }
 
+  /**
+   * Adds a consumer that the caller runs and whose records it enters in the returned ledger. It is
+   * awaited and reported like the others. Call after {@link #warmUp}.
+   *
+   * @param producer the client whose topic it reads
+   */
+  public ConsumerLedger addConsumer(String name, JavaClientProfile producer) {
+    var ledger =
+        ConsumerLedger.of(
+            name, auditClients.findProducerTopic(producer.clientName()), Role.CONSUMER, true);
+    ledger.enterPhase(AuditPhase.BASELINE);
+    auditClients.consumers().add(ledger);
+    return ledger;
+  }
+
   /** Returns the selected clients that cannot run, each with the reason. */
   public List<String> skipped() {
     return auditClients.skipped();
@@ -161,8 +178,7 @@ public final class Audit implements AutoCloseable {
         new CommittedRecordsReader(
                 auditClients.producerTopics(),
                 config.partitions(),
-                CommittedRecordsReader.consumerConfigs(
-                    config.directBootstrapServers(), runId, "end"))
+                CommittedRecordsReader.consumerConfigs(config, runId, "end"))
             .verify());
     Await.until(
         CATCH_UP_TIMEOUT,

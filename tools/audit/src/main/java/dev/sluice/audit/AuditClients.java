@@ -32,7 +32,7 @@ public final class AuditClients {
   public AuditClients(AuditConfig config, AuditRunId runId) {
     this.config = config;
     this.runId = runId;
-    topics = new AuditTopics(config.directBootstrapServers(), runId);
+    topics = new AuditTopics(config, runId);
     var factory = new JavaClientFactory(config, runId);
     config.clients().javaClients().forEach(client -> addJavaClient(factory, client));
     config.clients().externalClients().forEach(this::addExternalClient);
@@ -103,10 +103,7 @@ public final class AuditClients {
       skipped.add(clientType.clientName() + ": not installed; run tools/audit/clients/setup");
       return;
     }
-    if (config.security().isPresent() && !clientType.supportsSecurity()) {
-      skipped.add(clientType.clientName() + ": this audit client does not support TLS or SASL");
-      return;
-    }
+
     ProducerLedger producerTopic = addProducerTopic(clientType.clientName());
     var ledger = ConsumerLedger.of(clientType.consumerName(), producerTopic, Role.CONSUMER, true);
     consumers.add(ledger);
@@ -142,7 +139,7 @@ public final class AuditClients {
     return producerTopic;
   }
 
-  private ProducerLedger findProducerTopic(String name) {
+  ProducerLedger findProducerTopic(String name) {
     return producerTopics.stream()
         .filter(topic -> topic.client().equals(name))
         .findFirst()

@@ -1,5 +1,6 @@
 package dev.sluice.audit;
 
+import dev.sluice.audit.config.AuditConfig;
 import dev.sluice.audit.config.AuditRunId;
 import java.time.Duration;
 import java.time.Instant;
@@ -39,15 +40,12 @@ final class AuditTopics implements AutoCloseable {
   private final Admin admin;
   private final String bootstrapServers;
 
-  AuditTopics(String bootstrapServers, AuditRunId runId) {
-    this.bootstrapServers = bootstrapServers;
-    admin =
-        Admin.create(
-            Map.of(
-                CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG,
-                bootstrapServers,
-                CommonClientConfigs.CLIENT_ID_CONFIG,
-                runId.clientId("witness-topics")));
+  AuditTopics(AuditConfig config, AuditRunId runId) {
+    bootstrapServers = config.directBootstrapServers();
+    var configs = new HashMap<String, Object>(config.directClientConfigs());
+    configs.put(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG, bootstrapServers);
+    configs.put(CommonClientConfigs.CLIENT_ID_CONFIG, runId.clientId("witness-topics"));
+    admin = Admin.create(configs);
   }
 
   /** Creates topics with up to three replicas, so that a roll behaves as it would in production. */

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.requests.AbstractRequest;
@@ -55,6 +56,9 @@ final class ConnectivityCheck {
    * the audited address if its clients have their own settings, which may enable TLS or SASL.
    */
   Optional<String> findProblem(AuditConfig config) {
+    if (config.directClientConfigs().containsKey(CommonClientConfigs.SECURITY_PROTOCOL_CONFIG)) {
+      return Optional.empty();
+    }
     try {
       if (!config.clientConfigs().isEmpty()
           || config.security().isPresent()

@@ -115,9 +115,10 @@ class FaultDetectionTest {
     var report = runAudit("java-plain", RelayFault.Reorder::new);
 
     assertThat(evaluate(report).violations())
-        .singleElement()
-        .asString()
-        .startsWith("java-plain: reordered ");
+        .satisfiesExactly(
+            violation -> assertThat(violation).startsWith("java-plain: reordered "),
+            // Each of two swapped requests gets the other's response.
+            violation -> assertThat(violation).startsWith("java-plain: misplaced "));
   }
 
   @Test

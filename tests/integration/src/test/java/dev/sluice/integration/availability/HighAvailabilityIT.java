@@ -66,7 +66,6 @@ class HighAvailabilityIT {
     try (var proxies = ProxyDeployment.single("take-over", target);
         var load = new ClientLoad(proxies)) {
       proxies.start();
-      // aiokafka cannot take part in the secured test.
       load.start("java-acks0,java-idempotent,java-classic,aiokafka", KafkaVersion.V4_4);
 
       var probe = new ConnectionProbe(proxies.timeline());

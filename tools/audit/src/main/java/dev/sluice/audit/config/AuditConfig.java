@@ -75,9 +75,14 @@ public record AuditConfig(
     return copyWith(builder -> builder.clientsDir = Optional.of(dir));
   }
 
-  /** Returns a copy with additional Java client properties. The verifier does not use them. */
+  /** Returns a copy with additional Java client properties. See {@link #directClientConfigs}. */
   public AuditConfig withClientConfigs(Map<String, String> configs) {
     return copyWith(builder -> builder.clientConfigs = Map.copyOf(configs));
+  }
+
+  /** Returns the properties for the direct address: the clients' own if they use it too. */
+  public Map<String, String> directClientConfigs() {
+    return directBootstrapServers.equals(bootstrapServers) ? clientConfigs : Map.of();
   }
 
   /** Returns a copy whose external clients authenticate. */

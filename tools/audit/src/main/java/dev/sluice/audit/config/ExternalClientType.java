@@ -9,29 +9,18 @@ import java.util.Optional;
 /** The non-Java clients. Each runs as a producer and as a consumer of the same topic. */
 public enum ExternalClientType {
   /** Based on librdkafka, which ignores KIP-219 throttling. */
-  CONFLUENT_KAFKA("confluent-kafka", true),
-  KAFKA_PYTHON("kafka-python", true),
+  CONFLUENT_KAFKA("confluent-kafka"),
+  KAFKA_PYTHON("kafka-python"),
   AIOKAFKA("aiokafka"),
-  KAFKAJS("kafkajs", true),
-  FRANZ_GO("franz-go", true),
-  SARAMA("sarama", true),
-  KCAT("kcat", true);
+  KAFKAJS("kafkajs"),
+  FRANZ_GO("franz-go"),
+  SARAMA("sarama"),
+  KCAT("kcat");
 
   private final String clientName;
-  private final boolean supportsSecurity;
 
   ExternalClientType(String clientName) {
-    this(clientName, false);
-  }
-
-  ExternalClientType(String clientName, boolean supportsSecurity) {
     this.clientName = clientName;
-    this.supportsSecurity = supportsSecurity;
-  }
-
-  /** Returns whether the client accepts a {@link ExternalClientCredentials}. */
-  public boolean supportsSecurity() {
-    return supportsSecurity;
   }
 
   public String clientName() {

@@ -8,6 +8,7 @@ public final class ConsumedSequences {
 
   private final ProducedSequences produced;
   private final SequenceSet sequences = new SequenceSet();
+  private final OffsetFingerprints offsets = new OffsetFingerprints();
 
   private final Map<Integer, Long> highestByPartition = new HashMap<>();
 
@@ -27,12 +28,16 @@ public final class ConsumedSequences {
    * Records a consumed value. It counts as corrupted unless it is a valid payload from the
    * producer.
    */
-  public synchronized void recordConsumed(int partition, byte[] value) {
+  public synchronized void recordConsumed(int partition, long offset, byte[] value) {
     RecordPayload.parse(value)
         .filter(payload -> payload.producer().equals(produced.producer()))
         .filter(payload -> SequenceSet.isInRange(payload.sequence()))
         .ifPresentOrElse(
-            payload -> recordConsumed(partition, payload.sequence()), this::recordCorrupted);
+            payload -> {
+              offsets.add(payload.sequence(), offset);
+              recordConsumed(partition, payload.sequence());
+            },
+            this::recordCorrupted);
   }
 
   /** Records the sequence number of an intact record. */
@@ -72,6 +77,10 @@ public final class ConsumedSequences {
   public long countMissing(ConsumedSequences verified) {
     SequenceSet expected = verified.sequences();
     return expected.countMissingFrom(sequences(), 0, SequenceSet.MAX_RECORDS);
+  }
+
+  OffsetFingerprints offsets() {
+    return offsets;
   }
 
   synchronized SequenceSet sequences() {

@@ -19,8 +19,8 @@ public record ConsumerLedger(
     return new ConsumerLedger(client, source, consumption, new ClientIncidents());
   }
 
-  public void recordConsumed(int partition, byte[] value) {
-    consumption.consumed().recordConsumed(partition, value);
+  public void recordConsumed(int partition, long offset, byte[] value) {
+    consumption.consumed().recordConsumed(partition, offset, value);
     incidents.recordProgress(System.nanoTime());
   }
 

@@ -22,7 +22,9 @@ public record ProducerLedger(
     return produced.producer();
   }
 
-  public void recordAcknowledged(long sequence) {
+  /** Records an acknowledgement with the offset that it gave the record, or -1 for none. */
+  public void recordAcknowledged(long sequence, long offset) {
+    produced.offsets().add(sequence, offset);
     produced.recordAcknowledged(sequence);
     incidents.recordProgress(System.nanoTime());
   }

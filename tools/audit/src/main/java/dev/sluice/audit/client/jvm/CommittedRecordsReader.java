@@ -1,5 +1,6 @@
 package dev.sluice.audit.client.jvm;
 
+import dev.sluice.audit.config.AuditConfig;
 import dev.sluice.audit.config.AuditRunId;
 import dev.sluice.audit.ledger.ProducerLedger;
 import java.time.Duration;
@@ -41,9 +42,9 @@ public final class CommittedRecordsReader {
   }
 
   public static Map<String, Object> consumerConfigs(
-      String bootstrapServers, AuditRunId runId, String clientIdSuffix) {
-    var configs = new HashMap<String, Object>();
-    configs.put(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG, bootstrapServers);
+      AuditConfig config, AuditRunId runId, String clientIdSuffix) {
+    var configs = new HashMap<String, Object>(config.directClientConfigs());
+    configs.put(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG, config.directBootstrapServers());
     configs.put(CommonClientConfigs.CLIENT_ID_CONFIG, runId.clientId("witness-" + clientIdSuffix));
     configs.put(ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class);
     configs.put(ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class);
@@ -93,7 +94,9 @@ public final class CommittedRecordsReader {
     for (var record : consumer.poll(POLL_TIMEOUT)) {
       ProducerLedger producerTopic = producerTopics.get(record.topic());
       if (producerTopic != null) {
-        producerTopic.verified().recordConsumed(record.partition(), record.value());
+        producerTopic
+            .verified()
+            .recordConsumed(record.partition(), record.offset(), record.value());
       }
     }
   }

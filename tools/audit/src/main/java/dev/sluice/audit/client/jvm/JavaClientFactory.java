@@ -72,8 +72,7 @@ public final class JavaClientFactory {
         IntStream.range(0, config.partitions())
             .mapToObj(i -> new TopicPartition(outputTopic, i))
             .toList();
-    var verifierConfigs =
-        CommittedRecordsReader.consumerConfigs(config.directBootstrapServers(), runId, "copy");
+    var verifierConfigs = CommittedRecordsReader.consumerConfigs(config, runId, "copy");
     var consumer =
         new PollingConsumer(ledger, _ -> new AssignedPartitionPoller(partitions, verifierConfigs));
     return new StreamsCopier(ledger, props, outputTopic, consumer);
