@@ -29,6 +29,7 @@
     <module>roller/kubernetes</module>
     <module>tools/local-cluster</module>
     <module>tools/local-cluster/kafka-3.9</module>
+    <module>tools/local-cluster/mirror-maker</module>
     <module>tools/audit</module>
     <module>app</module>
     <module>tools/cli</module>

@@ -33,7 +33,8 @@ import picocli.CommandLine.Option;
       "Examples:",
       "  sluice demo",
       "  sluice demo --keep      # keep running until Ctrl-C",
-      "  sluice demo -o json > demo.json"
+      "  sluice demo -o json > demo.json",
+      "  sluice demo switchover  # move a virtual cluster to another Kafka cluster"
     })
 public final class DemoCommand implements Callable<Integer> {
 
