@@ -1,0 +1,271 @@
+package dev.sluice.integration.switchover;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.integration.fixture.Subprocess;
+import dev.sluice.integration.switchover.SwitchoverLoad.Disruption;
+import dev.sluice.integration.switchover.SwitchoverScenario.Scope;
+import dev.sluice.localcluster.mirror.LocalMirror;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.parallel.ResourceLock;
+
+/**
+ * Sends SIGKILL to the command or an instance in each phase. The first two phases are exact,
+ * because the command is waiting for its {@code stopCommand}. The others are found by polling the
+ * clusters, so on a busy machine the kill can come a step later; the output says when it did.
+ */
+@Tag("acceptance")
+@ResourceLock(SwitchoverLab.LOCK)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class SwitchoverCrashIT {
+
+  private enum Victim {
+    COMMAND,
+    INSTANCE
+  }
+
+  private enum Phase {
+    PAUSED,
+    MIRROR_STOPPED,
+    FENCED,
+    COMMITTED
+  }
+
+  private SwitchoverLab lab;
+
+  @BeforeAll
+  void startLab() throws Exception {
+    lab = SwitchoverLab.small();
+  }
+
+  @AfterAll
+  void stopLab() {
+    lab.close();
+  }
+
+  @Test
+  void shouldAbortAfterCommandIsKilledUntilCommit() throws Exception {
+    runScenario(
+        1,
+        (scenario, mirror) -> {
+          for (var phase : Phase.values()) {
+            kill(scenario, mirror, Victim.COMMAND, phase);
+            var abort = scenario.sluice("abort", "-o", "json");
+            if (scenario.isCommitted()) {
+              assertThat(phase).isIn(Phase.FENCED, Phase.COMMITTED);
+              assertThat(abort.status()).as(abort.output()).isNotZero();
+              assertThat(scenario.isFenced()).as("fence after a refused abort").isTrue();
+              return;
+            }
+            assertThat(abort.status()).as(abort.output()).isZero();
+            assertThat(abort.phase()).isEqualTo("aborted");
+            scenario.assertAborted();
+            scenario.awaitMirror();
+          }
+        });
+  }
+
+  @Test
+  void shouldFinishWithRunAfterCommandIsKilledInEachPhase() throws Exception {
+    killInEachPhase(Victim.COMMAND, 1);
+  }
+
+  @Test
+  void shouldFinishWithRunAfterInstanceIsKilledInEachPhase() throws Exception {
+    killInEachPhase(Victim.INSTANCE, 2);
+  }
+
+  /** Each run has to clean up after the previous one before it reaches its own phase. */
+  private void killInEachPhase(Victim victim, int instances) throws Exception {
+    runScenario(
+        instances,
+        (scenario, mirror) -> {
+          for (var phase : Phase.values()) {
+            kill(scenario, mirror, victim, phase);
+            if (scenario.isCommitted()) {
+              assertThat(phase)
+                  .as("the phase of a committed attempt")
+                  .isIn(Phase.FENCED, Phase.COMMITTED);
+              return;
+            }
+          }
+        });
+  }
+
+  private interface Crashes {
+    void run(SwitchoverScenario scenario, MirrorCommands mirror) throws Exception;
+  }
+
+  /** Plans a switchover, lets it crash, and finishes it with {@code run}. */
+  private void runScenario(int instances, Crashes crashes) throws Exception {
+    Subprocess.assumeInstalled("curl");
+    SwitchoverScenario.run(
+        lab,
+        Scope.TENANT,
+        instances,
+        scenario -> {
+          scenario.startLoad("java-idempotent,java-classic", 50);
+          scenario.prepare();
+          try (var mirror = new MirrorCommands(lab.mirror(), scenario.connector())) {
+            scenario.configureMirror(mirror.yaml());
+            scenario.plan();
+            crashes.run(scenario, mirror);
+            scenario.move();
+          }
+          scenario.checkAfterMove();
+          scenario.verify(Disruption.CRASHES);
+        });
+  }
+
+  /** Runs the command up to the phase and kills the victim. A killed instance is started again. */
+  private static void kill(
+      SwitchoverScenario scenario, MirrorCommands mirror, Victim victim, Phase phase)
+      throws Exception {
+    for (int attempt = 1; attempt <= SwitchoverScenario.MAX_ATTEMPTS; attempt++) {
+      var gate = mirror.holdNextStop(phase != Phase.PAUSED);
+      try (var run = scenario.startCommand(Map.of(), "run", "--yes")) {
+        boolean reached = awaitWhileRunning(run, gate.reached()::isDone);
+        if (reached && phase.compareTo(Phase.FENCED) >= 0) {
+          gate.proceed().complete(true);
+          reached =
+              awaitWhileRunning(
+                  run, phase == Phase.FENCED ? scenario::isFenced : scenario::isCommitted);
+        }
+        if (reached) {
+          if (victim == Victim.COMMAND) {
+            run.kill();
+          } else {
+            scenario.instances().kill(0);
+          }
+          SwitchoverScenario.log(
+              "killed the %s in phase %s; committed: %s"
+                  .formatted(victim, phase, scenario.isCommitted()));
+        }
+        gate.proceed().complete(victim == Victim.INSTANCE);
+        if (victim == Victim.INSTANCE) {
+          scenario.instances().start();
+        }
+        var _ = scenario.awaitExit(run);
+        if (reached) {
+          return;
+        }
+      }
+      if (scenario.isCommitted()) {
+        return; // The commit of the previous run was still on its way when that was killed.
+      }
+      scenario.assertAborted();
+    }
+    throw new AssertionError("No run reached the phase " + phase);
+  }
+
+  /** Returns whether the condition holds, once it does or the command has exited. */
+  private static boolean awaitWhileRunning(SluiceProcess run, Callable<Boolean> condition)
+      throws Exception {
+    var held = new AtomicBoolean();
+    await()
+        .atMost(Duration.ofMinutes(3))
+        .pollInSameThread()
+        .pollInterval(Duration.ofMillis(2))
+        .until(
+            () -> {
+              boolean exited = run.exitsWithin(Duration.ZERO);
+              held.set(condition.call());
+              return exited || held.get();
+            });
+    return held.get();
+  }
+
+  /** Serves the requests of a {@code stopCommand} and a {@code startCommand}. */
+  private static final class MirrorCommands implements AutoCloseable {
+
+    /**
+     * Holds one stop.
+     *
+     * @param proceed completed with false to drop the request, as if its process had died too
+     */
+    record Gate(
+        boolean afterStop, CompletableFuture<Boolean> reached, CompletableFuture<Boolean> proceed) {
+
+      boolean pass() {
+        reached.complete(true);
+        return proceed.completeOnTimeout(false, 5, TimeUnit.MINUTES).join();
+      }
+    }
+
+    private final LocalMirror mirror;
+    private final String connector;
+    private final HttpServer server;
+    private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
+    private final AtomicReference<@Nullable Gate> nextGate = new AtomicReference<>();
+
+    MirrorCommands(LocalMirror mirror, String connector) throws IOException {
+      this.mirror = mirror;
+      this.connector = connector;
+      server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+      server.setExecutor(executor);
+      server.createContext("/", this::handle);
+      server.start();
+    }
+
+    String yaml() {
+      var curl = "curl -fsS --noproxy 127.0.0.1 http://127.0.0.1:" + server.getAddress().getPort();
+      return "{ stopCommand: '%s/stop', startCommand: '%s/start' }".formatted(curl, curl);
+    }
+
+    Gate holdNextStop(boolean afterStop) {
+      var gate = new Gate(afterStop, new CompletableFuture<>(), new CompletableFuture<>());
+      nextGate.set(gate);
+      return gate;
+    }
+
+    private void handle(HttpExchange exchange) throws IOException {
+      try (exchange) {
+        if (exchange.getRequestURI().getPath().equals("/start")) {
+          mirror.resume(connector);
+        } else {
+          stop();
+        }
+        exchange.sendResponseHeaders(204, -1);
+      } catch (InterruptedException e) {
+        throw new IOException(e);
+      }
+    }
+
+    private void stop() throws IOException, InterruptedException {
+      var gate = nextGate.getAndSet(null);
+      if (gate == null || gate.afterStop() || gate.pass()) {
+        mirror.stop(connector);
+      }
+      if (gate != null && gate.afterStop()) {
+        var _ = gate.pass();
+      }
+    }
+
+    @Override
+    public void close() {
+      server.stop(0);
+      executor.shutdownNow();
+    }
+  }
+}

@@ -1,0 +1,208 @@
+package dev.sluice.integration.switchover;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.sluice.app.cli.client.ManagementClient;
+import dev.sluice.app.console.CommandFailedException;
+import dev.sluice.integration.availability.HaProxy;
+import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.localcluster.LocalCluster;
+import dev.sluice.localcluster.ports.FreePorts;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/** The proxy processes of the virtual cluster {@code orders}: one, or two behind HAProxy. */
+final class SwitchoverInstances implements AutoCloseable {
+
+  private static final String CLIENT_HOST = "127.0.0.1";
+  private static final int LAST_BROKER_ID = 4;
+
+  private final int port = FreePorts.allocateRange(LAST_BROKER_ID + 2);
+  private final int managementPort = port + LAST_BROKER_ID + 1;
+  private final SwitchoverLab lab;
+  private final String prefix;
+  private final Path dir;
+  private final List<String> hosts;
+  private final @Nullable HaProxy haProxy;
+
+  /** The latest process of each instance. */
+  private final Map<Integer, SluiceProcess> processes = new ConcurrentHashMap<>();
+
+  /**
+   * Configures the instances for the source, without starting them.
+   *
+   * @param prefix the tenant's prefix, or empty for the whole cluster
+   */
+  SwitchoverInstances(SwitchoverLab lab, int count, String prefix, Path dir) throws IOException {
+    assumeTrue(count == 1 || HaProxy.executable().isPresent(), "HAProxy is not installed");
+    this.lab = lab;
+    this.prefix = prefix;
+    this.dir = Files.createDirectories(dir);
+    hosts = count == 1 ? List.of(CLIENT_HOST) : HaProxy.SERVERS;
+    configure(lab.source(), "");
+    haProxy = count == 1 ? null : new HaProxy(port, port + LAST_BROKER_ID, managementPort, dir);
+  }
+
+  String bootstrapServers() {
+    return CLIENT_HOST + ":" + port;
+  }
+
+  List<String> managementUrls() {
+    return hosts.stream().map(host -> "http://" + host + ":" + managementPort).toList();
+  }
+
+  /** Writes the configuration files, with one more line for the virtual cluster. */
+  void configure(LocalCluster upstream, String line) throws IOException {
+    for (int instance = 0; instance < hosts.size(); instance++) {
+      Files.writeString(
+          configFile(instance),
+          """
+          management: { bindAddress: %s, port: %d }
+          reload: { watch: false }
+          %s
+          virtualClusters:
+            - name: orders
+              filters: [ %s ]
+              targetCluster: %s
+              %s
+              gateways:
+                - name: shared
+                  portIdentifiesNode:
+                    bootstrapAddress: "%s"
+                    bindAddress: %s
+                    nodeIdRanges: [ { name: brokers, start: 1, end: %d } ]
+                  %s
+                  %s
+          """
+              .formatted(
+                  hosts.get(instance),
+                  managementPort,
+                  prefix.isEmpty()
+                      ? ""
+                      : "filterDefinitions: [ { name: tenant, type: TopicPrefix, config: { prefix: '%s' } } ]"
+                          .formatted(prefix),
+                  prefix.isEmpty() ? "" : "tenant",
+                  lab.upstreamYaml(upstream),
+                  line,
+                  bootstrapServers(),
+                  hosts.get(instance),
+                  LAST_BROKER_ID,
+                  lab.gatewayTlsYaml(),
+                  hosts.size() == 1
+                      ? ""
+                      : "proxyProtocol: { mode: required, trustedSenders: [ "
+                          + CLIENT_HOST
+                          + " ] }"));
+    }
+  }
+
+  private Path configFile(int instance) {
+    return dir.resolve("instance-" + (instance + 1) + ".yaml");
+  }
+
+  /** Starts the instances that are not running, and waits until all are ready. */
+  void start() throws Exception {
+    for (int instance = 0; instance < hosts.size(); instance++) {
+      var previous = processes.get(instance);
+      if (previous == null || previous.exitsWithin(Duration.ZERO)) {
+        saveLogAndClose(instance);
+        processes.put(
+            instance, SluiceProcess.start("proxy", "-c", configFile(instance).toString()));
+      }
+    }
+    for (int instance = 0; instance < hosts.size(); instance++) {
+      var process = process(instance);
+      try (var client = client(instance)) {
+        await("instance " + (instance + 1) + " to be ready")
+            .atMost(JavaClients.TIMEOUT)
+            .failFast(
+                () -> assertThat(process.exitsWithin(Duration.ZERO)).as(process::output).isFalse())
+            .until(() -> isReady(client));
+      }
+      if (haProxy != null) {
+        haProxy.awaitUp(instance);
+      }
+    }
+  }
+
+  private static boolean isReady(ManagementClient client) throws InterruptedException {
+    try {
+      return client.get("/api/v1/virtual-clusters/orders").path("state").asText().equals("serving");
+    } catch (CommandFailedException _) {
+      return false;
+    }
+  }
+
+  void stop(int instance) throws InterruptedException {
+    process(instance).signal("TERM");
+    assertThat(process(instance).awaitExit()).as("exit status after SIGTERM").isZero();
+  }
+
+  /** Thread-safe. */
+  void kill(int instance) {
+    process(instance).kill();
+  }
+
+  void reload() throws InterruptedException {
+    for (int instance = 0; instance < hosts.size(); instance++) {
+      try (var client = client(instance)) {
+        var result = client.postForOutcome("/api/v1/reload", "");
+        assertThat(result.path("outcome").asText()).as(result::toString).isEqualTo("applied");
+      }
+    }
+  }
+
+  /** Returns the cluster that each instance says it serves. */
+  List<String> serving() throws InterruptedException {
+    var sides = new ArrayList<String>();
+    for (int instance = 0; instance < hosts.size(); instance++) {
+      try (var client = client(instance)) {
+        sides.add(client.get("/api/v1/virtual-clusters/orders").at("/switchover/serving").asText());
+      }
+    }
+    return sides;
+  }
+
+  private ManagementClient client(int instance) {
+    return new ManagementClient(URI.create(managementUrls().get(instance)), Optional.empty());
+  }
+
+  private SluiceProcess process(int instance) {
+    return Objects.requireNonNull(processes.get(instance));
+  }
+
+  private void saveLogAndClose(int instance) throws IOException {
+    try (var process = processes.remove(instance)) {
+      if (process != null) {
+        Files.writeString(
+            dir.resolve("instance-" + (instance + 1) + ".log"),
+            process.output(),
+            StandardOpenOption.CREATE,
+            StandardOpenOption.APPEND);
+      }
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (var _ = haProxy) {
+      for (int instance = 0; instance < hosts.size(); instance++) {
+        saveLogAndClose(instance);
+      }
+    }
+  }
+}
