@@ -4,17 +4,17 @@ import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.ConfigKey;
 import dev.sluice.proxy.tls.PasswordSource;
 import dev.sluice.proxy.tls.TlsConfig;
+import java.lang.reflect.Constructor;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.regex.Pattern;
 
 /**
  * Binds a validated document to records. A record component gets the value of the key with its
@@ -34,7 +34,42 @@ import java.util.regex.Pattern;
  */
 public final class ConfigBinder {
 
-  private static final Pattern DOT = Pattern.compile("\\.");
+  /**
+   * What reflection tells about a record component.
+   *
+   * @param keys the path of its value, relative to the record; empty for the record's own position
+   * @param fallback its value in the record's {@code DEFAULT} constant
+   */
+  private record Component(Type type, List<String> keys, Optional<Object> fallback) {
+
+    static Component of(RecordComponent component) {
+      var key = keyOf(component);
+      boolean isPosition = component.getType() == ConfigNode.class && key.equals("node");
+      return new Component(
+          component.getGenericType(),
+          isPosition ? List.of() : List.of(key.split("\\.", -1)),
+          defaultOf(component));
+    }
+  }
+
+  private record RecordType(List<Component> components, Constructor<?> constructor) {}
+
+  /** Reflecting anew for each value would take most of the time that a large file needs. */
+  private static final ClassValue<RecordType> RECORD_TYPES =
+      new ClassValue<>() {
+        @Override
+        protected RecordType computeValue(Class<?> type) {
+          var components = List.of(type.getRecordComponents());
+          var types = components.stream().map(RecordComponent::getType).toArray(Class<?>[]::new);
+          try {
+            var constructor = type.getDeclaredConstructor(types);
+            constructor.setAccessible(true);
+            return new RecordType(components.stream().map(Component::of).toList(), constructor);
+          } catch (NoSuchMethodException e) {
+            throw new LinkageError("Cannot create " + type, e);
+          }
+        }
+      };
 
   private ConfigBinder() {}
 
@@ -74,15 +109,15 @@ public final class ConfigBinder {
   }
 
   private static Optional<?> bindRecord(ConfigNode node, Class<?> type) {
-    var components = type.getRecordComponents();
+    var components = RECORD_TYPES.get(type).components();
     var values = new ArrayList<Object>();
     for (var component : components) {
-      bind(nodeOf(component, node), component.getGenericType())
+      bind(nodeOf(component, node), component.type())
           .map(Object.class::cast)
-          .or(() -> defaultOf(component))
+          .or(component::fallback)
           .ifPresent(values::add);
     }
-    if (values.size() == components.length) {
+    if (values.size() == components.size()) {
       return construct(node, type, values.toArray());
     }
     // Otherwise a section, such as tls, would be dropped from an accepted configuration.
@@ -92,24 +127,20 @@ public final class ConfigBinder {
     return Optional.empty();
   }
 
-  private static ConfigNode nodeOf(RecordComponent component, ConfigNode parent) {
-    boolean isPosition = component.getType() == ConfigNode.class && keyOf(component).equals("node");
-    if (isPosition || parent.schema().has("items")) {
+  private static ConfigNode nodeOf(Component component, ConfigNode parent) {
+    if (parent.schema().has("items")) {
       return parent;
     }
     var node = parent;
-    for (var key : DOT.split(keyOf(component), -1)) {
+    for (var key : component.keys()) {
       node = node.child(key);
     }
     return node;
   }
 
   private static Optional<?> construct(ConfigNode node, Class<?> type, Object[] values) {
-    var types = Arrays.stream(type.getRecordComponents()).map(RecordComponent::getType);
     try {
-      var constructor = type.getDeclaredConstructor(types.toArray(Class<?>[]::new));
-      constructor.setAccessible(true);
-      return Optional.of(constructor.newInstance(values));
+      return Optional.of(RECORD_TYPES.get(type).constructor().newInstance(values));
     } catch (ReflectiveOperationException e) {
       if (!(e.getCause() instanceof IllegalArgumentException)) {
         throw new LinkageError("Cannot create " + type, e);

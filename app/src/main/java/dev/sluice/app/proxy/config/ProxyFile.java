@@ -60,20 +60,24 @@ record ProxyFile(
     var clusters = new ArrayList<VirtualClusterConfig>();
     for (var section : virtualClusters) {
       var cluster = section.toConfig(shared);
-      clusters.stream()
-          .filter(earlier -> hasSameTarget(cluster, earlier))
-          .flatMap(earlier -> cluster.findFilterConflict(earlier, _ -> true).stream())
-          .forEach(section.node()::error);
+      if (!cluster.filters().isEmpty()) {
+        clusters.stream()
+            .filter(earlier -> hasSameTarget(cluster, earlier))
+            .flatMap(earlier -> cluster.findFilterConflict(earlier, _ -> true).stream())
+            .forEach(section.node()::error);
+      }
       clusters.add(cluster);
     }
     var servers =
         clusters.stream()
             .flatMap(VirtualClusterConfig::upstreams)
             .flatMap(c -> c.bootstrapServers().stream())
+            .distinct()
             .toList();
     clusters.replaceAll(cluster -> shared.ports().extendDefaultPorts(cluster, servers));
+    var owners = TargetLoopDetector.findPortOwners(clusters, servers);
     for (int i = 0; i < clusters.size(); i++) {
-      TargetLoopDetector.check(virtualClusters.get(i).node(), clusters.get(i), clusters);
+      TargetLoopDetector.check(virtualClusters.get(i).node(), clusters.get(i), owners);
     }
     return clusters;
   }

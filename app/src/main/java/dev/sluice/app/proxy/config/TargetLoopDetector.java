@@ -1,6 +1,7 @@
 package dev.sluice.app.proxy.config;
 
 import dev.sluice.app.config.ConfigNode;
+import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.LocalAddresses;
 import dev.sluice.proxy.config.VirtualClusterConfig;
@@ -11,15 +12,27 @@ final class TargetLoopDetector {
 
   private TargetLoopDetector() {}
 
+  /** Returns the virtual clusters that use the port of one of the servers, usually none. */
+  static List<VirtualClusterConfig> findPortOwners(
+      List<VirtualClusterConfig> clusters, List<Endpoint> servers) {
+    var ports = servers.stream().map(Endpoint::port).distinct().toList();
+    return clusters.stream()
+        .filter(
+            cluster ->
+                cluster.gateways().stream()
+                    .anyMatch(gateway -> ports.stream().anyMatch(port -> usesPort(gateway, port))))
+        .toList();
+  }
+
   /**
    * Reports a certain loop as an error. Other matches are warnings, because virtual clusters can be
    * chained, and an advertised name can resolve differently for the proxy than for its clients.
    */
   static void check(
-      ConfigNode section, VirtualClusterConfig cluster, List<VirtualClusterConfig> all) {
-    check(section, section.has("target") ? "target" : "targetCluster", cluster, all);
+      ConfigNode section, VirtualClusterConfig cluster, List<VirtualClusterConfig> owners) {
+    check(section, section.has("target") ? "target" : "targetCluster", cluster, owners);
     if (cluster.switchover().isPresent()) {
-      check(section.child("switchover"), "to", cluster.onTarget(), all);
+      check(section.child("switchover"), "to", cluster.onTarget(), owners);
     }
   }
 
@@ -27,9 +40,9 @@ final class TargetLoopDetector {
       ConfigNode section,
       String key,
       VirtualClusterConfig cluster,
-      List<VirtualClusterConfig> all) {
+      List<VirtualClusterConfig> owners) {
     for (var server : cluster.bootstrapServers()) {
-      for (var owner : all) {
+      for (var owner : owners) {
         for (var gateway : owner.gateways()) {
           if (!usesPort(gateway, server.port())) {
             continue;

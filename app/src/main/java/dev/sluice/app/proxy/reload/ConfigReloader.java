@@ -163,8 +163,8 @@ public final class ConfigReloader {
     if (rejection.isPresent() && rejection.get() instanceof Disposition.RestartRequired) {
       return completedFuture(rejection.get());
     }
-    var dropped = protection.findDropped(next);
-    if (!explicit && !dropped.isEmpty()) {
+    var dropped = explicit ? List.<String>of() : protection.findDropped(next);
+    if (!dropped.isEmpty()) {
       return completedFuture(new Disposition.ConfirmationRequired(dropped));
     }
     // Watch even if this reload fails, so that fixing a referenced file triggers a retry.

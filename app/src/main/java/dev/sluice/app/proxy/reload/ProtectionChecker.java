@@ -11,6 +11,8 @@ import dev.sluice.proxy.tls.AllowDenyList;
 import dev.sluice.proxy.tls.TlsConfig;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -59,28 +61,38 @@ final class ProtectionChecker {
     var dropped = new ArrayList<String>();
     checkTls(current.management().tls(), next.management().tls())
         .forEach(what -> dropped.add("The management API would lose " + what + "."));
+    var successors = new HashMap<Object, List<VirtualClusterConfig>>();
+    for (var after : next.proxy().virtualClusters()) {
+      for (var key : identities(after)) {
+        successors.computeIfAbsent(key, _ -> new ArrayList<>()).add(after);
+      }
+    }
     for (var before : current.proxy().virtualClusters()) {
-      for (var after : next.proxy().virtualClusters()) {
-        if (before.name().equals(after.name()) || sharesAddress(before, after)) {
-          checkCluster(before, after)
-              .forEach(
-                  what ->
-                      dropped.add("Virtual cluster " + after.name() + " would lose " + what + "."));
+      var compared = new HashSet<String>();
+      for (var key : identities(before)) {
+        for (var after : successors.getOrDefault(key, List.of())) {
+          if (compared.add(after.name()) && !after.equals(before)) {
+            checkCluster(before, after)
+                .forEach(
+                    what ->
+                        dropped.add(
+                            "Virtual cluster " + after.name() + " would lose " + what + "."));
+          }
         }
       }
     }
     return dropped;
   }
 
-  /** Recognizes a renamed virtual cluster. */
-  private static boolean sharesAddress(VirtualClusterConfig before, VirtualClusterConfig after) {
-    return before.gateways().stream()
-        .anyMatch(old -> after.gateways().stream().anyMatch(next -> sharesAddress(old, next)));
+  /** Returns the name, and the addresses by which a renamed virtual cluster is recognized. */
+  private static List<Object> identities(VirtualClusterConfig cluster) {
+    var keys = new ArrayList<Object>(List.of(cluster.name()));
+    cluster.gateways().forEach(gateway -> keys.add(address(gateway)));
+    return keys;
   }
 
-  private static boolean sharesAddress(GatewayConfig before, GatewayConfig after) {
-    return before.bootstrapAddress().equals(after.bootstrapAddress())
-        && before.bindAddress().equals(after.bindAddress());
+  private static List<?> address(GatewayConfig gateway) {
+    return List.of(gateway.bootstrapAddress(), gateway.bindAddress());
   }
 
   private static List<String> checkCluster(
@@ -158,7 +170,7 @@ final class ProtectionChecker {
   private static List<String> checkGateway(List<GatewayConfig> before, GatewayConfig after) {
     var predecessors =
         before.stream()
-            .filter(old -> old.name().equals(after.name()) || sharesAddress(old, after))
+            .filter(old -> old.name().equals(after.name()) || address(old).equals(address(after)))
             .toList();
     if (!predecessors.isEmpty()) {
       return predecessors.stream().flatMap(old -> checkGateway(old, after).stream()).toList();
