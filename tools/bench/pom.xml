@@ -11,12 +11,11 @@
 
   <artifactId>bench</artifactId>
 
-  <description>Comparative benchmarks (tools/bench/run) and JMH microbenchmarks (tools/bench/micro).</description>
+  <description>Benchmarks of the proxy (tools/bench/run) and the roller (tools/bench/roll), and JMH microbenchmarks (tools/bench/micro).</description>
 
   <properties>
-    <!-- Every Netty write and close returns a future, but failures are handled as channel events. -->
     <!-- JMH does not mark its generated sources as generated. -->
-    <errorprone.module>-Xep:FutureReturnValueIgnored:OFF -XepExcludedPaths:.*/generated-sources/.*</errorprone.module>
+    <errorprone.module>-XepExcludedPaths:.*/generated-sources/.*</errorprone.module>
     <tests.jit></tests.jit>
   </properties>
 
@@ -60,38 +59,6 @@
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-buffer</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-codec-base</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-common</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-handler</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-transport</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-transport-classes-epoll</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-transport-native-epoll</artifactId>
-      <classifier>linux-x86_64</classifier>
-      <scope>runtime</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-transport-native-epoll</artifactId>
-      <classifier>linux-aarch_64</classifier>
-      <scope>runtime</scope>
     </dependency>
     <!-- Build order only: the tests run the distribution in a separate process. -->
     <dependency>

@@ -54,7 +54,7 @@ class PackageStructureTest {
           audit: . > report client.jvm client.external > client > config > ledger
 
           tools: . > demo audit
-          bench: . micro roll > report scenario > process > load > stub > model
+          bench: . micro roll > report scenario > process > model
           """)
   void shouldDependOnlyOnLowerPackages(String module, String layers) {
     var ranks = ranks(module, layers);

@@ -1,12 +1,11 @@
 package dev.sluice.bench;
 
-import dev.sluice.bench.load.Latencies;
-import dev.sluice.bench.load.SendSchedule;
 import dev.sluice.bench.process.OwnedProcess;
-import dev.sluice.bench.stub.StubFrames;
+import dev.sluice.bench.scenario.RequestEncoder;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.config.LocalClusterConfig;
 import dev.sluice.localcluster.ports.FreePorts;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;
@@ -17,10 +16,12 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Executors;
 import java.util.concurrent.locks.LockSupport;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
 
 /** Measures the request latency of one virtual cluster while another is abused. */
 public final class AbuseBenchmark {
@@ -64,8 +65,8 @@ public final class AbuseBenchmark {
               Locale.ROOT,
               "| %s | %.2f | %.2f |%n",
               attack.name().toLowerCase(Locale.ROOT).replace('_', ' '),
-              latencies.quantileMs(0.5),
-              latencies.quantileMs(0.99));
+              latencies[requests / 2] / 1e6,
+              latencies[requests * 99 / 100] / 1e6);
         }
       }
     }
@@ -100,7 +101,7 @@ public final class AbuseBenchmark {
     return SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
   }
 
-  private static Latencies measureDuring(Attack attack, int port, SocketChannel probe, int requests)
+  private static long[] measureDuring(Attack attack, int port, SocketChannel probe, int requests)
       throws IOException {
     try (var executor = Executors.newCachedThreadPool()) {
       try {
@@ -115,24 +116,31 @@ public final class AbuseBenchmark {
     }
   }
 
-  /** Measures from the scheduled send time, which avoids coordinated omission. */
-  private static Latencies measure(SocketChannel probe, int requests) throws IOException {
-    var schedule = new SendSchedule(REQUESTS_PER_SECOND);
-    var request = StubFrames.apiVersionsRequest();
+  /** Returns sorted nanoseconds from the scheduled send time, which avoids coordinated omission. */
+  private static long[] measure(SocketChannel probe, int requests) throws IOException {
+    var responses = new DataInputStream(probe.socket().getInputStream());
+    var request = apiVersionsRequest();
     var nanos = new long[requests];
     long startNanos = System.nanoTime();
     for (int i = 0; i < requests; i++) {
-      long dueNanos = startNanos + schedule.sendTimeNanos(i);
+      long dueNanos = startNanos + i * 1_000_000_000L / REQUESTS_PER_SECOND;
       LockSupport.parkNanos(dueNanos - System.nanoTime());
       probe.write(request.duplicate());
-      StubFrames.skipFrame(probe);
+      responses.skipNBytes(responses.readInt());
       nanos[i] = System.nanoTime() - dueNanos;
     }
-    return Latencies.of(nanos);
+    Arrays.sort(nanos);
+    return nanos;
+  }
+
+  private static ByteBuffer apiVersionsRequest() {
+    var request =
+        new ApiVersionsRequestData().setClientSoftwareName("bench").setClientSoftwareVersion("1");
+    return RequestEncoder.encode(request, (short) 3);
   }
 
   private static void repeatUntilInterrupted(Attack attack, int port) {
-    var request = StubFrames.apiVersionsRequest();
+    var request = apiVersionsRequest();
     var open = new ArrayDeque<SocketChannel>();
     while (!Thread.currentThread().isInterrupted()) {
       try {

@@ -1,36 +1,39 @@
 package dev.sluice.bench;
 
-import dev.sluice.bench.model.BenchConfig;
-import dev.sluice.bench.model.ProxyVariant;
+import static dev.sluice.bench.process.ProxyVariant.BASELINE_TLS;
+import static dev.sluice.bench.process.ProxyVariant.HAPROXY;
+import static dev.sluice.bench.process.ProxyVariant.SLUICE;
+import static dev.sluice.bench.process.ProxyVariant.SLUICE_TLS;
+import static dev.sluice.bench.process.ProxyVariant.TENANT;
+
+import dev.sluice.bench.model.SampleLog;
+import dev.sluice.bench.model.Schedule;
 import dev.sluice.bench.model.Workload;
-import dev.sluice.bench.model.WorkloadResult;
-import dev.sluice.bench.process.FileDescriptorLimit;
-import dev.sluice.bench.process.VariantBinaries;
+import dev.sluice.bench.process.BenchCluster;
+import dev.sluice.bench.process.ProxyLauncher;
+import dev.sluice.bench.process.ProxyVariant;
 import dev.sluice.bench.report.BenchReport;
 import dev.sluice.bench.report.MachineInfo;
-import dev.sluice.bench.report.TargetTable;
+import dev.sluice.bench.report.PerformanceGoal;
+import dev.sluice.bench.scenario.GrowthScenario;
+import dev.sluice.bench.scenario.LargeResponseScenario;
+import dev.sluice.bench.scenario.ThroughputScenario;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.LinkedHashSet;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.OptionalInt;
-import java.util.Random;
+import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** The entry point of {@code tools/bench/run}. */
 @Command(
@@ -38,217 +41,114 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "Compare the overhead of Sluice and other proxies under the same load on the same broker.",
-      "Prints the results of each workload as Markdown. Requires Linux and JDK 25 or later. Proxies that are not installed are skipped."
-    },
-    footer = {
-      "",
-      "Examples:",
-      "  tools/bench/run --targets                          the target table (15 minutes on two cores)",
-      "  tools/bench/run                                    all workloads (an estimated 45 minutes)",
-      "  tools/bench/run --workloads small,latency          selected workloads",
-      "  tools/bench/run --targets --rounds 3               a quick run",
-      "  JAVA_OPTS=... tools/bench/run --variants sluice    with JVM options for the proxy"
+      "Measure the proxy, and print the tables of the performance page. Takes about ten minutes.",
+      "Requires Linux, two CPUs and 10 GB of memory. Some figures also need HAProxy, or perf and root. Exits with status 0 only if every target is met or level."
     })
 final class BenchCommand implements Callable<Integer> {
 
-  private static final int SEED_BOUND = 1_000_000;
+  /** The variants for 1,000-byte records. */
+  private static final List<ProxyVariant> THROUGHPUT =
+      List.of(SLUICE, TENANT, HAPROXY, SLUICE_TLS, BASELINE_TLS);
 
-  @Option(
-      names = "--targets",
-      description =
-          "Run the workloads and variants of the target table, print that table, and exit with status 1 unless every target is met.")
-  private boolean targets;
-
-  @Option(
-      names = "--gb",
-      paramLabel = "GB",
-      description =
-          "Record data per phase of a round, in units of 10^9 bytes (default: 0.1 or 1, depending on the workload).")
-  private @Nullable Double gigabytes;
-
-  @Option(
-      names = "--warmup-gb",
-      paramLabel = "GB",
-      description =
-          "Warm-up data per workload and JVM variant. By default, small, large, tls, prefix, validation and metadata warm up for 4 GB or 20 seconds, whichever comes first.")
-  private @Nullable Double warmUpGigabytes;
-
-  @Option(
-      names = "--rounds",
-      paramLabel = "COUNT",
-      description =
-          "Number of rounds; a 95%% confidence interval needs at least 6 (default: at least 6; workloads with short rounds run more).")
-  private @Nullable Integer rounds;
-
-  @Option(
-      names = "--variants",
-      split = ",",
-      paramLabel = "VARIANT",
-      description = "Variants to compare (default: all): ${COMPLETION-CANDIDATES}.")
-  private @Nullable List<ProxyVariant> variants;
-
-  @Option(
-      names = "--workloads",
-      split = ",",
-      paramLabel = "WORKLOAD",
-      description = "Workloads to run (default: all): ${COMPLETION-CANDIDATES}.")
-  private @Nullable List<Workload> workloads;
-
-  @Option(
-      names = "--seed",
-      paramLabel = "NUMBER",
-      description = "Seed for the order of variants within a round (default: random).")
-  private @Nullable Long seed;
-
-  @Option(
-      names = "--connections",
-      paramLabel = "COUNT",
-      defaultValue = "10000",
-      description =
-          "Maximum idle connections; each uses two file descriptors in the proxy (default: ${DEFAULT-VALUE}).")
-  private int idleConnections;
-
-  @Option(
-      names = "--linger-ms",
-      paramLabel = "MS",
-      defaultValue = "5",
-      description =
-          "Producer linger.ms for the latency workload and its calibration (default: ${DEFAULT-VALUE}).")
-  private int lingerMs;
+  private static final List<ProxyVariant> SMALL_RECORDS = List.of(SLUICE, HAPROXY);
+  private static final List<ProxyVariant> LARGE_RESPONSES = List.of(SLUICE, TENANT);
 
   @Option(
       names = "--baseline",
-      paramLabel = "FILE",
-      description = "The bin/sluice of another build, which runs as the variant baseline.")
+      paramLabel = "DIR",
+      description = "The unpacked distribution of the previous build, for the TLS target.")
   private @Nullable Path baseline;
 
-  /** The hidden options are set by the launcher script. */
+  @Option(
+      names = "--samples",
+      paramLabel = "FILE",
+      defaultValue = "tools/bench/target/samples.csv",
+      description = "Where to write every sample (default: ${DEFAULT-VALUE}).")
+  private Path samplesFile = Path.of("");
+
+  @Option(
+      names = "--quick",
+      description = "Run one tiny round of everything, to test the benchmark.")
+  private boolean quick;
+
+  /** Set by the launcher script. */
   @Option(names = "--sluice", hidden = true, required = true)
   private Path sluice = Path.of("");
 
-  @Option(names = "--peers", hidden = true, required = true)
-  private Path peers = Path.of("");
-
-  @Option(names = "--variant-cpu", hidden = true)
-  private @Nullable Integer variantCpu;
-
-  @Option(names = "--revision", hidden = true, defaultValue = "unknown")
-  private String revision = "";
-
-  @Spec private CommandSpec spec = CommandSpec.create();
-
   private final PrintStream out;
+  private boolean failed;
 
-  BenchCommand(OutputStream out) {
-    this.out = new PrintStream(out, true, StandardCharsets.UTF_8);
+  BenchCommand(PrintStream out) {
+    this.out = out;
   }
 
   public static void main(String[] args) {
-    System.exit(
-        new CommandLine(new BenchCommand(System.out))
-            .setCaseInsensitiveEnumValuesAllowed(true)
-            .execute(args));
+    var out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
+    System.exit(new CommandLine(new BenchCommand(out)).execute(args));
   }
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    validateOptions();
-    var binaries = VariantBinaries.find(sluice, peers).withBaseline(Optional.ofNullable(baseline));
-    var config = buildConfig(binaries);
-    var report = new BenchReport(config, binaries, revision);
-    var results = new ArrayList<WorkloadResult>();
-    try (var runner = BenchmarkRunner.start(config, binaries, out)) {
-      for (var workload : config.workloads()) {
-        String loadBefore = MachineInfo.loadAverages();
-        try {
-          results.add(runner.run(workload));
-        } catch (IOException e) {
-          out.printf("FAILED: workload %s: %s%n", workload.label(), e.getMessage());
-          continue;
-        }
-        out.printf("%n%s", report.section(results.getLast(), loadBefore));
+    var programs = findPrograms();
+    var schedule = quick ? Schedule.QUICK : Schedule.FULL;
+    var samples = new SampleLog(samplesFile);
+    try (var cluster = BenchCluster.start()) {
+      var launcher = new ProxyLauncher(cluster, programs);
+      measure(
+          "throughput",
+          () -> {
+            try (var scenario = new ThroughputScenario(cluster, launcher, schedule, samples)) {
+              scenario.run(THROUGHPUT, SMALL_RECORDS);
+            }
+          });
+      measure(
+          "large responses",
+          () ->
+              new LargeResponseScenario(cluster, launcher, schedule, samples).run(LARGE_RESPONSES));
+      measure("growth", () -> new GrowthScenario(launcher, schedule, samples).run());
+    }
+    var report = new BenchReport(samples);
+    out.printf(
+        "Measured on %s with %s.%n%n%s",
+        LocalDate.now(ZoneOffset.UTC), MachineInfo.describe(), report.targets());
+    for (var workload : Workload.values()) {
+      if (!samples.variants(workload).isEmpty()) {
+        out.printf("%n%s", report.medians(workload));
       }
     }
-    boolean succeeded = results.size() == config.workloads().size();
-    if (targets) {
-      var table = new TargetTable(results);
-      out.printf("%n%s", report.targets(table));
-      succeeded &= table.allMet();
+    return !failed && PerformanceGoal.ALL.stream().allMatch(goal -> goal.isReached(samples))
+        ? 0
+        : 1;
+  }
+
+  private Map<ProxyVariant.Program, Path> findPrograms() throws IOException {
+    var programs = new HashMap<ProxyVariant.Program, Path>();
+    programs.put(ProxyVariant.Program.SLUICE, sluice.resolve("bin/sluice").toRealPath());
+    if (baseline != null) {
+      programs.put(ProxyVariant.Program.BASELINE, baseline.resolve("bin/sluice").toRealPath());
     }
-    return succeeded ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
+    // Debian installs HAProxy outside the path of users other than root.
+    Stream.of((System.getenv("PATH") + ":/usr/sbin").split(":", -1))
+        .map(dir -> Path.of(dir, "haproxy"))
+        .filter(Files::isExecutable)
+        .findFirst()
+        .ifPresent(haproxy -> programs.put(ProxyVariant.Program.HAPROXY, haproxy));
+    return programs;
   }
 
-  private BenchConfig buildConfig(VariantBinaries binaries) {
-    var selectedVariants =
-        Objects.requireNonNullElse(
-            variants, targets ? TargetTable.VARIANTS : List.of(ProxyVariant.values()));
-    var selectedWorkloads =
-        Objects.requireNonNullElse(
-            workloads, targets ? TargetTable.workloads() : List.of(Workload.values()));
-    selectedVariants.forEach(
-        variant ->
-            binaries
-                .unavailableReason(variant)
-                .ifPresent(
-                    reason -> out.printf("SKIPPED: variant %s: %s%n", variant.label(), reason)));
-    var availableVariants =
-        selectedVariants.stream()
-            .distinct()
-            .filter(variant -> binaries.unavailableReason(variant).isEmpty())
-            .toList();
-    var runnableWorkloads = runnableWorkloads(selectedWorkloads, availableVariants);
-    require(!runnableWorkloads.isEmpty(), "None of the selected variants is available");
-    return new BenchConfig(
-        Optional.ofNullable(gigabytes),
-        Optional.ofNullable(warmUpGigabytes),
-        Optional.ofNullable(rounds),
-        availableVariants,
-        runnableWorkloads,
-        FileDescriptorLimit.capConnections(idleConnections),
-        lingerMs,
-        Optional.ofNullable(seed).orElseGet(() -> (long) new Random().nextInt(SEED_BOUND)),
-        variantCpu == null ? OptionalInt.empty() : OptionalInt.of(variantCpu));
+  private interface Measurement {
+    void run() throws Exception;
   }
 
-  /** Skips the workloads to which no variant applies, or fails if the user named one of them. */
-  private List<Workload> runnableWorkloads(List<Workload> selected, List<ProxyVariant> available) {
-    var runnable = new ArrayList<Workload>();
-    for (var workload : new LinkedHashSet<>(selected)) {
-      if (Collections.disjoint(workload.variants(), available)) {
-        String problem =
-            "Workload %s needs one of these variants: %s"
-                .formatted(
-                    workload.label(),
-                    workload.variants().stream()
-                        .map(ProxyVariant::label)
-                        .collect(Collectors.joining(", ")));
-        require(workloads == null, problem);
-        out.printf("SKIPPED: %s%n", problem);
-      } else {
-        runnable.add(workload);
-      }
-    }
-    return runnable;
-  }
-
-  private void validateOptions() {
-    requirePositive("--gb", gigabytes);
-    requirePositive("--warmup-gb", warmUpGigabytes);
-    requirePositive("--rounds", rounds);
-    requirePositive("--connections", idleConnections);
-    require(lingerMs >= 0, "--linger-ms must not be negative");
-  }
-
-  private void requirePositive(String option, @Nullable Number value) {
-    require(
-        value == null || (value.doubleValue() > 0 && Double.isFinite(value.doubleValue())),
-        option + " must be positive and finite, but is " + value);
-  }
-
-  private void require(boolean condition, String problem) {
-    if (!condition) {
-      throw new ParameterException(spec.commandLine(), problem);
+  /** A failure does not cost the results of the other measurements. */
+  private void measure(String name, Measurement measurement) {
+    System.err.println("Measuring " + name + " ...");
+    try {
+      measurement.run();
+    } catch (Exception e) {
+      failed = true;
+      out.println("FAILED to measure " + name);
+      e.printStackTrace(out);
     }
   }
 }

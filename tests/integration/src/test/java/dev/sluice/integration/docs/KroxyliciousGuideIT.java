@@ -24,15 +24,14 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Runs Kroxylicious and Sluice side by side with the configuration from the migration guide.
  *
- * <p>{@code tools/bench/peers/fetch} downloads Kroxylicious from Maven Central.
+ * <p>{@code kroxylicious/fetch} downloads Kroxylicious from Maven Central.
  */
 @Tag("acceptance")
 @ExtendWith(SharedClusterExtension.class)
 class KroxyliciousGuideIT {
 
   private static final String PAGE = "docs/proxy/migrating-from-kroxylicious.md";
-  private static final Path PEERS_DIR = Path.of("../..", "tools", "bench", "peers");
-  private static final Path KROXYLICIOUS_DIR = PEERS_DIR.resolve("kroxylicious");
+  private static final Path KROXYLICIOUS_DIR = Path.of("kroxylicious").toAbsolutePath();
   private static final Path CLASS_PATH = KROXYLICIOUS_DIR.resolve("target").resolve("class-path");
 
   /** Each proxy has a bootstrap port, three broker ports and a management port. */
@@ -49,7 +48,7 @@ class KroxyliciousGuideIT {
   @BeforeAll
   static void fetchKroxylicious() throws Exception {
     Subprocess.assumeInstalled("kcat", "curl");
-    var fetch = Subprocess.run(List.of(PEERS_DIR.resolve("fetch").toString()), "");
+    var fetch = Subprocess.run(List.of(KROXYLICIOUS_DIR.resolve("fetch").toString()), "");
     assumeTrue(Files.exists(CLASS_PATH), "Kroxylicious is not available: " + fetch.output());
   }
 

@@ -59,12 +59,4 @@ public record MedianConfidenceInterval(
     return String.format(
         Locale.ROOT, pattern + " (" + pattern + "–" + pattern + ")", median, lower, upper);
   }
-
-  /** Formats the interval like {@code +0.12 (−0.03 to +0.30)}. */
-  public String formatSigned(int decimals) {
-    String pattern = "%+." + decimals + "f";
-    return String.format(
-            Locale.ROOT, pattern + " (" + pattern + " to " + pattern + ")", median, lower, upper)
-        .replace('-', '−');
-  }
 }

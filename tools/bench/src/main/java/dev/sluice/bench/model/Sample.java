@@ -1,8 +1,11 @@
 package dev.sluice.bench.model;
 
 /**
- * One measurement of one variant.
+ * One measurement.
  *
- * @param round the round number, starting at 1
+ * @param variant the proxy, or for {@link Workload#GROWTH} its number of virtual clusters
+ * @param round starts at 1
+ * @param value in the unit of the metric's title
  */
-public record Sample(int round, ProxyVariant variant, BenchMetric metric, double value) {}
+public record Sample(
+    Workload workload, String variant, int round, BenchMetric metric, double value) {}

@@ -1,24 +1,31 @@
 package dev.sluice.bench.model;
 
+import java.time.Duration;
+
 /**
- * The amount of load that each variant of a workload receives. The time limits keep the duration of
- * a run about the same on a slow machine, which gets fewer rounds and so wider intervals.
+ * How long a run measures. The times keep its duration about the same on a slow machine, which gets
+ * fewer rounds and so wider intervals.
  *
- * @param gigabytes the volume of record values in each phase of a round
- * @param warmUpRounds the maximum number of unmeasured rounds. They are the same as measured
- *     rounds, so that the JIT compiler also sees connections open and close.
- * @param warmUpSeconds the time per variant after which no further warm-up round starts
- * @param minRounds the minimum number of measured rounds
- * @param seconds the time per variant until which further measured rounds start
+ * @param roundBytes what one variant produces, and then consumes, in a round of 1,000-byte records
+ * @param warmUp the unmeasured load for each JVM
+ * @param measurement the measured load for each variant and record size
+ * @param rounds the minimum for a figure that has a target; a 95% confidence interval needs six
+ * @param shortRounds the number of rounds for figures that have none
+ * @param idle the length of one measurement of idle CPU time
  */
 public record Schedule(
-    double gigabytes, int warmUpRounds, double warmUpSeconds, int minRounds, double seconds) {
+    int roundBytes,
+    Duration warmUp,
+    Duration measurement,
+    int rounds,
+    int shortRounds,
+    Duration idle) {
 
-  public boolean needsWarmUpRound(int completedRounds, double elapsedSecondsPerVariant) {
-    return completedRounds < warmUpRounds && elapsedSecondsPerVariant < warmUpSeconds;
-  }
+  public static final Schedule FULL =
+      new Schedule(
+          20_000_000, Duration.ofSeconds(20), Duration.ofSeconds(14), 7, 3, Duration.ofSeconds(5));
 
-  public boolean needsRound(int completedRounds, double elapsedSecondsPerVariant) {
-    return completedRounds < minRounds || elapsedSecondsPerVariant < seconds;
-  }
+  /** Shows only that everything runs. */
+  public static final Schedule QUICK =
+      new Schedule(2_000_000, Duration.ZERO, Duration.ZERO, 1, 1, Duration.ofMillis(100));
 }

@@ -1,4 +1,4 @@
-/** Benchmark configuration, workloads, variants, samples and statistics. */
+/** Workloads, samples and statistics. */
 @NullMarked
 package dev.sluice.bench.model;
 

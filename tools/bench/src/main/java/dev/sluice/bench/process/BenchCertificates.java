@@ -3,7 +3,6 @@ package dev.sluice.bench.process;
 import dev.sluice.localcluster.tls.IssuedCertificate;
 import dev.sluice.localcluster.tls.TestCertificateAuthority;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
@@ -12,10 +11,9 @@ import java.nio.file.Path;
  *
  * @param caCertificate the CA certificate, in PEM format
  * @param keyStore the PKCS12 key store
- * @param combinedPem the chain and private key in one PEM file
  */
-public record BenchCertificates(
-    Path caCertificate, Path certificateChain, Path privateKey, Path keyStore, Path combinedPem) {
+record BenchCertificates(
+    Path caCertificate, Path certificateChain, Path privateKey, Path keyStore) {
 
   /** Not a secret; the files are deleted after the run. */
   static final String PASSWORD = "not-secret";
@@ -30,9 +28,6 @@ public record BenchCertificates(
         authority.root().writeCertificateChain(dir.resolve("root.pem")),
         certificateChain,
         privateKey,
-        issued.writeKeyStore(dir.resolve("local.p12"), "PKCS12", PASSWORD),
-        Files.writeString(
-            dir.resolve("local.pem"),
-            Files.readString(certificateChain) + Files.readString(privateKey)));
+        issued.writeKeyStore(dir.resolve("local.p12"), "PKCS12", PASSWORD));
   }
 }

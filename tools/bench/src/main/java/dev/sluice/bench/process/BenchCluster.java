@@ -1,104 +1,68 @@
 package dev.sluice.bench.process;
 
-import dev.sluice.bench.model.BackendType;
-import dev.sluice.bench.model.BenchSettings;
-import dev.sluice.bench.model.ProxyVariant;
-import dev.sluice.bench.model.VariantBackendPair;
 import dev.sluice.localcluster.LocalCluster;
-import dev.sluice.localcluster.LocalNode;
 import dev.sluice.localcluster.config.LocalClusterConfig;
 import dev.sluice.localcluster.ports.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import org.apache.kafka.clients.CommonClientConfigs;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.SslConfigs;
 
 /**
- * A single broker with a dedicated listener for each TCP-level variant. The listener advertises the
- * variant's port, so that clients keep connecting through it.
+ * A single broker with two further listeners. One has TLS. The other advertises the port of
+ * HAProxy, which cannot rewrite addresses.
  */
 public final class BenchCluster implements AutoCloseable {
 
   private static final int HEAP_MEGABYTES = 1024;
-  private static final Duration RESTART_TIMEOUT = Duration.ofSeconds(60);
+  private static final String TLS_LISTENER = "SECURE";
+  private static final String HAPROXY_LISTENER = "RELAYED";
 
-  /** Allows 1 MiB records plus protocol overhead. */
-  private static final int MAX_MESSAGE_BYTES = 4 << 20;
+  /** Fixed, because TLS libraries prefer different ones. */
+  private static final String CIPHER_SUITE = "TLS_AES_256_GCM_SHA384";
 
-  /** Frees disk space quickly, since every measurement creates and deletes a topic. */
-  private static final int DELETE_DELAY_MS = 1_000;
-
-  private static final VariantBackendPair DIRECT_TLS =
-      new VariantBackendPair(ProxyVariant.DIRECT, BackendType.TLS_BROKER);
+  /** Records are deleted soon after they have been consumed. This is more than a round produces. */
+  private static final int RETENTION_BYTES = 128 << 20;
 
   private final LocalCluster cluster;
   private final BenchCertificates certificates;
+  private final String haproxyUpstream;
+  private final int haproxyPort = FreePorts.allocate();
+  private final String tlsBootstrapServers = "127.0.0.1:" + FreePorts.allocate();
+  private final Admin admin;
 
-  private final Map<VariantBackendPair, Integer> listenerPorts = new HashMap<>();
-
-  private final Map<VariantBackendPair, Integer> variantPorts = new HashMap<>();
-
-  private BenchCluster(LocalCluster cluster, BenchCertificates certificates) {
+  private BenchCluster(LocalCluster cluster) throws IOException, InterruptedException {
     this.cluster = cluster;
-    this.certificates = certificates;
-  }
-
-  /** Starts the broker with the listeners that the bindings need. */
-  public static BenchCluster start(List<VariantBackendPair> bindings)
-      throws InterruptedException, IOException {
-    var config =
-        LocalClusterConfig.combined(1)
-            .withHeapMegabytes(HEAP_MEGABYTES)
-            .withProperty("message.max.bytes", Integer.toString(MAX_MESSAGE_BYTES))
-            .withProperty("log.segment.delete.delay.ms", Integer.toString(DELETE_DELAY_MS));
-    var cluster = LocalCluster.start(config);
-    try {
-      var dir = Files.createDirectories(cluster.dir().resolve("bench"));
-      var started = new BenchCluster(cluster, BenchCertificates.create(dir));
-      bindings.stream().filter(VariantBackendPair::needsListener).forEach(started::allocatePorts);
-      started.allocatePorts(DIRECT_TLS);
-      started.addListeners(cluster.nodes().getFirst());
-      cluster.awaitReady(RESTART_TIMEOUT);
-      return started;
-    } catch (Throwable t) {
-      cluster.close();
-      throw t;
-    }
-  }
-
-  private void allocatePorts(VariantBackendPair binding) {
-    int port = FreePorts.allocate();
-    listenerPorts.put(binding, port);
-    variantPorts.put(binding, binding.variant().hasProcess() ? FreePorts.allocate() : port);
-  }
-
-  private void addListeners(LocalNode broker) {
+    this.certificates = BenchCertificates.create(Files.createDirectories(dir()));
+    int relayedPort = FreePorts.allocate();
+    this.haproxyUpstream = "127.0.0.1:" + relayedPort;
+    var broker = cluster.nodes().getFirst();
     var properties = broker.properties();
-    var bound = new StringBuilder(properties.getProperty("listeners"));
-    var advertised = new StringBuilder(properties.getProperty("advertised.listeners"));
-    var protocols = new StringBuilder(properties.getProperty("listener.security.protocol.map"));
-    listenerPorts.forEach(
-        (binding, port) -> {
-          bound.append(formatListener(binding, port));
-          advertised.append(formatListener(binding, variantPort(binding)));
-          protocols.append(",%s:%s".formatted(binding.listenerName(), binding.securityProtocol()));
-        });
+    var listeners =
+        ",%s://%s,%s://127.0.0.1:".formatted(TLS_LISTENER, tlsBootstrapServers, HAPROXY_LISTENER);
     broker.updateProperties(
         Map.of(
             "listeners",
-            bound.toString(),
+            properties.getProperty("listeners") + listeners + relayedPort,
             "advertised.listeners",
-            advertised.toString(),
+            properties.getProperty("advertised.listeners") + listeners + haproxyPort,
             "listener.security.protocol.map",
-            protocols.toString(),
-            "ssl.enabled.protocols",
-            BenchSettings.TLS_PROTOCOL,
+            "%s,%s:SSL,%s:PLAINTEXT"
+                .formatted(
+                    properties.getProperty("listener.security.protocol.map"),
+                    TLS_LISTENER,
+                    HAPROXY_LISTENER),
             "ssl.cipher.suites",
-            BenchSettings.CIPHER_SUITE,
+            CIPHER_SUITE,
             "ssl.keystore.type",
             "PKCS12",
             "ssl.keystore.location",
@@ -108,50 +72,90 @@ public final class BenchCluster implements AutoCloseable {
             "ssl.key.password",
             BenchCertificates.PASSWORD));
     broker.restart();
+    cluster.awaitReady(LocalCluster.START_TIMEOUT);
+    this.admin = Admin.create(clientConfig(bootstrapServers(), false));
   }
 
-  private static String formatListener(VariantBackendPair binding, int port) {
-    return ",%s://127.0.0.1:%d".formatted(binding.listenerName(), port);
-  }
-
-  /** Returns the port on which a variant must listen. */
-  int variantPort(VariantBackendPair binding) {
-    return Objects.requireNonNullElseGet(variantPorts.get(binding), FreePorts::allocate);
-  }
-
-  /** Returns a variant's upstream address as {@code host:port}. */
-  String addressFor(VariantBackendPair binding) {
-    Integer port = listenerPorts.get(binding);
-    if (port == null && binding.backend() == BackendType.TLS_BROKER) {
-      port = listenerPorts.get(DIRECT_TLS);
+  /** Starts the broker, whose data is in the temporary directory. */
+  public static BenchCluster start() throws InterruptedException, IOException {
+    var cluster =
+        LocalCluster.start(
+            LocalClusterConfig.combined(1)
+                .withHeapMegabytes(HEAP_MEGABYTES)
+                .withProperty("auto.create.topics.enable", "false")
+                .withProperty("log.retention.bytes", Integer.toString(RETENTION_BYTES))
+                .withProperty("log.segment.bytes", Integer.toString(RETENTION_BYTES))
+                .withProperty("log.retention.check.interval.ms", "1000")
+                .withProperty("log.segment.delete.delay.ms", "1000"));
+    try {
+      return new BenchCluster(cluster);
+    } catch (Throwable t) {
+      cluster.close();
+      throw t;
     }
-    return port == null ? bootstrapServers() : "127.0.0.1:" + port;
   }
 
-  /** Returns the direct address of the broker. */
+  /** Returns the properties with which a Kafka client connects to the broker or to a proxy. */
+  public Map<String, Object> clientConfig(String bootstrapServers, boolean tls) {
+    var config = new HashMap<String, Object>();
+    config.put(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG, bootstrapServers);
+    config.put(CommonClientConfigs.ENABLE_METRICS_PUSH_CONFIG, false);
+    if (tls) {
+      config.put(CommonClientConfigs.SECURITY_PROTOCOL_CONFIG, "SSL");
+      config.put(SslConfigs.SSL_CIPHER_SUITES_CONFIG, CIPHER_SUITE);
+      config.put(SslConfigs.SSL_TRUSTSTORE_TYPE_CONFIG, "PEM");
+      config.put(
+          SslConfigs.SSL_TRUSTSTORE_LOCATION_CONFIG, certificates.caCertificate().toString());
+    }
+    return config;
+  }
+
+  /** Creates topics with one partition. */
+  public void createTopics(List<String> names) throws ExecutionException, InterruptedException {
+    admin
+        .createTopics(names.stream().map(name -> new NewTopic(name, 1, (short) 1)).toList())
+        .all()
+        .get();
+  }
+
+  public Uuid topicId(String name) throws ExecutionException, InterruptedException {
+    var topics = admin.describeTopics(List.of(name)).allTopicNames().get();
+    return Objects.requireNonNull(topics.get(name)).topicId();
+  }
+
+  /** Returns the plaintext address of the broker. */
   public String bootstrapServers() {
     return cluster.bootstrapServers();
   }
 
-  public BenchCertificates certificates() {
-    return certificates;
+  public String clusterId() {
+    return cluster.clusterId();
   }
 
-  public long brokerPid() {
-    return cluster.nodes().getFirst().pid();
-  }
-
-  int nodeId() {
-    return cluster.nodes().getFirst().id();
-  }
-
-  /** Returns a directory that is deleted with the cluster. */
+  /** Returns the directory of the configuration files, which is deleted with the cluster. */
   public Path dir() {
     return cluster.dir().resolve("bench");
   }
 
+  String tlsBootstrapServers() {
+    return tlsBootstrapServers;
+  }
+
+  String haproxyUpstream() {
+    return haproxyUpstream;
+  }
+
+  int haproxyPort() {
+    return haproxyPort;
+  }
+
+  BenchCertificates certificates() {
+    return certificates;
+  }
+
   @Override
   public void close() {
+    admin.close();
     cluster.close();
   }
 }

@@ -1,4 +1,4 @@
-/** Configures, starts and monitors the broker, load generator and proxy processes. */
+/** Configures, starts and monitors the broker and the proxies. */
 @NullMarked
 package dev.sluice.bench.process;
 

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import org.apache.kafka.common.utils.internals.AppInfoParser;
 
 /** Reads hardware and load information from {@code /proc}. */
 public final class MachineInfo {
@@ -14,8 +15,8 @@ public final class MachineInfo {
 
   private MachineInfo() {}
 
-  /** Returns a one-line summary of the CPU, memory and kernel. */
-  static String describe() throws IOException {
+  /** Returns a one-line summary of the CPU, memory, kernel, JDK and Kafka. */
+  public static String describe() throws IOException {
     List<String> processors = Files.readAllLines(PROC.resolve("cpuinfo"));
     long cores = processors.stream().filter(line -> line.startsWith("processor")).count();
     String model =
@@ -33,11 +34,13 @@ public final class MachineInfo {
             .orElse(0);
     return String.format(
         Locale.ROOT,
-        "%d cores of %s, %.0f GiB of memory, Linux %s",
+        "%d cores of %s, %.0f GiB of memory, Linux %s, JDK %d and Kafka %s",
         cores,
         model,
         kibibytes / KIB_PER_GIB,
-        System.getProperty("os.version"));
+        System.getProperty("os.version"),
+        Runtime.version().feature(),
+        AppInfoParser.getVersion());
   }
 
   /** Returns the 1, 5 and 15 minute load averages. */

@@ -1,0 +1,160 @@
+package dev.sluice.bench.process;
+
+import dev.sluice.localcluster.ports.FreePorts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/** Configures and starts proxies, each with one forwarding thread and pinned to CPU 1. */
+public final class ProxyLauncher {
+
+  private final BenchCluster cluster;
+  private final Map<ProxyVariant.Program, Path> programs;
+
+  /** The results of the setups that have run, by variant name. */
+  private final Map<String, String> extraKeys = new HashMap<>();
+
+  /**
+   * Creates a launcher.
+   *
+   * @param programs the executables that are available
+   */
+  public ProxyLauncher(BenchCluster cluster, Map<ProxyVariant.Program, Path> programs) {
+    this.cluster = cluster;
+    this.programs = Map.copyOf(programs);
+  }
+
+  /**
+   * Creates the topics of the variants that can run on this machine, sets them up, and returns
+   * them.
+   */
+  public List<ProxyVariant> prepare(List<ProxyVariant> variants) throws Exception {
+    var available =
+        variants.stream().filter(variant -> programs.containsKey(variant.program())).toList();
+    for (var variant : available) {
+      if (!extraKeys.containsKey(variant.name())) {
+        cluster.createTopics(variant.topics());
+        extraKeys.put(variant.name(), variant.setup().run(cluster, variant));
+      }
+    }
+    return available;
+  }
+
+  /** Starts a {@linkplain #prepare prepared} variant and waits until it is ready. */
+  public RunningProxy start(ProxyVariant variant) throws IOException, InterruptedException {
+    if (variant.program() == ProxyVariant.Program.HAPROXY) {
+      return startHaproxy();
+    }
+    int port = FreePorts.allocateRange(2);
+    var keys = Objects.requireNonNull(extraKeys.get(variant.name()));
+    return startSluice(
+        variant, variant.name(), port, virtualCluster("bench", port, variant.tls(), keys));
+  }
+
+  /**
+   * Starts Sluice and waits until it is ready.
+   *
+   * @param name names its files
+   * @param port the bootstrap port of its first virtual cluster
+   * @param virtualClusters results of {@link #virtualCluster}
+   */
+  public RunningProxy startSluice(
+      ProxyVariant variant, String name, int port, String virtualClusters)
+      throws IOException, InterruptedException {
+    int managementPort = FreePorts.allocate();
+    var filters =
+        variant.topicPrefix().isEmpty()
+            ? ""
+            : "{ name: tenant, type: TopicPrefix, config: { prefix: %s } }"
+                .formatted(variant.topicPrefix());
+    var config =
+        Files.writeString(
+            cluster.dir().resolve(name + ".yaml"),
+            """
+            management: { port: %d }
+            network: { proxy: { workerThreadCount: 1 } }
+            reload: { watch: false }
+            filterDefinitions: [ %s ]
+            virtualClusters:
+            %s"""
+                .formatted(managementPort, filters, virtualClusters));
+    // The baseline may have no AOT cache, so the build that it is compared with gets none either.
+    var cache = "SLUICE_CACHE=" + (variant.tls() ? "none" : "");
+    return RunningProxy.start(
+        pinned("env", cache, executable(variant.program()), "proxy", "-c", config.toString()),
+        config,
+        port,
+        managementPort);
+  }
+
+  /**
+   * Returns an element of {@code virtualClusters}.
+   *
+   * @param port the first of its two ports
+   * @param keys further keys, as YAML without indentation
+   */
+  public String virtualCluster(String name, int port, boolean tls, String keys) {
+    var files = cluster.certificates();
+    var upstreamTls = "tls: { trust: { storeFile: %s } }".formatted(files.caCertificate());
+    var gatewayTls =
+        "tls: { key: { certificateFile: %s, privateKeyFile: %s } }"
+            .formatted(files.certificateChain(), files.privateKey());
+    return """
+        - name: %s
+          targetCluster:
+            bootstrapServers: %s
+            %s
+          gateways:
+            - name: local
+              portIdentifiesNode:
+                bootstrapAddress: 127.0.0.1:%d
+                nodeIdRanges: [ { name: brokers, start: 1, end: 1 } ]
+              %s
+        %s"""
+        .formatted(
+            name,
+            tls ? cluster.tlsBootstrapServers() : cluster.bootstrapServers(),
+            tls ? upstreamTls : "",
+            port,
+            tls ? gatewayTls : "",
+            keys.indent(2));
+  }
+
+  private RunningProxy startHaproxy() throws IOException, InterruptedException {
+    var config =
+        Files.writeString(
+            cluster.dir().resolve("haproxy.cfg"),
+            """
+            global
+              nbthread 1
+              maxconn 100
+              tune.bufsize 262144
+            listen kafka
+              mode tcp
+              timeout connect 10s
+              timeout client 10m
+              timeout server 10m
+              bind 127.0.0.1:%d
+              server broker %s
+            """
+                .formatted(cluster.haproxyPort(), cluster.haproxyUpstream()));
+    return RunningProxy.start(
+        pinned(executable(ProxyVariant.Program.HAPROXY), "-db", "-f", config.toString()),
+        config,
+        cluster.haproxyPort(),
+        0);
+  }
+
+  private String executable(ProxyVariant.Program program) {
+    return Objects.requireNonNull(programs.get(program)).toString();
+  }
+
+  private static List<String> pinned(String... command) {
+    return Stream.concat(Stream.of("taskset", "-c", "1"), Stream.of(command)).toList();
+  }
+}

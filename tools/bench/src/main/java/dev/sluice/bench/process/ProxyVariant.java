@@ -1,0 +1,63 @@
+package dev.sluice.bench.process;
+
+import dev.sluice.bench.model.Workload;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * A proxy and its configuration.
+ *
+ * @param tls whether it uses TLS to its clients and to the broker
+ * @param topicPrefix what it adds to topic names. If set, the filter {@code tenant} is defined with
+ *     it.
+ */
+public record ProxyVariant(
+    String name, Program program, boolean tls, String topicPrefix, Setup setup) {
+
+  /** What a variant runs. */
+  public enum Program {
+    SLUICE,
+    /** Another build of Sluice. */
+    BASELINE,
+    HAPROXY
+  }
+
+  /** Prepares the broker and the files for a variant of Sluice. */
+  public interface Setup {
+    Setup NONE = (_, _) -> "";
+
+    /**
+     * Runs once, after the variant's {@linkplain ProxyVariant#topics topics} have been created.
+     *
+     * @return further keys of its virtual cluster, as YAML without indentation
+     */
+    String run(BenchCluster cluster, ProxyVariant variant) throws Exception;
+  }
+
+  public static final ProxyVariant SLUICE =
+      new ProxyVariant("sluice", Program.SLUICE, false, "", Setup.NONE);
+  public static final ProxyVariant TENANT =
+      new ProxyVariant(
+          "sluice-prefix", Program.SLUICE, false, "tenant.", (_, _) -> "filters: [ tenant ]");
+  public static final ProxyVariant HAPROXY =
+      new ProxyVariant("haproxy", Program.HAPROXY, false, "", Setup.NONE);
+  public static final ProxyVariant SLUICE_TLS =
+      new ProxyVariant("sluice-tls", Program.SLUICE, true, "", Setup.NONE);
+  public static final ProxyVariant BASELINE_TLS =
+      new ProxyVariant("baseline-tls", Program.BASELINE, true, "", Setup.NONE);
+
+  /** Returns the name that clients use for this variant's topic. It has one partition. */
+  public String topic(Workload workload) {
+    return name + "." + workload.label();
+  }
+
+  /** Returns the name of that topic on the broker. */
+  public String brokerTopic(Workload workload) {
+    return topicPrefix + topic(workload);
+  }
+
+  /** Returns the names of all its topics on the broker. */
+  public List<String> topics() {
+    return Stream.of(Workload.values()).map(this::brokerTopic).toList();
+  }
+}

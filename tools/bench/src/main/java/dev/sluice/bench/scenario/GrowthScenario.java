@@ -1,0 +1,99 @@
+package dev.sluice.bench.scenario;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.bench.model.BenchMetric;
+import dev.sluice.bench.model.SampleLog;
+import dev.sluice.bench.model.Schedule;
+import dev.sluice.bench.model.Workload;
+import dev.sluice.bench.process.ProxyLauncher;
+import dev.sluice.bench.process.ProxyVariant;
+import dev.sluice.bench.process.RunningProxy;
+import dev.sluice.localcluster.ports.FreePorts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** Measures what a process costs with 1, 50 and 500 virtual clusters that have no clients. */
+public record GrowthScenario(ProxyLauncher launcher, Schedule schedule, SampleLog samples) {
+
+  private static final List<Integer> SIZES = List.of(1, 50, 500);
+  private static final String LIMIT = "limits: { maxConnections: %d }";
+
+  /** Runs all rounds. */
+  public void run() throws IOException, InterruptedException {
+    var proxies = new LinkedHashMap<Integer, RunningProxy>();
+    try {
+      for (int size : SIZES) {
+        int port = FreePorts.allocateRange(2 * size);
+        var yaml =
+            IntStream.range(0, size)
+                .mapToObj(
+                    i ->
+                        launcher.virtualCluster(
+                            "c" + i, port + 2 * i, false, i == 0 ? LIMIT.formatted(1) : ""))
+                .collect(Collectors.joining());
+        for (int round = 1; round <= schedule.shortRounds(); round++) {
+          Optional.ofNullable(proxies.remove(size)).ifPresent(RunningProxy::close);
+          long start = System.nanoTime();
+          proxies.put(
+              size, launcher.startSluice(ProxyVariant.SLUICE, "growth-" + size, port, yaml));
+          add(size, round, BenchMetric.STARTUP, (System.nanoTime() - start) / 1e9);
+        }
+      }
+      Thread.sleep(
+          schedule.idle().multipliedBy(2)); // The JIT compiler is still busy with the startup.
+      for (int round = 1; round <= schedule.shortRounds(); round++) {
+        measureIdle(proxies, round);
+      }
+      for (var proxy : proxies.entrySet()) {
+        for (int round = 1; round <= schedule.rounds(); round++) {
+          add(proxy.getKey(), round, BenchMetric.RELOAD, reloadMillis(proxy.getValue(), round));
+        }
+      }
+    } finally {
+      proxies.values().forEach(RunningProxy::close);
+    }
+  }
+
+  private void measureIdle(Map<Integer, RunningProxy> proxies, int round)
+      throws IOException, InterruptedException {
+    var before = proxies.values().stream().map(RunningProxy::cpuSeconds).toList().iterator();
+    Thread.sleep(schedule.idle());
+    for (var proxy : proxies.entrySet()) {
+      double seconds = proxy.getValue().cpuSeconds() - before.next();
+      add(
+          proxy.getKey(),
+          round,
+          BenchMetric.IDLE_CPU,
+          100 * seconds / (schedule.idle().toNanos() / 1e9));
+      add(proxy.getKey(), round, BenchMetric.RSS, proxy.getValue().residentBytes() / 1e6);
+    }
+  }
+
+  /** Changes a limit of the first virtual cluster. Reloads are rare, so there is no warm-up. */
+  private static double reloadMillis(RunningProxy proxy, int round)
+      throws IOException, InterruptedException {
+    var yaml = Files.readString(proxy.config());
+    Files.writeString(
+        proxy.config(), yaml.replace(LIMIT.formatted(round), LIMIT.formatted(round + 1)));
+    long start = System.nanoTime();
+    var result = proxy.reload();
+    double millis = (System.nanoTime() - start) / 1e6;
+    var outcomes =
+        new ObjectMapper().readTree(result).path("virtualClusters").findValuesAsText("outcome");
+    if (Collections.frequency(outcomes, "applied") != 1) {
+      throw new IOException("The reload did not change exactly one virtual cluster: " + result);
+    }
+    return millis;
+  }
+
+  private void add(int size, int round, BenchMetric metric, double value) throws IOException {
+    samples.add(Workload.GROWTH, Integer.toString(size), round, metric, value);
+  }
+}
