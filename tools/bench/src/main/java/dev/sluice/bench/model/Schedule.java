@@ -23,7 +23,7 @@ public record Schedule(
 
   public static final Schedule FULL =
       new Schedule(
-          20_000_000, Duration.ofSeconds(20), Duration.ofSeconds(14), 7, 3, Duration.ofSeconds(5));
+          20_000_000, Duration.ofSeconds(20), Duration.ofSeconds(12), 6, 3, Duration.ofSeconds(5));
 
   /** Shows only that everything runs. */
   public static final Schedule QUICK =

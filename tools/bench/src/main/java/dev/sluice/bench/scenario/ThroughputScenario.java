@@ -30,9 +30,6 @@ public final class ThroughputScenario implements AutoCloseable {
 
   private static final int FETCH_BYTES = 1 << 20;
 
-  /** Requests and fetches of one record in each round of the warm-up. */
-  private static final int WARM_UP_REQUESTS = 2_000;
-
   private record Target(
       ProxyVariant variant, RunningProxy proxy, Workload workload, TopicLoad load, int bytes) {
 
@@ -111,13 +108,15 @@ public final class ThroughputScenario implements AutoCloseable {
    * discards code when it first sees a connection close, so that happens from the start.
    */
   private void warmUp(ProxyVariant variant, RunningProxy proxy) {
+    System.err.println("Warming up " + variant.name() + " ...");
     long end = System.nanoTime() + schedule.warmUp().toNanos();
     var connection = cluster.clientConfig(proxy.bootstrapServers(), variant.tls());
+    int bytes = schedule.roundBytes() / 200; // One request and one fetch for each 100 bytes.
     do {
       targets.stream().filter(target -> target.variant().equals(variant)).forEach(Target::transfer);
       try (var small = new TopicLoad(connection, variant.topic(Workload.WARM_UP), 100, 1, 1)) {
-        small.produce(100 * WARM_UP_REQUESTS);
-        small.consume(100 * WARM_UP_REQUESTS);
+        small.produce(bytes);
+        small.consume(bytes);
       }
     } while (proxy.isSluice() && System.nanoTime() - end < 0);
   }

@@ -62,7 +62,7 @@ final class TopicLoad implements AutoCloseable {
   /** Produces a multiple of the record size in bytes, and waits until they are acknowledged. */
   void produce(int bytes) {
     var failure = new AtomicReference<@Nullable Exception>();
-    for (int sent = 0; sent < bytes; sent += value.length) {
+    for (int sent = 0; sent < bytes && failure.get() == null; sent += value.length) {
       var _ =
           producer.send(
               new ProducerRecord<>(partition.topic(), 0, null, value),
