@@ -34,6 +34,14 @@
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
+      <artifactId>filters</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.sluice</groupId>
+      <artifactId>lifecycle</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.sluice</groupId>
       <artifactId>protocol</artifactId>
     </dependency>
     <dependency>

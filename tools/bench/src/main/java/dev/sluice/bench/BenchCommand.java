@@ -2,6 +2,7 @@ package dev.sluice.bench;
 
 import static dev.sluice.bench.process.ProxyVariant.BASELINE_TLS;
 import static dev.sluice.bench.process.ProxyVariant.HAPROXY;
+import static dev.sluice.bench.process.ProxyVariant.MAPPED;
 import static dev.sluice.bench.process.ProxyVariant.SLUICE;
 import static dev.sluice.bench.process.ProxyVariant.SLUICE_TLS;
 import static dev.sluice.bench.process.ProxyVariant.TENANT;
@@ -48,10 +49,10 @@ final class BenchCommand implements Callable<Integer> {
 
   /** The variants for 1,000-byte records. */
   private static final List<ProxyVariant> THROUGHPUT =
-      List.of(SLUICE, TENANT, HAPROXY, SLUICE_TLS, BASELINE_TLS);
+      List.of(SLUICE, TENANT, MAPPED, HAPROXY, SLUICE_TLS, BASELINE_TLS);
 
   private static final List<ProxyVariant> SMALL_RECORDS = List.of(SLUICE, HAPROXY);
-  private static final List<ProxyVariant> LARGE_RESPONSES = List.of(SLUICE, TENANT);
+  private static final List<ProxyVariant> LARGE_RESPONSES = List.of(SLUICE, TENANT, MAPPED);
 
   @Option(
       names = "--baseline",
@@ -95,17 +96,17 @@ final class BenchCommand implements Callable<Integer> {
     try (var cluster = BenchCluster.start()) {
       var launcher = new ProxyLauncher(cluster, programs);
       measure(
+          "large responses",
+          () ->
+              new LargeResponseScenario(cluster, launcher, schedule, samples).run(LARGE_RESPONSES));
+      measure("growth", () -> new GrowthScenario(launcher, schedule, samples).run());
+      measure(
           "throughput",
           () -> {
             try (var scenario = new ThroughputScenario(cluster, launcher, schedule, samples)) {
               scenario.run(THROUGHPUT, SMALL_RECORDS);
             }
           });
-      measure(
-          "large responses",
-          () ->
-              new LargeResponseScenario(cluster, launcher, schedule, samples).run(LARGE_RESPONSES));
-      measure("growth", () -> new GrowthScenario(launcher, schedule, samples).run());
     }
     var report = new BenchReport(samples);
     out.printf(

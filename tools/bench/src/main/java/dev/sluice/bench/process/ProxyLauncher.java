@@ -38,7 +38,7 @@ public final class ProxyLauncher {
         variants.stream().filter(variant -> programs.containsKey(variant.program())).toList();
     for (var variant : available) {
       if (!extraKeys.containsKey(variant.name())) {
-        cluster.createTopics(variant.topics());
+        cluster.createTopics(variant.topics(), 1);
         extraKeys.put(variant.name(), variant.setup().run(cluster, variant));
       }
     }

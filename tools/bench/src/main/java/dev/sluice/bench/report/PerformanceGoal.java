@@ -2,6 +2,7 @@ package dev.sluice.bench.report;
 
 import static dev.sluice.bench.process.ProxyVariant.BASELINE_TLS;
 import static dev.sluice.bench.process.ProxyVariant.HAPROXY;
+import static dev.sluice.bench.process.ProxyVariant.MAPPED;
 import static dev.sluice.bench.process.ProxyVariant.SLUICE;
 import static dev.sluice.bench.process.ProxyVariant.SLUICE_TLS;
 import static dev.sluice.bench.process.ProxyVariant.TENANT;
@@ -69,9 +70,7 @@ public record PerformanceGoal(
               "CPU per GB, TLS on both sides",
               Workload.RECORDS_1000,
               BenchMetric.CPU,
-              SLUICE_TLS,
-              BASELINE_TLS,
-              1));
+              SLUICE_TLS, BASELINE_TLS, 1), new PerformanceGoal("CPU per GB after a switchover", Workload.RECORDS_1000, BenchMetric.CPU, MAPPED, SLUICE, 1.3));
 
   /** How the confidence interval of the ratio relates to the limit. */
   enum Verdict {
