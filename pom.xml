@@ -25,6 +25,7 @@
     <module>proxy/example-filter</module>
     <module>proxy/runtime</module>
     <module>proxy/take-over</module>
+    <module>proxy/switchover</module>
     <module>roller/runtime</module>
     <module>roller/kubernetes</module>
     <module>tools/local-cluster</module>
@@ -337,6 +338,11 @@
       <dependency>
         <groupId>dev.sluice</groupId>
         <artifactId>take-over</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.sluice</groupId>
+        <artifactId>switchover</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

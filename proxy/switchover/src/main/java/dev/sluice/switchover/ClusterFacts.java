@@ -1,0 +1,135 @@
+package dev.sluice.switchover;
+
+import static dev.sluice.switchover.KafkaCluster.succeeds;
+import static java.util.stream.Collectors.toMap;
+import static java.util.stream.Collectors.toSet;
+
+import dev.sluice.switchover.GroupOffsets.Group;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import org.apache.kafka.clients.NodeApiVersions;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ScramCredentialInfo;
+import org.apache.kafka.clients.admin.ScramMechanism;
+import org.apache.kafka.clients.admin.TransactionDescription;
+import org.apache.kafka.clients.admin.TransactionListing;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.errors.SecurityDisabledException;
+import org.apache.kafka.common.errors.TransactionalIdNotFoundException;
+
+/**
+ * What was read from the source or the target about the topics and groups that move.
+ *
+ * @param unavailable the partitions that are offline or being reassigned
+ * @param logs empty if a partition is unavailable
+ * @param scramUsers each user's mechanisms
+ * @param producerIds the next ID of each broker
+ */
+record ClusterFacts(
+    Topology topology,
+    Map<String, TopicSettings> settings,
+    Set<TopicPartition> unavailable,
+    Map<TopicPartition, LogRange> logs,
+    Map<String, Group> groups,
+    Set<AclBinding> acls,
+    Map<String, Set<ScramMechanism>> scramUsers,
+    List<NodeApiVersions> apiVersions,
+    LongSummaryStatistics producerIds) {
+
+  private static final String DESCRIBE_CLUSTER = "Describe on Cluster";
+
+  /** Reads the facts about the topics of a topology. */
+  static ClusterFacts read(KafkaCluster cluster, Topology topology, String prefix)
+      throws IOException, InterruptedException {
+    var partitions = topology.partitions();
+    // This also proves that Kafka lists every group.
+    var unavailable =
+        new HashSet<>(
+            cluster.call(
+                "list the reassignments",
+                DESCRIBE_CLUSTER,
+                admin -> admin.listPartitionReassignments().reassignments().get().keySet()));
+    unavailable.retainAll(Set.copyOf(partitions));
+    partitions.stream()
+        .filter(
+            partition ->
+                topology.partition(partition).flatMap(Topology.Partition::leader).isEmpty())
+        .forEach(unavailable::add);
+    return new ClusterFacts(
+        topology,
+        cluster.settings(topology.topics().keySet()),
+        unavailable,
+        new KafkaLogReader(cluster).ranges(unavailable.isEmpty() ? partitions : List.of()),
+        GroupOffsets.read(cluster, prefix, topology.topics().keySet()),
+        cluster.call("read the ACLs", DESCRIBE_CLUSTER, ClusterFacts::readAcls),
+        cluster.call("read the SCRAM users", DESCRIBE_CLUSTER, ClusterFacts::readScramUsers),
+        cluster.apiVersions(),
+        cluster.takeProducerIds(1));
+  }
+
+  private static Set<AclBinding> readAcls(Admin admin)
+      throws ExecutionException, InterruptedException {
+    var acls = admin.describeAcls(AclBindingFilter.ANY).values();
+    return succeeds(acls, SecurityDisabledException.class) ? Set.copyOf(acls.get()) : Set.of();
+  }
+
+  private static Map<String, Set<ScramMechanism>> readScramUsers(Admin admin)
+      throws ExecutionException, InterruptedException {
+    return admin.describeUserScramCredentials().all().get().values().stream()
+        .collect(
+            toMap(
+                user -> user.name(),
+                user ->
+                    user.credentialInfos().stream()
+                        .map(ScramCredentialInfo::mechanism)
+                        .collect(toSet())));
+  }
+
+  /** Returns the topics in the brokers' log directories, which topic ACLs do not hide. */
+  static Set<String> readStoredTopics(KafkaCluster cluster, Topology topology)
+      throws IOException, InterruptedException {
+    var brokers = topology.brokers().stream().map(Node::id).toList();
+    return cluster.call(
+        "list the log directories",
+        DESCRIBE_CLUSTER,
+        admin ->
+            admin.describeLogDirs(brokers).allDescriptions().get().values().stream()
+                .flatMap(directories -> directories.values().stream())
+                .flatMap(directory -> directory.replicaInfos().keySet().stream())
+                .map(TopicPartition::topic)
+                .collect(toSet()));
+  }
+
+  /** Describes the transactional IDs with the prefix. */
+  static Map<String, TransactionDescription> readTransactions(KafkaCluster cluster, String prefix)
+      throws IOException, InterruptedException {
+    return cluster.call(
+        "list the transactions",
+        "Describe on all transactional IDs that move",
+        admin -> {
+          // Kafka lists only the IDs that the principal may describe, so try an arbitrary one.
+          var _ =
+              succeeds(
+                  admin.describeTransactions(List.of(prefix + "sluice-probe")).all(),
+                  TransactionalIdNotFoundException.class);
+          var ids =
+              admin.listTransactions().all().get().stream()
+                  .map(TransactionListing::transactionalId)
+                  .filter(id -> id.startsWith(prefix))
+                  .toList();
+          return admin.describeTransactions(ids).all().get();
+        });
+  }
+
+  TopicSettings settingsOf(String topic) {
+    return settings.getOrDefault(topic, new TopicSettings(Map.of(), Set.of()));
+  }
+}

@@ -1,0 +1,159 @@
+package dev.sluice.switchover;
+
+import static java.util.stream.Collectors.toMap;
+import static java.util.stream.Collectors.toSet;
+
+import java.io.IOException;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutionException;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.GroupListing;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.GroupState;
+import org.apache.kafka.common.GroupType;
+import org.apache.kafka.common.TopicPartition;
+
+/** Reads the groups of a cluster, and copies their offsets. */
+final class GroupOffsets {
+
+  private GroupOffsets() {}
+
+  /**
+   * A group. Its partitions are those of the topics that move.
+   *
+   * @param type {@code CLASSIC} if the broker is too old to tell
+   * @param active whether it has members
+   */
+  record Group(
+      GroupType type,
+      boolean active,
+      Set<TopicPartition> assigned,
+      Map<TopicPartition, OffsetAndMetadata> offsets) {}
+
+  /** Reads the groups with the prefix. Without Describe on the cluster, Kafka hides some. */
+  static SortedMap<String, Group> read(KafkaCluster cluster, String prefix, Set<String> topics)
+      throws IOException, InterruptedException {
+    return cluster.call(
+        "read the groups",
+        "Describe on the groups",
+        admin -> {
+          var listings =
+              admin.listGroups().all().get().stream()
+                  .filter(group -> group.groupId().startsWith(prefix))
+                  .toList();
+          var consumers =
+              listings.stream()
+                  .filter(
+                      group -> group.protocol().isEmpty() || group.protocol().equals("consumer"))
+                  .toList();
+          var descriptions =
+              admin.describeConsumerGroups(
+                  consumers.stream()
+                      .filter(GroupOffsets::isActive)
+                      .map(GroupListing::groupId)
+                      .toList());
+          var offsets = list(admin, consumers.stream().map(GroupListing::groupId).toList());
+          var described = descriptions.all().get();
+          var groups = new TreeMap<String, Group>();
+          for (var listing : listings) {
+            var assigned =
+                Optional.ofNullable(described.get(listing.groupId())).stream()
+                    .flatMap(group -> group.members().stream())
+                    .flatMap(member -> member.assignment().topicPartitions().stream())
+                    .filter(partition -> topics.contains(partition.topic()))
+                    .collect(toSet());
+            var committed = new HashMap<>(offsets.getOrDefault(listing.groupId(), Map.of()));
+            committed
+                .entrySet()
+                .removeIf(
+                    entry -> entry.getValue() == null || !topics.contains(entry.getKey().topic()));
+            groups.put(
+                listing.groupId(),
+                new Group(
+                    listing.type().orElse(GroupType.CLASSIC),
+                    isActive(listing),
+                    assigned,
+                    committed));
+          }
+          return groups;
+        });
+  }
+
+  private static boolean isActive(GroupListing group) {
+    return group
+        .groupState()
+        .filter(state -> state == GroupState.EMPTY || state == GroupState.DEAD)
+        .isEmpty();
+  }
+
+  private static Map<String, Map<TopicPartition, OffsetAndMetadata>> list(
+      Admin admin, Collection<String> groups) throws ExecutionException, InterruptedException {
+    var specs =
+        groups.stream().collect(toMap(group -> group, _ -> new ListConsumerGroupOffsetsSpec()));
+    return admin.listConsumerGroupOffsets(specs).all().get();
+  }
+
+  /** Returns a group's offsets for the target. The source's leader epochs mean nothing there. */
+  static Map<TopicPartition, OffsetAndMetadata> translate(Group group, SwitchoverPlan plan) {
+    var translated = new HashMap<TopicPartition, OffsetAndMetadata>();
+    group
+        .offsets()
+        .forEach(
+            (partition, committed) ->
+                translated.put(
+                    partition,
+                    new OffsetAndMetadata(
+                        Math.max(0, committed.offset() - plan.delta(partition)),
+                        committed.metadata())));
+    return translated;
+  }
+
+  /** Makes the target's offsets equal to the source's, and reads back those that it has changed. */
+  static void copy(KafkaCluster source, KafkaCluster target, SwitchoverPlan plan)
+      throws IOException, InterruptedException {
+    var prefix = plan.map().prefix();
+    var topics = plan.map().topics().keySet();
+    var groups = Tasks.both(() -> read(source, prefix, topics), () -> read(target, prefix, topics));
+    Refusals.requireNone(Refusals.ofGroups(groups.getFirst(), groups.getLast()));
+    var changes = new TreeMap<String, Map<TopicPartition, OffsetAndMetadata>>();
+    groups.getFirst().forEach((name, group) -> changes.put(name, translate(group, plan)));
+    groups.getLast().forEach((name, group) -> changes.remove(name, group.offsets()));
+    changes.values().removeIf(Map::isEmpty);
+    var stored =
+        target.call(
+            "commit the groups' offsets",
+            "Read on the groups and the topics",
+            admin -> {
+              var commits =
+                  changes.entrySet().stream()
+                      .map(
+                          change ->
+                              admin
+                                  .alterConsumerGroupOffsets(change.getKey(), change.getValue())
+                                  .all())
+                      .toList();
+              for (var commit : commits) {
+                commit.get();
+              }
+              return list(admin, changes.keySet());
+            });
+    for (var change : changes.entrySet()) {
+      if (!stored
+          .getOrDefault(change.getKey(), Map.of())
+          .entrySet()
+          .containsAll(change.getValue().entrySet())) {
+        throw new IOException(
+            "Group "
+                + change.getKey()
+                + " has other offsets on the target than were copied. Stop its consumers there.");
+      }
+    }
+  }
+}

@@ -1,0 +1,353 @@
+package dev.sluice.switchover;
+
+import static java.util.stream.Collectors.toMap;
+
+import dev.sluice.switchover.BrokerConnections.Call;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.NodeApiVersions;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AdminClientConfig;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
+import org.apache.kafka.clients.admin.AlterConfigsOptions;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.NetworkException;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.DescribeConfigsRequest;
+import org.apache.kafka.common.requests.DescribeConfigsResponse;
+import org.apache.kafka.common.requests.InitProducerIdRequest;
+import org.apache.kafka.common.requests.InitProducerIdResponse;
+import org.apache.kafka.common.requests.MetadataRequest;
+import org.apache.kafka.common.requests.MetadataResponse;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The source or the target. Requests are retried for 15 seconds, and every {@code IOException} has
+ * a message for the operator. Thread-safe.
+ */
+public final class KafkaCluster implements AutoCloseable {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(15);
+  private static final Duration BACKOFF = Duration.ofMillis(10);
+
+  private final String role;
+  private final Admin admin;
+  private final BrokerConnections connections;
+
+  /** Empty after a failure, which may be due to a change of leaders or brokers. */
+  private volatile Optional<Topology> cached = Optional.empty();
+
+  /**
+   * A call to Kafka. It may throw a {@code KafkaException}, and is repeated if that is retriable.
+   */
+  interface Operation<T> {
+    T run(Admin admin) throws ExecutionException, InterruptedException;
+  }
+
+  /**
+   * Creates the clients without waiting for a connection.
+   *
+   * @param role {@code source} or {@code target}
+   * @throws RuntimeException if the properties are unusable; its message can contain a secret
+   */
+  public KafkaCluster(String role, String bootstrapServers, Map<String, String> properties) {
+    var config = new HashMap<String, Object>(properties);
+    config.remove(AdminClientConfig.BOOTSTRAP_CONTROLLERS_CONFIG);
+    config.put(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrapServers);
+    config.put(AdminClientConfig.CLIENT_ID_CONFIG, "sluice-switchover");
+    config.put(AdminClientConfig.ENABLE_METRICS_PUSH_CONFIG, false);
+    config.put(AdminClientConfig.RETRY_BACKOFF_MS_CONFIG, BACKOFF.toMillis());
+    config.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, (int) TIMEOUT.toMillis() / 2);
+    config.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, (int) TIMEOUT.toMillis());
+    this.role = role;
+    this.connections = new BrokerConnections(config);
+    this.admin = Admin.create(config);
+  }
+
+  /**
+   * Runs an operation.
+   *
+   * @param action follows "Cannot" in a message
+   * @param acl what the principal needs for it
+   */
+  <T> T call(String action, String acl, Operation<T> operation)
+      throws IOException, InterruptedException {
+    long start = System.nanoTime();
+    while (true) {
+      try {
+        return operation.run(admin);
+      } catch (ExecutionException e) {
+        throw failure(action, acl, Objects.requireNonNullElse(e.getCause(), e));
+      } catch (KafkaException e) {
+        cached = Optional.empty();
+        if (!(e instanceof RetriableException) || System.nanoTime() - start > TIMEOUT.toNanos()) {
+          throw failure(action, acl, e);
+        }
+        Thread.sleep(BACKOFF);
+      }
+    }
+  }
+
+  /** Waits for a result, and returns false if it is the expected error. */
+  static boolean succeeds(KafkaFuture<?> future, Class<? extends KafkaException> expected)
+      throws ExecutionException, InterruptedException {
+    try {
+      future.get();
+      return true;
+    } catch (ExecutionException e) {
+      if (expected.isInstance(e.getCause())) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  private IOException failure(String action, String acl, Throwable cause) {
+    var reason =
+        cause instanceof AuthorizationException
+            ? "not authorized. Grant the command's principal " + acl
+            : String.valueOf(cause.getMessage()).replaceFirst("\\.$", "");
+    return new IOException("Cannot %s on the %s: %s.".formatted(action, role, reason), cause);
+  }
+
+  /** Reads the brokers and all topics that the principal may describe. */
+  Topology topology() throws IOException, InterruptedException {
+    return call("read the metadata", "Describe on the topics", _ -> refresh());
+  }
+
+  /** Reads the topology, and fails unless this is the cluster that a map names. */
+  Topology topology(String clusterId) throws IOException, InterruptedException {
+    var topology = topology();
+    if (!topology.clusterId().equals(clusterId)) {
+      throw new IOException(
+          "The %s is Kafka cluster %s, but the map is for %s. Correct %s.bootstrapServers or the map."
+              .formatted(role, topology.clusterId(), clusterId, role));
+    }
+    return topology;
+  }
+
+  private Topology refresh() throws ExecutionException, InterruptedException {
+    var known = cached;
+    var brokers =
+        known.isPresent()
+            ? known.get().brokers()
+            : List.copyOf(admin.describeCluster().nodes().get());
+    if (brokers.isEmpty()) {
+      throw new NetworkException("no broker is available");
+    }
+    var broker = brokers.get(ThreadLocalRandom.current().nextInt(brokers.size()));
+    var call = new Call(broker, MetadataRequest.Builder.allTopics());
+    var topology = Topology.of(connections.send(List.of(call), MetadataResponse.class).getFirst());
+    cached = Optional.of(topology);
+    return topology;
+  }
+
+  /** Returns the last topology, unless a request has failed since. */
+  Topology current() throws ExecutionException, InterruptedException {
+    var known = cached;
+    return known.isPresent() ? known.get() : refresh();
+  }
+
+  BrokerConnections connections() {
+    return connections;
+  }
+
+  /** Returns what each broker supports. */
+  List<NodeApiVersions> apiVersions() throws IOException, InterruptedException {
+    return call(
+        "read the API versions",
+        "access",
+        _ -> {
+          var brokers = current().brokers();
+          connections.send(
+              brokers.stream()
+                  .map(broker -> new Call(broker, new MetadataRequest.Builder(List.of(), false)))
+                  .toList(),
+              MetadataResponse.class);
+          return brokers.stream()
+              .flatMap(broker -> connections.versionsOf(broker).stream())
+              .toList();
+        });
+  }
+
+  /** Reads the settings of those topics that exist. */
+  Map<String, TopicSettings> settings(Collection<String> topics)
+      throws IOException, InterruptedException {
+    return call(
+        "read the topics' settings",
+        "DescribeConfigs on the topics",
+        _ -> describeConfigs(current().brokers().subList(0, 1), topics, null).getFirst());
+  }
+
+  private List<Map<String, TopicSettings>> describeConfigs(
+      List<Node> brokers, Collection<String> topics, @Nullable List<String> keys)
+      throws InterruptedException {
+    var request = new DescribeConfigsRequestData();
+    for (var topic : topics) {
+      request
+          .resources()
+          .add(
+              new DescribeConfigsResource()
+                  .setResourceType(ConfigResource.Type.TOPIC.id())
+                  .setResourceName(topic)
+                  .setConfigurationKeys(keys));
+    }
+    var calls =
+        brokers.stream()
+            .map(broker -> new Call(broker, new DescribeConfigsRequest.Builder(request)))
+            .toList();
+    return connections.send(calls, DescribeConfigsResponse.class).stream()
+        .map(KafkaCluster::toSettings)
+        .toList();
+  }
+
+  private static Map<String, TopicSettings> toSettings(DescribeConfigsResponse response) {
+    var settings = new TreeMap<String, TopicSettings>();
+    for (var result : response.data().results()) {
+      if (result.errorCode() != Errors.UNKNOWN_TOPIC_OR_PARTITION.code()) {
+        Errors.forCode(result.errorCode()).maybeThrow();
+        var values = new TreeMap<String, String>();
+        var overridden = new TreeSet<String>();
+        for (var config : result.configs()) {
+          if (config.value() != null) {
+            values.put(config.name(), config.value());
+          }
+          if (config.configSource() == DescribeConfigsResponse.ConfigSource.TOPIC_CONFIG.id()) {
+            overridden.add(config.name());
+          }
+        }
+        settings.put(result.resourceName(), new TopicSettings(values, overridden));
+      }
+    }
+    return settings;
+  }
+
+  /**
+   * Sets one key of each topic, or removes it where the value is empty. Unless the options only
+   * validate, waits until every broker reports the change.
+   */
+  void alter(String key, Map<String, Optional<String>> values, AlterConfigsOptions options)
+      throws IOException, InterruptedException {
+    if (values.isEmpty()) {
+      return;
+    }
+    var changes = new HashMap<ConfigResource, Collection<AlterConfigOp>>();
+    values.forEach(
+        (topic, value) ->
+            changes.put(
+                new ConfigResource(ConfigResource.Type.TOPIC, topic),
+                List.of(
+                    new AlterConfigOp(
+                        new ConfigEntry(key, value.orElse(null)),
+                        value.isPresent() ? OpType.SET : OpType.DELETE))));
+    call(
+        "set " + key,
+        "AlterConfigs on the topics",
+        _ -> {
+          admin.incrementalAlterConfigs(changes, options).all().get();
+          return true;
+        });
+    if (!options.shouldValidateOnly()) {
+      call("confirm " + key, "DescribeConfigs on the topics", _ -> confirm(key, values));
+    }
+  }
+
+  void alter(String key, Collection<String> topics, String value, AlterConfigsOptions options)
+      throws IOException, InterruptedException {
+    alter(key, topics.stream().collect(toMap(topic -> topic, _ -> Optional.of(value))), options);
+  }
+
+  private boolean confirm(String key, Map<String, Optional<String>> values)
+      throws ExecutionException, InterruptedException {
+    var brokers = refresh().brokers();
+    long start = System.nanoTime();
+    while (true) {
+      var views = describeConfigs(brokers, values.keySet(), List.of(key));
+      var behind =
+          IntStream.range(0, brokers.size())
+              .filter(i -> !reports(views.get(i), key, values))
+              .findFirst();
+      if (behind.isEmpty()) {
+        return true;
+      }
+      if (System.nanoTime() - start > TIMEOUT.toNanos()) {
+        throw new KafkaException(
+            "broker " + brokers.get(behind.getAsInt()).id() + " does not report the change");
+      }
+      Thread.sleep(BACKOFF);
+    }
+  }
+
+  private static boolean reports(
+      Map<String, TopicSettings> view, String key, Map<String, Optional<String>> values) {
+    return view.size() == values.size()
+        && view.entrySet().stream()
+            .allMatch(topic -> topic.getValue().override(key).equals(values.get(topic.getKey())));
+  }
+
+  /**
+   * Takes up to {@code count} producer IDs from each broker, because each has a block of its own,
+   * and returns the last ID of each.
+   */
+  LongSummaryStatistics takeProducerIds(int count) throws IOException, InterruptedException {
+    var request =
+        new InitProducerIdRequestData()
+            .setTransactionalId(null)
+            .setTransactionTimeoutMs(Integer.MAX_VALUE);
+    return call(
+        "get a producer ID",
+        "IdempotentWrite on Cluster",
+        _ -> {
+          var calls =
+              current().brokers().stream()
+                  .flatMap(
+                      broker ->
+                          Collections.nCopies(
+                              count, new Call(broker, new InitProducerIdRequest.Builder(request)))
+                              .stream())
+                  .toList();
+          var responses = connections.send(calls, InitProducerIdResponse.class);
+          var lastIds = new LongSummaryStatistics();
+          for (int first = 0; first < calls.size(); first += count) {
+            // A broker fails requests while it waits for its next block.
+            var last =
+                Collections.max(
+                    responses.subList(first, first + count),
+                    Comparator.comparingLong(response -> response.data().producerId()));
+            last.error().maybeThrow();
+            lastIds.accept(last.data().producerId());
+          }
+          return lastIds;
+        });
+  }
+
+  @Override
+  public void close() {
+    admin.close(Duration.ZERO);
+    connections.close();
+  }
+}
