@@ -36,7 +36,6 @@
     <dependency>
       <groupId>dev.sluice</groupId>
       <artifactId>filters</artifactId>
-      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
@@ -45,6 +44,10 @@
     <dependency>
       <groupId>dev.sluice</groupId>
       <artifactId>take-over</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.sluice</groupId>
+      <artifactId>switchover</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>

@@ -20,7 +20,8 @@ final class SchemaCommand implements Runnable {
   /** The available schemas. The constant names are the parameter's values. */
   enum Kind {
     proxy,
-    roll
+    roll,
+    switchover
   }
 
   private final Terminal terminal;
@@ -29,7 +30,7 @@ final class SchemaCommand implements Runnable {
       arity = "0..1",
       paramLabel = "KIND",
       defaultValue = "proxy",
-      description = "The schema to print: proxy or roll (default: ${DEFAULT-VALUE}).")
+      description = "The schema to print: proxy, roll or switchover (default: ${DEFAULT-VALUE}).")
   private Kind kind = Kind.proxy;
 
   SchemaCommand(Terminal terminal) {
@@ -38,7 +39,12 @@ final class SchemaCommand implements Runnable {
 
   @Override
   public void run() {
-    var schema = kind == Kind.proxy ? ConfigSchema.loadProxy() : ConfigSchema.loadRoll();
+    var schema =
+        switch (kind) {
+          case proxy -> ConfigSchema.loadProxy();
+          case roll -> ConfigSchema.loadRoll();
+          case switchover -> ConfigSchema.loadSwitchover();
+        };
     terminal.out().print(schema.json());
     terminal.out().flush();
   }

@@ -29,6 +29,7 @@ class AppBoundariesTest {
       resideInAnyPackage(
           "dev.sluice.proxy..",
           "dev.sluice.takeover..",
+          "dev.sluice.switchover..",
           "dev.sluice.protocol..",
           "dev.sluice.lifecycle..",
           "dev.sluice.filter..",

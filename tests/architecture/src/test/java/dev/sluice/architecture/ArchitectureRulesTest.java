@@ -39,6 +39,7 @@ class ArchitectureRulesTest {
             "dev.sluice.localcluster",
             "dev.sluice.audit",
             "dev.sluice.takeover",
+            "dev.sluice.switchover",
             "dev.sluice.tools",
             "dev.sluice.bench",
             "dev.sluice.app");

@@ -25,6 +25,7 @@ class ModuleDependenciesTest {
   private static final String AUDIT = "dev.sluice.audit..";
   private static final String APP = "dev.sluice.app..";
   private static final String TAKE_OVER = "dev.sluice.takeover..";
+  private static final String SWITCHOVER = "dev.sluice.switchover..";
   private static final String TOOLS = "dev.sluice.tools..";
 
   private static final String KAFKA_CLIENTS = "org.apache.kafka.clients..";
@@ -67,6 +68,10 @@ class ModuleDependenciesTest {
   @ArchTest
   static final ArchRule TAKE_OVER_DEPENDS_ONLY_ON_PROXY_MODULES =
       dependsOnlyOn(TAKE_OVER, TAKE_OVER, PROXY, LIFECYCLE, PROTOCOL);
+
+  @ArchTest
+  static final ArchRule SWITCHOVER_DEPENDS_ONLY_ON_MARKERS_AND_MAP =
+      dependsOnlyOn(SWITCHOVER, SWITCHOVER, LIFECYCLE, FILTERS);
 
   @ArchTest static final ArchRule AUDIT_IS_INDEPENDENT = dependsOnlyOn(AUDIT, AUDIT);
 

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
  *
  * @param output standard output and standard error, truncated to {@link #MAX_OUTPUT_BYTES}
  */
-record CommandResult(int exitCode, String output) {
+public record CommandResult(int exitCode, String output) {
 
   static final int MAX_OUTPUT_BYTES = 64 << 10;
 
@@ -27,7 +27,7 @@ record CommandResult(int exitCode, String output) {
    * @param timeout the time after which the process and its descendants are killed
    * @throws IOException if the command cannot be started or times out
    */
-  static CommandResult run(List<String> command, Duration timeout)
+  public static CommandResult run(List<String> command, Duration timeout)
       throws IOException, InterruptedException {
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     try {
@@ -49,7 +49,7 @@ record CommandResult(int exitCode, String output) {
   }
 
   /** Returns the output, or throws if the exit code is nonzero. */
-  String outputOrThrow(List<String> command) throws IOException {
+  public String outputOrThrow(List<String> command) throws IOException {
     if (exitCode != 0) {
       throw new IOException(
           quote(command) + " exited with status " + exitCode + ": " + tail(output));

@@ -1,0 +1,130 @@
+package dev.sluice.app.cli.switchover;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.sluice.app.cli.client.ManagementClient;
+import dev.sluice.app.cli.proxy.ApiPaths;
+import dev.sluice.app.config.YamlDocument;
+import dev.sluice.app.console.CommandFailedException;
+import dev.sluice.app.http.Json;
+import dev.sluice.app.proxy.api.UpstreamJson;
+import dev.sluice.switchover.ProxyInstance;
+import java.io.IOException;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** Reads and prompts a virtual cluster through an instance's management API. */
+record InstanceClient(String name, ManagementClient client, String virtualCluster)
+    implements ProxyInstance {
+
+  private static final int PAGE_SIZE = 1000;
+
+  /** The part of a virtual cluster's status that matters to a switchover. */
+  private record ClusterJson(
+      String name,
+      String state,
+      List<String> targetBootstrapServers,
+      @Nullable UpstreamJson upstream,
+      @Nullable MapStatus switchover) {
+
+    Optional<String> clusterId() {
+      return Optional.ofNullable(upstream).map(UpstreamJson::clusterId);
+    }
+
+    boolean sharesKafkaWith(ClusterJson other) {
+      return (clusterId().isPresent() && other.clusterId().isPresent())
+          ? clusterId().equals(other.clusterId())
+          : !Collections.disjoint(targetBootstrapServers, other.targetBootstrapServers);
+    }
+  }
+
+  private interface Request {
+    JsonNode send() throws InterruptedException;
+  }
+
+  @Override
+  public Description describe() throws IOException, InterruptedException {
+    var own = Json.fromTree(status(), ClusterJson.class);
+    var neighbors = new TreeMap<String, String>();
+    for (var json : get(ApiPaths.CLUSTERS).path("virtualClusters")) {
+      var other = Json.fromTree(json, ClusterJson.class);
+      if (!other.name().equals(virtualCluster)
+          && !other.state().equals("stopped")
+          && other.sharesKafkaWith(own)) {
+        neighbors.put(other.name(), readPrefix(other.name()));
+      }
+    }
+    return new Description(
+        name,
+        readPrefix(virtualCluster),
+        own.clusterId(),
+        Optional.ofNullable(own.switchover()),
+        readUsers(),
+        neighbors);
+  }
+
+  JsonNode status() throws IOException, InterruptedException {
+    return get(ApiPaths.cluster(virtualCluster));
+  }
+
+  private String readPrefix(String cluster) throws IOException, InterruptedException {
+    var yaml = get(ApiPaths.cluster(cluster) + "/config").path("yaml").asText();
+    var prefix = "";
+    for (var filter : YamlDocument.parseWithoutEnvironment(yaml).root().path("filterDefinitions")) {
+      if (filter.path("type").asText().equals("TopicPrefix")) {
+        prefix = filter.at("/config/prefix").asText() + prefix;
+      }
+    }
+    if (!prefix.matches("[\\w.-]*")) {
+      throw new IOException(
+          "Instance %s does not reveal the topic prefix of virtual cluster %s. Write it without an environment variable."
+              .formatted(name, cluster));
+    }
+    return prefix;
+  }
+
+  private Set<String> readUsers() throws IOException, InterruptedException {
+    var users = new TreeSet<String>();
+    for (int offset = 0; ; offset += PAGE_SIZE) {
+      var page =
+          get(ApiPaths.cluster(virtualCluster)
+                  + "/connections?limit="
+                  + PAGE_SIZE
+                  + "&offset="
+                  + offset)
+              .path("connections");
+      users.addAll(page.findValuesAsText("principal"));
+      if (page.size() < PAGE_SIZE) {
+        return users;
+      }
+    }
+  }
+
+  @Override
+  public MapStatus sync() throws IOException, InterruptedException {
+    return Json.fromTree(
+        send(() -> client.post(ApiPaths.cluster(virtualCluster) + "/switchover/sync")),
+        MapStatus.class);
+  }
+
+  private JsonNode get(String path) throws IOException, InterruptedException {
+    return send(() -> client.get(path));
+  }
+
+  private JsonNode send(Request request) throws IOException, InterruptedException {
+    try {
+      return request.send();
+    } catch (CommandFailedException e) {
+      throw new IOException(
+          "Instance "
+              + name
+              + ": "
+              + String.valueOf(e.getMessage()).replace("--management-url", "'instances'"),
+          e);
+    }
+  }
+}

@@ -1,0 +1,106 @@
+package dev.sluice.app.cli.switchover;
+
+import static java.util.stream.Collectors.joining;
+
+import dev.sluice.app.config.ConfigIssue;
+import dev.sluice.app.config.ConfigNode;
+import dev.sluice.app.config.ConfigSchema;
+import dev.sluice.app.config.YamlDocument;
+import dev.sluice.app.roller.config.KafkaClientConfig;
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.tls.OAuthAllowLists;
+import dev.sluice.roller.cluster.client.ClientSettings;
+import dev.sluice.switchover.KafkaCluster;
+import dev.sluice.switchover.Mirror;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** The configuration file of the {@code sluice switchover} commands. */
+public record SwitchoverFile(
+    String virtualCluster,
+    List<URI> instances,
+    Cluster source,
+    Cluster target,
+    Path map,
+    MirrorControl mirror) {
+
+  /** The source or the target. */
+  record Cluster(List<Endpoint> bootstrapServers, Optional<Path> propertiesFile) {
+
+    String addresses() {
+      return bootstrapServers.stream().map(Endpoint::toString).collect(joining(","));
+    }
+
+    Map<String, String> readProperties() throws IOException {
+      return new KafkaClientConfig(
+              KafkaClientConfig.Keys.BROKERS,
+              propertiesFile,
+              Map.of(),
+              Optional.empty(),
+              Optional.empty())
+          .readProperties();
+    }
+
+    KafkaCluster connect(String role) throws IOException {
+      var properties = readProperties();
+      OAuthAllowLists.allow(properties);
+      try {
+        return new KafkaCluster(role, addresses(), properties);
+      } catch (RuntimeException e) {
+        // The cause is omitted because --debug would print it, and it can quote a password.
+        throw new IOException(
+            "Cannot create a client for the " + role + ": " + ClientSettings.describeFailure(e));
+      }
+    }
+  }
+
+  /** Either both keys for Kafka Connect or both commands. */
+  record MirrorControl(
+      ConfigNode node,
+      Optional<URI> connectUrl,
+      Optional<String> connector,
+      Optional<String> stopCommand,
+      Optional<String> startCommand) {
+
+    Mirror create() {
+      return connectUrl.isPresent()
+          ? new ConnectMirror(connectUrl.get(), connector.orElseThrow())
+          : new CommandMirror(
+              stopCommand.orElseThrow(), startCommand.orElseThrow(), node.directory());
+    }
+  }
+
+  /**
+   * Parses a file's content, and passes on its errors and warnings.
+   *
+   * @param directory the base for relative paths
+   * @return empty if there is an error
+   */
+  public static Optional<SwitchoverFile> parse(
+      String text,
+      Path directory,
+      Function<String, Optional<String>> environment,
+      Consumer<ConfigIssue> issues) {
+    var document = YamlDocument.parse(text, environment);
+    Optional<SwitchoverFile> file =
+        document.root().isMissingNode()
+            ? Optional.empty()
+            : ConfigSchema.loadSwitchover()
+                .validate(document, directory, _ -> false)
+                .bind(SwitchoverFile.class);
+    document.issues().sorted().forEach(issues);
+    return file.filter(_ -> !document.issues().hasErrors());
+  }
+
+  /** Omits the values, because a URL or a command may contain a password. */
+  @Override
+  public String toString() {
+    return "SwitchoverFile[" + virtualCluster + "]";
+  }
+}

@@ -1,0 +1,161 @@
+package dev.sluice.app.cli.switchover;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.sluice.app.cli.CommandLineFactory;
+import dev.sluice.app.console.ExitStatus;
+import dev.sluice.app.console.Terminal;
+import dev.sluice.app.proxy.config.SwitchoverMapFile;
+import dev.sluice.filters.switchover.SwitchoverMap;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class SwitchoverCommandTest {
+
+  private static final String COMMANDS =
+      "{ stopCommand: 'touch stopped', startCommand: 'echo no unit; exit 5' }";
+  private static final String JAAS =
+      "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"admin\" password=\"hunter2\";";
+
+  private final StringWriter output = new StringWriter();
+
+  @TempDir private Path directory;
+
+  @BeforeEach
+  void writeProperties() throws IOException {
+    writeJaasConfig(JAAS);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "{}|none is set",
+        "{ connectUrl: 'http://c' }|set both connectUrl and connector",
+        "{ stopCommand: x }|set both stopCommand and startCommand",
+        "{ connectUrl: 'ftp://u:hunter2@c', connector: c }|must be an HTTP or HTTPS URL"
+      })
+  void shouldReportInvalidMirror(String mirror, String problem) throws IOException {
+    assertThat(run("plan", mirror)).isEqualTo(ExitStatus.FAILURE);
+    assertThat(output.toString()).contains("switchover.yaml:6:", problem).doesNotContain("hunter2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"run", "abort", "status"})
+  void shouldAskForPlanWithoutMapFile(String command) throws IOException {
+    assertThat(run(command, COMMANDS)).isEqualTo(ExitStatus.FAILURE);
+    assertThat(output.toString())
+        .contains(directory.resolve("map.json") + " does not exist", "switchover plan");
+  }
+
+  @Test
+  void shouldNotRunHandwrittenMap() throws IOException {
+    var topic = new SwitchoverMap.Topic(Uuid.randomUuid(), Uuid.randomUuid(), List.of(0L));
+    var map = new SwitchoverMap("a", "b", "", 1, new TreeMap<>(Map.of("orders", topic)));
+    Files.writeString(
+        directory.resolve("map.json"), new SwitchoverMapFile(map, Optional.empty()).format());
+
+    assertThat(run("run", COMMANDS)).isEqualTo(ExitStatus.FAILURE);
+    assertThat(output.toString()).contains("has no plan for its topics");
+  }
+
+  @Test
+  void shouldRefuseUnreachableInstanceInJson() throws IOException {
+    assertThat(run("plan", COMMANDS, "-o", "json")).isEqualTo(ExitStatus.HALTED_FOR_SAFETY);
+    assertThat(output.toString())
+        .contains("\"message\" : \"Instance http://127.0.0.1:1: Cannot connect")
+        .doesNotContain("hunter2");
+    assertThat(directory.resolve("map.json")).doesNotExist();
+  }
+
+  @Test
+  void shouldRejectInvalidTime() throws IOException {
+    assertThat(run("plan", COMMANDS, "--since", "yesterday")).isEqualTo(ExitStatus.USAGE_ERROR);
+  }
+
+  @Test
+  void shouldNotQuoteInvalidJaasConfig() throws IOException {
+    writeJaasConfig("Module required password=a hunter2;");
+
+    assertThat(run("plan", COMMANDS, "--debug")).isEqualTo(ExitStatus.FAILURE);
+    assertThat(output.toString())
+        .contains("client for the source", "sasl.jaas.config")
+        .doesNotContain("hunter2");
+  }
+
+  @Test
+  void shouldReferToSecretsInMirrorSettings() throws IOException {
+    var reference = "${file:" + directory.resolve("old.properties") + ":sasl.jaas.config}";
+    var connector = MirrorSettings.forConnector(parse(), "shop.");
+    var process = MirrorSettings.forDedicatedProcess(parse(), "shop.");
+
+    assertThat(connector)
+        .containsEntry("source.cluster.sasl.jaas.config", reference)
+        .containsEntry("topics", "shop[.].*")
+        .containsEntry("producer.override.enable.idempotence", "true");
+    assertThat(process)
+        .containsEntry("source.sasl.jaas.config", reference)
+        .containsEntry("source->target.sync.topic.configs.enabled", "false");
+    assertThat(connector.toString() + process).doesNotContain("hunter2");
+  }
+
+  @Test
+  void shouldRunMirrorCommandsNextToConfigFile() throws Exception {
+    var mirror = parse().mirror().create();
+
+    mirror.stop();
+
+    assertThat(directory.resolve("stopped")).exists();
+    assertThatThrownBy(mirror::start)
+        .hasMessageContaining("mirror.startCommand")
+        .hasMessageContaining("status 5: no unit");
+  }
+
+  private void writeJaasConfig(String config) throws IOException {
+    Files.writeString(
+        directory.resolve("old.properties"),
+        "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=" + config);
+  }
+
+  private SwitchoverFile parse() {
+    return SwitchoverFile.parse(config(COMMANDS), directory, _ -> Optional.empty(), _ -> {})
+        .orElseThrow();
+  }
+
+  private static String config(String mirror) {
+    return """
+        virtualCluster: orders
+        instances: [ "http://user:hunter2@127.0.0.1:1" ]
+        source: { bootstrapServers: "127.0.0.1:1", propertiesFile: old.properties }
+        target: { bootstrapServers: "127.0.0.1:1" }
+        map: map.json
+        mirror: %s
+        """
+        .formatted(mirror);
+  }
+
+  private int run(String command, String mirror, String... options) throws IOException {
+    var file = Files.writeString(directory.resolve("switchover.yaml"), config(mirror));
+    var writer = new PrintWriter(output, true);
+    var arguments =
+        Stream.concat(Stream.of("switchover", command, "-c", file.toString()), Stream.of(options));
+    return CommandLineFactory.create(new Terminal(writer, writer, false))
+        .execute(arguments.toArray(String[]::new));
+  }
+}

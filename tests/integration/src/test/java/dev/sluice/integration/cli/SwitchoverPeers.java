@@ -1,0 +1,218 @@
+package dev.sluice.integration.cli;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import dev.sluice.app.http.Json;
+import dev.sluice.app.proxy.api.SwitchoverJson;
+import dev.sluice.filters.switchover.SwitchoverMap;
+import dev.sluice.lifecycle.switchover.Markers;
+import dev.sluice.lifecycle.switchover.Markers.Attempt;
+import dev.sluice.localcluster.LocalCluster;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+
+/**
+ * Stands in for a proxy instance with the tenant {@code t.} and for a Kafka Connect worker, on one
+ * HTTP port. The instance follows the real markers, and the mirror copies real records.
+ */
+final class SwitchoverPeers implements AutoCloseable {
+
+  private static final String CLUSTER = "/api/v1/virtual-clusters/orders";
+
+  private final HttpServer server;
+  private final LocalCluster source;
+  private final LocalCluster target;
+  private final Admin targetAdmin;
+  private final ExecutorService threads = Executors.newCachedThreadPool();
+  private volatile Optional<SwitchoverMap> map = Optional.empty();
+  private volatile boolean mirrorRunning = true;
+  private volatile Runnable beforeSync = () -> {};
+
+  SwitchoverPeers(LocalCluster source, LocalCluster target, Admin targetAdmin) throws IOException {
+    this.source = source;
+    this.target = target;
+    this.targetAdmin = targetAdmin;
+    server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    server.setExecutor(threads);
+    server.createContext("/", this::handle);
+    server.start();
+  }
+
+  String url() {
+    return "http://127.0.0.1:" + server.getAddress().getPort();
+  }
+
+  void load(SwitchoverMap loaded) {
+    map = Optional.of(loaded);
+  }
+
+  void beforeSync(Runnable action) {
+    beforeSync = action;
+  }
+
+  boolean isMirrorRunning() {
+    return mirrorRunning;
+  }
+
+  void startMirror() {
+    threads.execute(
+        () -> {
+          var reading =
+              Map.<String, Object>of(
+                  "bootstrap.servers",
+                  source.bootstrapServers(),
+                  "isolation.level",
+                  "read_committed",
+                  "auto.offset.reset",
+                  "earliest");
+          var writing =
+              Map.<String, Object>of(
+                  "bootstrap.servers",
+                  target.bootstrapServers(),
+                  "max.request.size",
+                  4 << 20,
+                  "compression.type",
+                  "lz4");
+          try (var consumer =
+                  new KafkaConsumer<>(
+                      reading, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+              var producer =
+                  new KafkaProducer<>(
+                      writing, new ByteArraySerializer(), new ByteArraySerializer())) {
+            consumer.assign(
+                consumer.listTopics().values().stream()
+                    .flatMap(List::stream)
+                    .filter(partition -> partition.topic().startsWith("t."))
+                    .map(partition -> new TopicPartition(partition.topic(), partition.partition()))
+                    .toList());
+            while (!threads.isShutdown()) {
+              consumer.resume(consumer.paused());
+              consumer.pause(mirrorRunning ? Set.of() : consumer.assignment());
+              for (var record : consumer.poll(Duration.ofMillis(50))) {
+                var _ =
+                    producer.send(
+                        new ProducerRecord<>(
+                            record.topic(),
+                            record.partition(),
+                            record.timestamp(),
+                            record.key(),
+                            record.value(),
+                            record.headers()));
+              }
+            }
+          }
+        });
+  }
+
+  private void handle(HttpExchange exchange) throws IOException {
+    try (exchange) {
+      var body = respond(exchange.getRequestURI().getPath()).getBytes(StandardCharsets.UTF_8);
+      exchange.sendResponseHeaders(200, body.length);
+      exchange.getResponseBody().write(body);
+    } catch (ExecutionException | InterruptedException e) {
+      throw new IOException(e);
+    }
+  }
+
+  private String respond(String path) throws ExecutionException, InterruptedException {
+    return switch (path) {
+      case "/api/v1/virtual-clusters" -> "{\"virtualClusters\":[" + status() + "]}";
+      case CLUSTER -> status();
+      case CLUSTER + "/config" ->
+          "{\"yaml\":\"filterDefinitions: [{type: TopicPrefix, config: {prefix: t.}}]\"}";
+      case CLUSTER + "/connections" -> "{\"connections\":[{\"principal\":\"alice\"}]}";
+      case CLUSTER + "/switchover/sync" -> {
+        beforeSync.run();
+        yield switchover();
+      }
+      case "/connectors/mirror/stop", "/connectors/mirror/resume" -> {
+        mirrorRunning = path.endsWith("resume");
+        yield "{}";
+      }
+      case "/connectors/mirror/status" ->
+          mirrorRunning
+              ? "{\"connector\":{\"state\":\"RUNNING\"},\"tasks\":[{\"state\":\"RUNNING\"}]}"
+              : "{\"connector\":{\"state\":\"STOPPED\"},\"tasks\":[]}";
+      default -> throw new IllegalArgumentException(path);
+    };
+  }
+
+  private String status() throws ExecutionException, InterruptedException {
+    return "{\"name\":\"orders\",\"state\":\"serving\",\"upstream\":{\"clusterId\":\"%s\"}%s}"
+        .formatted(source.clusterId(), map.isEmpty() ? "" : ",\"switchover\":" + switchover());
+  }
+
+  private String switchover() throws ExecutionException, InterruptedException {
+    var attempt = readMarkers();
+    var phase =
+        switch (attempt.state()) {
+          case NOT_STARTED -> "ready";
+          case UNDECIDED -> "paused";
+          case COMMITTED, COMMITTED_WITH_OTHER_MAP -> "moved";
+        };
+    return Json.serialize(
+        new SwitchoverJson(
+            phase,
+            null,
+            markers().mapHash(),
+            source.clusterId(),
+            target.clusterId(),
+            attempt.number(),
+            0,
+            null,
+            List.of(new SwitchoverJson.ApiUse(ApiKeys.FETCH.id, (short) 12, "app")),
+            null));
+  }
+
+  Markers markers() {
+    return new Markers(map.orElseThrow().switchoverId(), map.orElseThrow().hash());
+  }
+
+  Attempt readMarkers() throws ExecutionException, InterruptedException {
+    var names = targetAdmin.listTopics().names().get();
+    for (int number = 1; ; number++) {
+      var decision = markers().decisionMarker(number);
+      int partitions =
+          names.contains(decision)
+              ? targetAdmin
+                  .describeTopics(List.of(decision))
+                  .allTopicNames()
+                  .get()
+                  .values()
+                  .iterator()
+                  .next()
+                  .partitions()
+                  .size()
+              : 0;
+      var attempt =
+          Markers.interpret(number, names.contains(markers().startMarker(number)), partitions);
+      if (attempt.isPresent()) {
+        return attempt.get();
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    server.stop(0);
+    threads.close();
+  }
+}
