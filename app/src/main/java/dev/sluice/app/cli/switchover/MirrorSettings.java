@@ -124,7 +124,7 @@ final class MirrorSettings {
     return mirror.settings;
   }
 
-  /** Syncing the topics' settings would copy the fence. */
+  /** Syncing the topics' settings would copy the fence. A task stops only between two polls. */
   private static Map<String, String> flow(String prefix) {
     return Map.of(
         "topics", prefix.replace(".", "[.]") + ".*",
@@ -132,6 +132,7 @@ final class MirrorSettings {
         "replication.policy.class", "org.apache.kafka.connect.mirror.IdentityReplicationPolicy",
         "replication.factor", "-1",
         "tasks.max", "2",
+        "consumer.poll.timeout.ms", "50",
         "refresh.topics.interval.seconds", "30",
         "sync.topic.configs.enabled", "false",
         "sync.topic.acls.enabled", "false",
