@@ -28,7 +28,7 @@ import org.apache.kafka.common.errors.TransactionalIdNotFoundException;
 /**
  * What was read from the source or the target about the topics and groups that move.
  *
- * @param unavailable the partitions that are offline or being reassigned
+ * @param unavailable the partitions that are offline, under-replicated or being reassigned
  * @param logs empty if a partition is unavailable
  * @param scramUsers each user's mechanisms
  * @param producerIds the next ID of each broker
@@ -61,7 +61,7 @@ record ClusterFacts(
     partitions.stream()
         .filter(
             partition ->
-                topology.partition(partition).flatMap(Topology.Partition::leader).isEmpty())
+                topology.partition(partition).filter(Topology.Partition::isHealthy).isEmpty())
         .forEach(unavailable::add);
     return new ClusterFacts(
         topology,

@@ -1,8 +1,8 @@
 package dev.sluice.switchover;
 
+import org.apache.kafka.common.internals.Topic;
 import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.toCollection;
-
 import dev.sluice.filters.switchover.SwitchoverFilterFactory;
 import dev.sluice.filters.switchover.SwitchoverMap;
 import dev.sluice.lifecycle.switchover.Markers;
@@ -224,7 +224,7 @@ final class Refusals {
       boolean onSource = source.unavailable().contains(partition);
       refuseIf(
           onSource || target.unavailable().contains(partition),
-          "Partition {} is offline or being reassigned on the {}. Wait until that has ended.",
+          "Partition {} is offline, under-replicated or being reassigned on the {}. Wait until that has ended.",
           partition,
           onSource ? "source" : "target");
     }

@@ -21,7 +21,13 @@ record Topology(String clusterId, List<Node> brokers, SortedMap<String, Topic> t
    *
    * @param leader empty if it is offline
    */
-  record Partition(Optional<Node> leader, int leaderEpoch, int replicas) {}
+  record Partition(Optional<Node> leader, int leaderEpoch, int replicas, int inSyncReplicas) {
+
+    /** After the move, a consumer may fetch from a follower, and would reset if that is behind. */
+    boolean isHealthy() {
+      return leader.isPresent() && inSyncReplicas >= replicas;
+    }
+  }
 
   static Topology of(MetadataResponse response) {
     var brokers = response.brokersById();
@@ -35,7 +41,7 @@ record Topology(String clusterId, List<Node> brokers, SortedMap<String, Topic> t
                       new Partition(
                           Optional.ofNullable(brokers.get(partition.leaderId())),
                           partition.leaderEpoch(),
-                          partition.replicaNodes().size()))
+                          partition.replicaNodes().size(), partition.isrNodes().size()))
               .toList();
       topics.put(topic.name(), new Topic(topic.topicId(), partitions));
     }

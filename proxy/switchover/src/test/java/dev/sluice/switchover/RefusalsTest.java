@@ -167,7 +167,7 @@ class RefusalsTest {
             test -> test.source.topics.put("new", topic(Uuid.randomUuid(), 1, 0))),
         new Case("map's shift of 20000", test -> test.source.changeTopic(1, 20_000)),
         new Case(
-            "orders-0 is offline or being reassigned on the target",
+            "orders-0 is offline, under-replicated or being reassigned on the target",
             test -> test.target.unavailable.add(PARTITION)),
         new Case(
             "ID payments has an open",
@@ -390,7 +390,7 @@ class RefusalsTest {
 
   private static Topology.Topic topic(Uuid id, int partitions, int epoch) {
     return new Topology.Topic(
-        id, Collections.nCopies(partitions, new Topology.Partition(Optional.of(BROKER), epoch, 1)));
+        id, Collections.nCopies(partitions, new Topology.Partition(Optional.of(BROKER), epoch, 1, 1)));
   }
 
   private static Group group(boolean active, long offset) {

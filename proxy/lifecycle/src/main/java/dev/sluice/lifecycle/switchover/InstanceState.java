@@ -1,5 +1,7 @@
 package dev.sluice.lifecycle.switchover;
 
+import java.util.Collections;
+import java.util.List;
 import dev.sluice.lifecycle.switchover.Markers.Attempt;
 import dev.sluice.lifecycle.switchover.Markers.State;
 import java.time.Duration;
@@ -11,12 +13,15 @@ import java.time.Instant;
  * Neither does a failed read. Immutable.
  *
  * @param attempt the latest state that was read; its number is 0 before the first read
- * @param pauseEnd when the pause of an undecided attempt ends
+ * @param pauseEnd when the latest pause ends
  */
 public record InstanceState(Attempt attempt, Instant pauseEnd) {
 
   /** Less than the default request timeout of Kafka's clients, whose connections are queued. */
   public static final Duration MAX_PAUSE = Duration.ofSeconds(20);
+
+  /** The command removes the fence only after its abort, and the fence would fail clients' sends. */
+  static final Duration PAUSE_AFTER_ABORT = Duration.ofSeconds(2);
 
   /** The state of a new process. */
   public static final InstanceState UNREAD =
@@ -47,14 +52,16 @@ public record InstanceState(Attempt attempt, Instant pauseEnd) {
         read.number() == attempt.number()
             ? read.state().compareTo(attempt.state()) > 0
             : read.number() > attempt.number();
-    return newer && !isFinal() ? new InstanceState(read, now.plus(MAX_PAUSE)) : this;
+    if (!newer || isFinal()) {
+      return this;
+    }
+    return new InstanceState(read, read.state() == State.NOT_STARTED
+        ? Collections.min(List.of(pauseEnd, now.plus(PAUSE_AFTER_ABORT))) : now.plus(MAX_PAUSE));
   }
 
   /** Decides what to serve. A pause that has ended is not repeated for the same attempt. */
   public Serve serve(Instant now) {
-    return switch (attempt.state()) {
-      case NOT_STARTED -> attempt.number() == 0 ? Serve.NOTHING : Serve.SOURCE;
-      case UNDECIDED -> now.isBefore(pauseEnd) ? Serve.PAUSE : Serve.SOURCE;
+    if (attempt.number() == 0) { return Serve.NOTHING; } return switch (attempt.state()) { case NOT_STARTED, UNDECIDED -> now.isBefore(pauseEnd) ? Serve.PAUSE : Serve.SOURCE;
       case COMMITTED -> Serve.TARGET;
       case COMMITTED_WITH_OTHER_MAP -> Serve.NOTHING;
     };

@@ -38,6 +38,16 @@ class InstanceStateTest {
   }
 
   @Test
+  void shouldGiveCommandTimeToRemoveFenceAfterAbort() {
+    var next = new Attempt(3, State.NOT_STARTED);
+    var aborted = paused.observe(next, START);
+
+    assertThat(aborted.serve(START)).isEqualTo(Serve.PAUSE);
+    assertThat(aborted.serve(START.plus(InstanceState.PAUSE_AFTER_ABORT))).isEqualTo(Serve.SOURCE);
+    assertThat(paused.observe(next, PAUSE_END).serve(PAUSE_END)).isEqualTo(Serve.SOURCE);
+  }
+
+  @Test
   void shouldIgnoreStaleRead() {
     assertThat(paused.observe(new Attempt(2, State.NOT_STARTED), START)).isEqualTo(paused);
     assertThat(paused.observe(new Attempt(1, State.UNDECIDED), START)).isEqualTo(paused);
