@@ -1,8 +1,8 @@
 package dev.sluice.switchover;
 
-import org.apache.kafka.common.internals.Topic;
 import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.toCollection;
+
 import dev.sluice.filters.switchover.SwitchoverFilterFactory;
 import dev.sluice.filters.switchover.SwitchoverMap;
 import dev.sluice.lifecycle.switchover.Markers;

@@ -41,7 +41,8 @@ record Topology(String clusterId, List<Node> brokers, SortedMap<String, Topic> t
                       new Partition(
                           Optional.ofNullable(brokers.get(partition.leaderId())),
                           partition.leaderEpoch(),
-                          partition.replicaNodes().size(), partition.isrNodes().size()))
+                          partition.replicaNodes().size(),
+                          partition.isrNodes().size()))
               .toList();
       topics.put(topic.name(), new Topic(topic.topicId(), partitions));
     }

@@ -390,7 +390,8 @@ class RefusalsTest {
 
   private static Topology.Topic topic(Uuid id, int partitions, int epoch) {
     return new Topology.Topic(
-        id, Collections.nCopies(partitions, new Topology.Partition(Optional.of(BROKER), epoch, 1, 1)));
+        id,
+        Collections.nCopies(partitions, new Topology.Partition(Optional.of(BROKER), epoch, 1, 1)));
   }
 
   private static Group group(boolean active, long offset) {

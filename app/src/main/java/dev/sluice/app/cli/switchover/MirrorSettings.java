@@ -17,7 +17,10 @@ final class MirrorSettings {
   /** Every other client property may be a secret. */
   private static final Set<String> PUBLIC_KEYS = Set.of(PROTOCOL, "sasl.mechanism");
 
-  /** A worker turns idempotence off by default, and its producer would reject large records. */
+  /**
+   * A worker turns idempotence off by default, and its producer would reject large records. Gzip is
+   * the only codec that every consumer can read.
+   */
   private static final Map<String, String> PRODUCER =
       Map.of(
           "enable.idempotence",
@@ -29,7 +32,7 @@ final class MirrorSettings {
           "linger.ms",
           "0",
           "compression.type",
-          "lz4",
+          "gzip",
           "max.request.size",
           Integer.toString(32 << 20));
 

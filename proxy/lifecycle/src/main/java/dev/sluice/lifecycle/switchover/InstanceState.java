@@ -1,11 +1,11 @@
 package dev.sluice.lifecycle.switchover;
 
-import java.util.Collections;
-import java.util.List;
 import dev.sluice.lifecycle.switchover.Markers.Attempt;
 import dev.sluice.lifecycle.switchover.Markers.State;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
 
 /**
  * What a proxy instance has learned from the markers of one map, and which cluster it serves as a
@@ -20,7 +20,9 @@ public record InstanceState(Attempt attempt, Instant pauseEnd) {
   /** Less than the default request timeout of Kafka's clients, whose connections are queued. */
   public static final Duration MAX_PAUSE = Duration.ofSeconds(20);
 
-  /** The command removes the fence only after its abort, and the fence would fail clients' sends. */
+  /**
+   * The command removes the fence only after its abort, and the fence would fail clients' sends.
+   */
   static final Duration PAUSE_AFTER_ABORT = Duration.ofSeconds(2);
 
   /** The state of a new process. */
@@ -55,13 +57,20 @@ public record InstanceState(Attempt attempt, Instant pauseEnd) {
     if (!newer || isFinal()) {
       return this;
     }
-    return new InstanceState(read, read.state() == State.NOT_STARTED
-        ? Collections.min(List.of(pauseEnd, now.plus(PAUSE_AFTER_ABORT))) : now.plus(MAX_PAUSE));
+    return new InstanceState(
+        read,
+        read.state() == State.NOT_STARTED
+            ? Collections.min(List.of(pauseEnd, now.plus(PAUSE_AFTER_ABORT)))
+            : now.plus(MAX_PAUSE));
   }
 
   /** Decides what to serve. A pause that has ended is not repeated for the same attempt. */
   public Serve serve(Instant now) {
-    if (attempt.number() == 0) { return Serve.NOTHING; } return switch (attempt.state()) { case NOT_STARTED, UNDECIDED -> now.isBefore(pauseEnd) ? Serve.PAUSE : Serve.SOURCE;
+    if (attempt.number() == 0) {
+      return Serve.NOTHING;
+    }
+    return switch (attempt.state()) {
+      case NOT_STARTED, UNDECIDED -> now.isBefore(pauseEnd) ? Serve.PAUSE : Serve.SOURCE;
       case COMMITTED -> Serve.TARGET;
       case COMMITTED_WITH_OTHER_MAP -> Serve.NOTHING;
     };

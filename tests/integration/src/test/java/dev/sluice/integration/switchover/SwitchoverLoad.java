@@ -198,6 +198,7 @@ final class SwitchoverLoad implements AutoCloseable {
                 return DeliveryAudits.awaitProgress(audit);
               } catch (ConditionTimeoutException e) {
                 violations.add("stalled after " + after + ": " + e.getMessage());
+                SwitchoverScenario.log(violations.getLast());
                 return Set.of();
               }
             });

@@ -110,10 +110,11 @@ public final class BenchCluster implements AutoCloseable {
     return config;
   }
 
-  
-  public void createTopics(List<String> names, int partitions) throws ExecutionException, InterruptedException {
+  public void createTopics(List<String> names, int partitions)
+      throws ExecutionException, InterruptedException {
     admin
-        .createTopics(names.stream().map(name -> new NewTopic(name, partitions, (short) 1)).toList())
+        .createTopics(
+            names.stream().map(name -> new NewTopic(name, partitions, (short) 1)).toList())
         .all()
         .get();
   }
@@ -123,13 +124,15 @@ public final class BenchCluster implements AutoCloseable {
   }
 
   /** Returns a topic's ID as the clients of a plaintext proxy see it. */
-  public Uuid topicId(RunningProxy proxy, String name) throws ExecutionException, InterruptedException {
+  public Uuid topicId(RunningProxy proxy, String name)
+      throws ExecutionException, InterruptedException {
     try (var client = Admin.create(clientConfig(proxy.bootstrapServers(), false))) {
       return topicId(client, name);
     }
   }
 
-  private static Uuid topicId(Admin admin, String name) throws ExecutionException, InterruptedException {
+  private static Uuid topicId(Admin admin, String name)
+      throws ExecutionException, InterruptedException {
     var topics = admin.describeTopics(List.of(name)).allTopicNames().get();
     return Objects.requireNonNull(topics.get(name)).topicId();
   }

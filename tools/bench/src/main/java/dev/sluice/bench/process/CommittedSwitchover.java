@@ -23,18 +23,23 @@ final class CommittedSwitchover {
     for (var name : variant.topics()) {
       var topic = new SwitchoverMap.Topic(Uuid.randomUuid(), cluster.topicId(name), List.of(DELTA));
       topics.put(name, topic);
-      json.withObjectProperty("topics").putObject(name)
+      json.withObjectProperty("topics")
+          .putObject(name)
           .put("sourceId", topic.sourceId().toString())
           .put("targetId", topic.targetId().toString())
-          .putArray("deltas").add(DELTA);
+          .putArray("deltas")
+          .add(DELTA);
     }
     var map = new SwitchoverMap("source", cluster.clusterId(), "", EPOCH_SHIFT, topics);
-    json.put("sourceClusterId", map.sourceClusterId()).put("targetClusterId", map.targetClusterId()).put("epochShift", map.epochShift());
+    json.put("sourceClusterId", map.sourceClusterId())
+        .put("targetClusterId", map.targetClusterId())
+        .put("epochShift", map.epochShift());
     var file = Files.writeString(cluster.dir().resolve("map.json"), json.toString());
 
     var markers = new Markers(map.switchoverId(), map.hash());
     cluster.createTopics(List.of(markers.startMarker(1)), 1);
     cluster.createTopics(List.of(markers.decisionMarker(1)), Markers.COMMITTED_PARTITIONS);
-    return "switchover: { to: { bootstrapServers: '%s' }, map: '%s' }".formatted(cluster.bootstrapServers(), file);
+    return "switchover: { to: { bootstrapServers: '%s' }, map: '%s' }"
+        .formatted(cluster.bootstrapServers(), file);
   }
 }

@@ -39,8 +39,9 @@ public record ProxyVariant(
   public static final ProxyVariant TENANT =
       new ProxyVariant(
           "sluice-prefix", Program.SLUICE, false, "tenant.", (_, _) -> "filters: [ tenant ]");
-  public static final ProxyVariant MAPPED = new ProxyVariant("sluice-map", Program.SLUICE, false, "", CommittedSwitchover::setUp);
- public static final ProxyVariant HAPROXY =
+  public static final ProxyVariant MAPPED =
+      new ProxyVariant("sluice-map", Program.SLUICE, false, "", CommittedSwitchover::setUp);
+  public static final ProxyVariant HAPROXY =
       new ProxyVariant("haproxy", Program.HAPROXY, false, "", Setup.NONE);
   public static final ProxyVariant SLUICE_TLS =
       new ProxyVariant("sluice-tls", Program.SLUICE, true, "", Setup.NONE);

@@ -70,7 +70,16 @@ public record PerformanceGoal(
               "CPU per GB, TLS on both sides",
               Workload.RECORDS_1000,
               BenchMetric.CPU,
-              SLUICE_TLS, BASELINE_TLS, 1), new PerformanceGoal("CPU per GB after a switchover", Workload.RECORDS_1000, BenchMetric.CPU, MAPPED, SLUICE, 1.3));
+              SLUICE_TLS,
+              BASELINE_TLS,
+              1),
+          new PerformanceGoal(
+              "CPU per GB after a switchover",
+              Workload.RECORDS_1000,
+              BenchMetric.CPU,
+              MAPPED,
+              SLUICE,
+              1.3));
 
   /** How the confidence interval of the ratio relates to the limit. */
   enum Verdict {
