@@ -56,6 +56,7 @@ nav:
           - Change the configuration: proxy/reload.md
           - Restart, drain and stop: proxy/drain.md
           - Upgrade: proxy/upgrade.md
+          - Move to another cluster: proxy/switchover.md
           - Monitor: proxy/monitoring.md
           - Troubleshoot: proxy/troubleshooting.md
       - Filters:
