@@ -1,5 +1,6 @@
 package dev.sluice.filters.switchover;
 
+import dev.sluice.filter.FetchResponsePatch.TopicPatch;
 import dev.sluice.filter.FetchResponsePatch;
 import dev.sluice.filters.message.TopicIdField;
 import dev.sluice.filters.switchover.SwitchoverMap.Topic;
@@ -87,6 +88,12 @@ final class MapTranslator {
   /** Returns what {@link #translateResponse} would do to a Fetch response. */
   FetchResponsePatch fetchPatch(Map<String, Boolean> mappedNames) {
     return new ToClient(mappedNames);
+  }
+
+  /** Returns whether the map has a partition, given the target's topic ID or else the name. */
+  boolean isMapped(Uuid topicId, String name, int partition) {
+    var topic = topicId.equals(Uuid.ZERO_UUID) ? byName.get(name) : byTargetId.get(topicId);
+    return topic != null && partition >= 0 && partition < topic.deltas().size();
   }
 
   /** Returns whether a leader epoch that a client has sent is one of the source's. */

@@ -1,5 +1,7 @@
 package dev.sluice.filters.switchover;
 
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceResponseData;
 import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.Forward;
@@ -44,11 +46,14 @@ final class SwitchoverFilter implements InlineFilter {
 
   private final MapTranslator translator;
   private final TopicNameVerifier verifier;
+ private final LongSupplier nanoClock;
+ private final long startNanos;
 
   SwitchoverFilter(SwitchoverMap map, LongSupplier nanoClock) {
     translator = new MapTranslator(map);
     verifier = new TopicNameVerifier(map, nanoClock);
-  }
+    this.nanoClock = nanoClock;
+    startNanos = nanoClock.getAsLong(); }
 
   @Override
   public ApiSelector selector() {
@@ -99,7 +104,7 @@ final class SwitchoverFilter implements InlineFilter {
               translator.translateRequest(request, mappedNames);
               if (request instanceof FetchRequestData) {
                 context.patchResponse(translator.fetchPatch(mappedNames));
-              }
+              } else if (request instanceof ProduceRequestData produce) { sequenceGuard(context).onRequest(context, produce, translator); }
               return new Forward(request);
             });
   }
@@ -107,7 +112,7 @@ final class SwitchoverFilter implements InlineFilter {
   @Override
   public CompletionStage<ResponseFilterResult> onResponse(
       FilterContext context, ApiMessage response) {
-    verifier.observe(response);
+    verifier.observe(response); if (response instanceof ProduceResponseData produce) { sequenceGuard(context).onResponse(context, produce, translator); }
     return verifier
         .verify(translator.namesToVerify(response), context.upstream())
         .thenApply(
@@ -121,6 +126,11 @@ final class SwitchoverFilter implements InlineFilter {
               }
               return new Forward(response);
             });
+  }
+
+  /** The filter does not know when the move was, except that it was not after its own creation. */
+  private SequenceGuard sequenceGuard(FilterContext context) {
+    return context.connectionState(SequenceGuard.class, () -> new SequenceGuard(nanoClock.getAsLong() - startNanos < SequenceGuard.STALE_METADATA_AGE.toNanos()));
   }
 
   /**

@@ -16,7 +16,7 @@ final class TranslatedApis {
   /** The messages that have a rule. Fetch responses are patched instead of decoded. */
   private static final ApiSelector DECODED =
       ApiSelector.NONE
-          .or(requestsFrom(ApiKeys.PRODUCE, 13).withResponses(ApiKeys.PRODUCE))
+          .or(both(ApiKeys.PRODUCE))
           .withRequests(ApiKeys.FETCH)
           .or(requestsFrom(ApiKeys.LIST_OFFSETS, 4).withResponses(ApiKeys.LIST_OFFSETS))
           .or(requestsFrom(ApiKeys.METADATA, 10).or(responsesFrom(ApiKeys.METADATA, 7)))

@@ -58,8 +58,9 @@ final class SwitchoverLoad implements AutoCloseable {
 
   private static final Set<String> IDEMPOTENT =
       Set.of("java-idempotent", "franz-go", "kafka-python");
-  private static final Pattern EXITED =
-      Pattern.compile("exited (with status|unexpectedly)|did not exit");
+  /** A client has exited, or a producer could not deliver a batch in minutes. */
+ private static final Pattern FATAL =
+      Pattern.compile("exited (with status|unexpectedly)|did not exit|Producer is closed forcefully|Expiring");
 
   /** What happens to the clients besides the switchover. */
   enum Disruption {
@@ -283,7 +284,7 @@ final class SwitchoverLoad implements AutoCloseable {
     }
     client.phases().values().stream()
         .flatMap(phase -> phase.incidentsByMessage().keySet().stream())
-        .filter(EXITED.asPredicate())
+        .filter(FATAL.asPredicate())
         .forEach(message -> violations.add(name + ": " + message));
   }
 
