@@ -132,7 +132,8 @@ class GuideTest {
   void shouldAcceptYamlExamples(MarkdownCodeBlock block) throws IOException {
     Files.writeString(directory.resolve("client.properties"), "");
     Files.writeString(directory.resolve("token"), "any");
-    Files.writeString(directory.resolve("orders-map.json"),
+    Files.writeString(
+        directory.resolve("orders-map.json"),
         """
         { "sourceClusterId": "a", "targetClusterId": "b", "epochShift": 1, "topics": {} }
         """);

@@ -18,7 +18,7 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 final class LogCursor {
 
   private static final String COPY_AGAIN =
-      "Delete the topic on the target and mirror it again, or exclude older records with 'plan --since'.";
+      "Stop the mirror, delete the topic on the target, reset the mirror's offsets for it and run 'prepare' again, or exclude older records with 'plan --since'.";
 
   private final TopicPartition partition;
   private final boolean compacted;
@@ -146,7 +146,7 @@ final class LogCursor {
               .formatted(extra, COPY_AGAIN));
     } else if (delta < 0) {
       fail(
-          "has a negative delta of %d, because the target had records before the mirror started. Delete the topic on the target and mirror it again."
+          "has a negative delta of %d, because the target had records before the mirror started. Stop the mirror, delete the topic on the target, reset the mirror's offsets for it and run 'prepare' again."
               .formatted(delta));
     }
   }

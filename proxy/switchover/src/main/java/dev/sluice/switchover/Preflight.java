@@ -192,6 +192,7 @@ public final class Preflight {
                         + " has gaps. A consumer before them will read some records again.");
               }
             });
+    warnings.addAll(Refusals.warningsOf(situation, logs.cursors()));
     return warnings;
   }
 
@@ -202,6 +203,8 @@ public final class Preflight {
     var topologies = Tasks.both(parties.source()::topology, parties.target()::topology);
     var source = topologies.getFirst().moving(prefix);
     var target = topologies.getLast().moving(prefix);
+    var extra = new TreeSet<>(target.topics().keySet());
+    extra.removeAll(source.topics().keySet());
     target.topics().keySet().retainAll(source.topics().keySet());
     var facts =
         Tasks.both(
@@ -228,6 +231,7 @@ public final class Preflight {
         facts.getFirst(),
         facts.getLast(),
         hidden,
+        extra,
         transactions,
         attempt,
         obstacles);

@@ -89,6 +89,41 @@ final class Refusals {
     return List.copyOf(refusals.found);
   }
 
+  /** Returns what the mirror has not copied, and that may be intended: deletions and settings. */
+  static List<String> warningsOf(Situation situation, Map<TopicPartition, LogCursor> logs) {
+    var warnings = new TreeSet<String>();
+    situation
+        .extraTopics()
+        .forEach(
+            topic ->
+                warnings.add(
+                    "Topic %s exists only on the target, where clients can read it. Delete it if it was deleted on the source."
+                        .formatted(topic)));
+    situation
+        .source()
+        .settings()
+        .forEach(
+            (topic, settings) ->
+                settings
+                    .findOverridesMissingIn(situation.target().settingsOf(topic))
+                    .forEach(
+                        key ->
+                            warnings.add(
+                                "Topic %s has %s=%s on the source, but another value on the target. Set it there to keep it."
+                                    .formatted(topic, key, settings.get(key)))));
+    logs.forEach(
+        (partition, log) -> {
+          var original = situation.source().logs().get(partition);
+          var copy = situation.target().logs().get(partition);
+          if (original != null && copy != null && original.start() - log.delta() > copy.start()) {
+            warnings.add(
+                "Partition %s has records on the target that the source has deleted. To keep them unreadable, delete those before offset %d there."
+                    .formatted(partition, original.start() - log.delta()));
+          }
+        });
+    return List.copyOf(warnings);
+  }
+
   /** Fails with the first refusal. */
   static void requireNone(List<String> refusals) throws IOException {
     if (!refusals.isEmpty()) {
@@ -180,6 +215,15 @@ final class Refusals {
                 refuse(
                     "Topic {} is hidden on the source. Grant the command's principal Describe, DescribeConfigs, AlterConfigs and Read on it.",
                     topic));
+    // A whole cluster's target can have topics of its own, such as the mirror's.
+    situation
+        .extraTopics()
+        .forEach(
+            topic ->
+                refuseIf(
+                    !situation.prefix().isEmpty(),
+                    "Topic {} exists only on the target, where the tenant could read it. Delete it there.",
+                    topic));
     refuseIf(
         source.topology().topics().isEmpty(),
         "The source has no topic with the prefix '{}', so there is nothing to move. Change targetCluster with a reload instead.",
@@ -192,6 +236,10 @@ final class Refusals {
       refuseIf(
           settings.isFenced(),
           "Topic {} is fenced on the source. Run 'sluice switchover abort', or restore its max.message.bytes.",
+          topic);
+      refuseIf(
+          topic.endsWith("heartbeats"),
+          "Topic {} cannot move, because MirrorMaker renames topics that end in 'heartbeats'. Use another name.",
           topic);
       refuseIf(
           copied == 0,

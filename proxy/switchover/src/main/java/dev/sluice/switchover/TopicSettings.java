@@ -89,6 +89,17 @@ record TopicSettings(Map<String, String> values, Set<String> overridden) {
     return keys;
   }
 
+  /** Returns the keys that are set on this topic and have another value in its copy. */
+  List<String> findOverridesMissingIn(TopicSettings target) {
+    return forTarget().entrySet().stream()
+        .filter(
+            entry ->
+                overridden.contains(entry.getKey())
+                    && !entry.getValue().equals(target.get(entry.getKey())))
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
   private long limit(String key) {
     long value = Long.parseLong(values.getOrDefault(key, "0"));
     return value < 0 ? Long.MAX_VALUE : value;

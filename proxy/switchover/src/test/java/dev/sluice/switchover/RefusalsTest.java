@@ -113,6 +113,7 @@ class RefusalsTest {
   private String servedCluster = "source";
   private boolean starting = true;
   private boolean allowGaps;
+  private final Set<String> extra = new HashSet<>();
 
   record Case(String expected, Consumer<RefusalsTest> change) {
     @Override
@@ -141,6 +142,15 @@ class RefusalsTest {
         new Case(
             "Cannot control the mirror", test -> test.obstacles.add("Cannot control the mirror")),
         new Case("Topic secret is hidden", test -> test.hidden.add("secret")),
+        new Case(
+            "Topic ord.gone exists only on the target",
+            test -> {
+              test.prefix = "ord";
+              test.extra.add("ord.gone");
+            }),
+        new Case(
+            "Topic heartbeats cannot move",
+            test -> test.source.topics.put("heartbeats", topic(Uuid.randomUuid(), 1, 0))),
         new Case("Topic orders is missing", test -> test.target.topics.clear()),
         new Case(
             "Topic orders has 1 partitions on the source and 2",
@@ -322,22 +332,41 @@ class RefusalsTest {
         .containsEntry(PARTITION, new OffsetAndMetadata(0, "note"));
   }
 
+  @Test
+  void shouldWarnOfDeletionsAndSettingsThatWereNotMirrored() {
+    assertThat(Refusals.warningsOf(situation(), logs)).isEmpty();
+
+    extra.add("gone");
+    source.log = new LogRange(1_003, 1_004);
+    source.settings.put("retention.ms", "1");
+    source.overridden.add("retention.ms");
+
+    assertThat(Refusals.warningsOf(situation(), logs))
+        .satisfiesExactly(
+            warning -> assertThat(warning).contains("orders-0", "before offset 3"),
+            warning -> assertThat(warning).contains("Topic gone exists only on the target"),
+            warning -> assertThat(warning).contains("retention.ms=1 on the source"));
+  }
+
   private List<String> refusals() {
+    return Refusals.of(situation(), new Intent(Optional.of(plan), starting, allowGaps, logs));
+  }
+
+  private Situation situation() {
     var instance =
         new ProxyInstance.Description(
             "proxy-1", prefix, Optional.of(servedCluster), status, Set.of("alice"), neighbors);
-    var situation =
-        new Situation(
-            NOW,
-            prefix,
-            List.of(instance),
-            source.facts(),
-            target.facts(),
-            hidden,
-            transactions,
-            new Attempt(1, state),
-            obstacles);
-    return Refusals.of(situation, new Intent(Optional.of(plan), starting, allowGaps, logs));
+    return new Situation(
+        NOW,
+        prefix,
+        List.of(instance),
+        source.facts(),
+        target.facts(),
+        hidden,
+        extra,
+        transactions,
+        new Attempt(1, state),
+        obstacles);
   }
 
   private SwitchoverPlan plan(Optional<SwitchoverMap> earlier) {

@@ -77,14 +77,16 @@ final class MirrorSettings {
    */
   static SortedMap<String, String> forDedicatedProcess(SwitchoverFile file, String prefix)
       throws IOException {
+    // The alias names the group and the internal topics, which mirrors must not share.
+    var source = "source-" + file.virtualCluster();
     var mirror =
         new MirrorSettings()
             .add(
                 "",
                 Map.of(
                     "clusters",
-                    "source, target",
-                    "source->target.enabled",
+                    source + ", target",
+                    source + "->target.enabled",
                     "true",
                     "config.providers",
                     "file",
@@ -96,9 +98,9 @@ final class MirrorSettings {
                     "false",
                     "sync.group.offsets.enabled",
                     "false"))
-            .add("source->target.", flow(prefix))
-            .add("source.", clientOf(file.source()))
-            .add("source.consumer.", CONSUMER)
+            .add(source + "->target.", flow(prefix))
+            .add(source + ".", clientOf(file.source()))
+            .add(source + ".consumer.", CONSUMER)
             .add("target.", clientOf(file.target()))
             .add("target.producer.", PRODUCER)
             // A task that is cut off before it has stored its offsets writes duplicates later.
@@ -127,19 +129,25 @@ final class MirrorSettings {
     return mirror.settings;
   }
 
-  /** Syncing the topics' settings would copy the fence. A task stops only between two polls. */
+  /**
+   * Syncing the topics' settings would copy the fence, and heartbeats include other tenants'
+   * topics. A task stops only between two polls.
+   */
   private static Map<String, String> flow(String prefix) {
-    return Map.of(
-        "topics", prefix.replace(".", "[.]") + ".*",
-        "topics.exclude", "__.*",
-        "replication.policy.class", "org.apache.kafka.connect.mirror.IdentityReplicationPolicy",
-        "replication.factor", "-1",
-        "tasks.max", "2",
-        "consumer.poll.timeout.ms", "50",
-        "refresh.topics.interval.seconds", "30",
-        "sync.topic.configs.enabled", "false",
-        "sync.topic.acls.enabled", "false",
-        "emit.offset-syncs.enabled", "false");
+    return Map.ofEntries(
+        Map.entry("topics", prefix.replace(".", "[.]") + ".*"),
+        Map.entry("topics.exclude", "__.*"),
+        Map.entry(
+            "replication.policy.class",
+            "org.apache.kafka.connect.mirror.IdentityReplicationPolicy"),
+        Map.entry("replication.factor", "-1"),
+        Map.entry("tasks.max", "2"),
+        Map.entry("consumer.poll.timeout.ms", "50"),
+        Map.entry("refresh.topics.interval.seconds", "30"),
+        Map.entry("sync.topic.configs.enabled", "false"),
+        Map.entry("sync.topic.acls.enabled", "false"),
+        Map.entry("heartbeats.replication.enabled", "false"),
+        Map.entry("emit.offset-syncs.enabled", "false"));
   }
 
   private static Map<String, String> clientOf(SwitchoverFile.Cluster cluster) throws IOException {

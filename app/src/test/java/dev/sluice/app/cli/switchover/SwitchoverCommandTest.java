@@ -110,8 +110,9 @@ class SwitchoverCommandTest {
         .containsEntry("topics", "shop[.].*")
         .containsEntry("producer.override.enable.idempotence", "true");
     assertThat(process)
-        .containsEntry("source.sasl.jaas.config", reference)
-        .containsEntry("source->target.sync.topic.configs.enabled", "false");
+        .containsEntry("source-orders.sasl.jaas.config", reference)
+        .containsEntry("source-orders->target.heartbeats.replication.enabled", "false")
+        .containsEntry("source-orders->target.sync.topic.configs.enabled", "false");
     assertThat(connector.toString() + process).doesNotContain("hunter2");
   }
 

@@ -1,7 +1,7 @@
 package dev.sluice.filters.switchover;
 
-import dev.sluice.filter.FetchResponsePatch.TopicPatch;
 import dev.sluice.filter.FetchResponsePatch;
+import dev.sluice.filter.FetchResponsePatch.TopicPatch;
 import dev.sluice.filters.message.TopicIdField;
 import dev.sluice.filters.switchover.SwitchoverMap.Topic;
 import java.util.HashMap;

@@ -13,22 +13,22 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.BaseRecords;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.jspecify.annotations.Nullable;
-import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
-import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
-import org.apache.kafka.common.record.internal.BaseRecords;
 
 /**
  * Makes an idempotent producer's oldest unacknowledged batch the first that a partition of the
  * target accepts from it.
  *
- * <p>The target has no sequence numbers of a producer that has moved, so it accepts any. If one batch
- * is on its way to the source's leader ID while the next goes to the target's leader, the first would
- * be out of sequence for good. Producers retry in order, however. So until a partition has
- * acknowledged a batch on this connection, only retries are forwarded, and other batches get a
+ * <p>The target has no sequence numbers of a producer that has moved, so it accepts any. If one
+ * batch is on its way to the source's leader ID while the next goes to the target's leader, the
+ * first would be out of sequence for good. Producers retry in order, however. So until a partition
+ * has acknowledged a batch on this connection, only retries are forwarded, and other batches get a
  * retriable error.
  *
  * <p>There is one instance for each connection, with at most one entry for each mapped partition.
@@ -70,18 +70,21 @@ final class SequenceGuard {
     }
     var rejected = new HashMap<Partition, Integer>();
     for (var topic : request.topicData()) {
-      MessageArrays.retain(topic.partitionData(), data -> {
-        var partition = new Partition(topic.topicId(), topic.name(), data.index());
-        int limit = maxForwarded.getOrDefault(partition, 0);
-        if (limit == Integer.MAX_VALUE || !translator.isMapped(topic.topicId(), topic.name(), data.index())) {
-          return true;
-        }
-        int sequence = baseSequence(data.records());
-        if (sequence > limit) {
-          rejected.put(partition, sequence);
-        }
-        return sequence <= limit;
-      });
+      MessageArrays.retain(
+          topic.partitionData(),
+          data -> {
+            var partition = new Partition(topic.topicId(), topic.name(), data.index());
+            int limit = maxForwarded.getOrDefault(partition, 0);
+            if (limit == Integer.MAX_VALUE
+                || !translator.isMapped(topic.topicId(), topic.name(), data.index())) {
+              return true;
+            }
+            int sequence = baseSequence(data.records());
+            if (sequence > limit) {
+              rejected.put(partition, sequence);
+            }
+            return sequence <= limit;
+          });
     }
     if (!rejected.isEmpty()) {
       context.attach(new Rejected(rejected));
@@ -98,17 +101,22 @@ final class SequenceGuard {
     }
     for (var topic : response.responses()) {
       for (var result : topic.partitionResponses()) {
-        if (result.errorCode() == Errors.NONE.code() && translator.isMapped(topic.topicId(), topic.name(), result.index())) {
-          maxForwarded.put(new Partition(topic.topicId(), topic.name(), result.index()), Integer.MAX_VALUE);
+        if (result.errorCode() == Errors.NONE.code()
+            && translator.isMapped(topic.topicId(), topic.name(), result.index())) {
+          maxForwarded.put(
+              new Partition(topic.topicId(), topic.name(), result.index()), Integer.MAX_VALUE);
         }
       }
     }
     var rejected = context.attachment(Rejected.class);
     if (rejected != null) {
-      rejected.sequences().forEach((partition, sequence) -> {
-        maxForwarded.merge(partition, sequence, Math::max);
-        addError(response, partition);
-      });
+      rejected
+          .sequences()
+          .forEach(
+              (partition, sequence) -> {
+                maxForwarded.merge(partition, sequence, Math::max);
+                addError(response, partition);
+              });
     }
   }
 
@@ -119,26 +127,33 @@ final class SequenceGuard {
       topic = new TopicProduceResponse().setName(partition.name()).setTopicId(partition.topicId());
       response.responses().add(topic);
     }
-    topic.partitionResponses().add(new PartitionProduceResponse()
-        .setIndex(partition.index())
-        .setErrorCode(Errors.NOT_ENOUGH_REPLICAS.code())
-        .setErrorMessage("After a switchover, the proxy has the first batch sent again to keep it in order.")
-        .setBaseOffset(-1));
+    topic
+        .partitionResponses()
+        .add(
+            new PartitionProduceResponse()
+                .setIndex(partition.index())
+                .setErrorCode(Errors.NOT_ENOUGH_REPLICAS.code())
+                .setErrorMessage(
+                    "After a switchover, the proxy has the first batch sent again to keep it in order.")
+                .setBaseOffset(-1));
   }
 
   /** Returns -1 without idempotence, and for records that the broker is going to reject. */
   private static int baseSequence(@Nullable BaseRecords records) {
     ByteBuffer header;
     try {
-      header = switch (records) {
-        case RecordsView view -> ByteBuffer.wrap(view.open().readNBytes(HEADER_BYTES));
-        case MemoryRecords memory -> memory.buffer().slice();
-        case null, default -> ByteBuffer.allocate(0);
-      };
+      header =
+          switch (records) {
+            case RecordsView view -> ByteBuffer.wrap(view.open().readNBytes(HEADER_BYTES));
+            case MemoryRecords memory -> memory.buffer().slice();
+            case null, default -> ByteBuffer.allocate(0);
+          };
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return header.remaining() >= HEADER_BYTES && header.get(MAGIC_INDEX) == RecordBatch.MAGIC_VALUE_V2
-        ? header.getInt(BASE_SEQUENCE_INDEX) : RecordBatch.NO_SEQUENCE;
+    return header.remaining() >= HEADER_BYTES
+            && header.get(MAGIC_INDEX) == RecordBatch.MAGIC_VALUE_V2
+        ? header.getInt(BASE_SEQUENCE_INDEX)
+        : RecordBatch.NO_SEQUENCE;
   }
 }

@@ -1,7 +1,5 @@
 package dev.sluice.filters.switchover;
 
-import org.apache.kafka.common.message.ProduceRequestData;
-import org.apache.kafka.common.message.ProduceResponseData;
 import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.Forward;
@@ -21,6 +19,8 @@ import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -46,14 +46,15 @@ final class SwitchoverFilter implements InlineFilter {
 
   private final MapTranslator translator;
   private final TopicNameVerifier verifier;
- private final LongSupplier nanoClock;
- private final long startNanos;
+  private final LongSupplier nanoClock;
+  private final long startNanos;
 
   SwitchoverFilter(SwitchoverMap map, LongSupplier nanoClock) {
     translator = new MapTranslator(map);
     verifier = new TopicNameVerifier(map, nanoClock);
     this.nanoClock = nanoClock;
-    startNanos = nanoClock.getAsLong(); }
+    startNanos = nanoClock.getAsLong();
+  }
 
   @Override
   public ApiSelector selector() {
@@ -104,7 +105,9 @@ final class SwitchoverFilter implements InlineFilter {
               translator.translateRequest(request, mappedNames);
               if (request instanceof FetchRequestData) {
                 context.patchResponse(translator.fetchPatch(mappedNames));
-              } else if (request instanceof ProduceRequestData produce) { sequenceGuard(context).onRequest(context, produce, translator); }
+              } else if (request instanceof ProduceRequestData produce) {
+                sequenceGuard(context).onRequest(context, produce, translator);
+              }
               return new Forward(request);
             });
   }
@@ -112,7 +115,10 @@ final class SwitchoverFilter implements InlineFilter {
   @Override
   public CompletionStage<ResponseFilterResult> onResponse(
       FilterContext context, ApiMessage response) {
-    verifier.observe(response); if (response instanceof ProduceResponseData produce) { sequenceGuard(context).onResponse(context, produce, translator); }
+    verifier.observe(response);
+    if (response instanceof ProduceResponseData produce) {
+      sequenceGuard(context).onResponse(context, produce, translator);
+    }
     return verifier
         .verify(translator.namesToVerify(response), context.upstream())
         .thenApply(
@@ -130,7 +136,11 @@ final class SwitchoverFilter implements InlineFilter {
 
   /** The filter does not know when the move was, except that it was not after its own creation. */
   private SequenceGuard sequenceGuard(FilterContext context) {
-    return context.connectionState(SequenceGuard.class, () -> new SequenceGuard(nanoClock.getAsLong() - startNanos < SequenceGuard.STALE_METADATA_AGE.toNanos()));
+    return context.connectionState(
+        SequenceGuard.class,
+        () ->
+            new SequenceGuard(
+                nanoClock.getAsLong() - startNanos < SequenceGuard.STALE_METADATA_AGE.toNanos()));
   }
 
   /**

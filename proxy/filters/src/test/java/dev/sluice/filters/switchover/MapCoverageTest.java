@@ -88,7 +88,7 @@ class MapCoverageTest {
 
   /** The messages that are decoded although they may have no translated field. */
   private static final Set<String> SPECIAL_MESSAGES =
-      words("ApiVersionsRequest ApiVersionsResponse DeleteTopicsResponse");
+      words("ApiVersionsRequest ApiVersionsResponse DeleteTopicsResponse ProduceRequest");
 
   /** The values of the translated fields on one side of the proxy. */
   private record Side(Uuid topicId, long offset, int epoch) {}

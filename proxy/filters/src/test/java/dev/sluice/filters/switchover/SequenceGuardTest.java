@@ -1,5 +1,7 @@
 package dev.sluice.filters.switchover;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.sluice.filter.ClientIdentity;
 import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.FilterExecutor;
@@ -15,7 +17,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -23,18 +29,19 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import static org.assertj.core.api.Assertions.assertThat;
-import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
-import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
-import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
-import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 
 /** Sends batches through the filter to a broker that, like the target, accepts any sequence. */
 class SequenceGuardTest {
 
   private static final Uuid SOURCE_ID = new Uuid(1, 1);
-  private static final SwitchoverMap MAP = new SwitchoverMap("a", "b", "", 10,
-      new TreeMap<>(Map.of("t", new SwitchoverMap.Topic(SOURCE_ID, new Uuid(2, 2), List.of(0L, 0L)))));
+  private static final SwitchoverMap MAP =
+      new SwitchoverMap(
+          "a",
+          "b",
+          "",
+          10,
+          new TreeMap<>(
+              Map.of("t", new SwitchoverMap.Topic(SOURCE_ID, new Uuid(2, 2), List.of(0L, 0L)))));
 
   private final AtomicLong nanos = new AtomicLong();
   private final SwitchoverFilter filter = new SwitchoverFilter(MAP, nanos::get);
@@ -72,28 +79,51 @@ class SequenceGuardTest {
 
   /** Sends a batch with each sequence to the next partition, and returns their errors. */
   private List<Errors> produce(short version, int... sequences) {
-    var topic = version < 13 ? new TopicProduceData().setName("t") : new TopicProduceData().setTopicId(SOURCE_ID);
+    var topic =
+        version < 13
+            ? new TopicProduceData().setName("t")
+            : new TopicProduceData().setTopicId(SOURCE_ID);
     for (int i = 0; i < sequences.length; i++) {
       var record = new SimpleRecord(new byte[1]);
-      var records = sequences[i] < 0 ? MemoryRecords.withRecords(Compression.NONE, record)
-          : MemoryRecords.withIdempotentRecords(Compression.NONE, 1, (short) 0, sequences[i], record);
+      var records =
+          sequences[i] < 0
+              ? MemoryRecords.withRecords(Compression.NONE, record)
+              : MemoryRecords.withIdempotentRecords(
+                  Compression.NONE, 1, (short) 0, sequences[i], record);
       topic.partitionData().add(new PartitionProduceData().setIndex(i).setRecords(records));
     }
     var request = new ProduceRequestData();
     request.topicData().add(topic);
-    var context = new FilterContext(new RequestHeader(ApiKeys.PRODUCE.id, version, 1, "client"),
-        InetSocketAddress.createUnresolved("client", 1), ClientIdentity.ANONYMOUS, FilterKafkaClient.UNAVAILABLE, FilterExecutor.DIRECT, () -> {}, connection);
+    var context =
+        new FilterContext(
+            new RequestHeader(ApiKeys.PRODUCE.id, version, 1, "client"),
+            InetSocketAddress.createUnresolved("client", 1),
+            ClientIdentity.ANONYMOUS,
+            FilterKafkaClient.UNAVAILABLE,
+            FilterExecutor.DIRECT,
+            () -> {},
+            connection);
     assertThat(filter.tryFilterRequest(context, request)).isTrue();
 
     var response = new ProduceResponseData();
     if (!topic.partitionData().isEmpty()) {
       var results = new TopicProduceResponse().setName(topic.name()).setTopicId(topic.topicId());
-      topic.partitionData().forEach(data -> results.partitionResponses().add(new PartitionProduceResponse().setIndex(data.index())));
+      topic
+          .partitionData()
+          .forEach(
+              data ->
+                  results
+                      .partitionResponses()
+                      .add(new PartitionProduceResponse().setIndex(data.index())));
       response.responses().add(results);
     }
     assertThat(filter.tryFilterResponse(context, response)).isTrue();
 
-    assertThat(response.responses()).map(TopicProduceResponse::topicId).containsExactly(version < 13 ? Uuid.ZERO_UUID : SOURCE_ID);
-    return response.responses().iterator().next().partitionResponses().stream().map(result -> Errors.forCode(result.errorCode())).toList();
+    assertThat(response.responses())
+        .map(TopicProduceResponse::topicId)
+        .containsExactly(version < 13 ? Uuid.ZERO_UUID : SOURCE_ID);
+    return response.responses().iterator().next().partitionResponses().stream()
+        .map(result -> Errors.forCode(result.errorCode()))
+        .toList();
   }
 }

@@ -58,9 +58,11 @@ final class SwitchoverLoad implements AutoCloseable {
 
   private static final Set<String> IDEMPOTENT =
       Set.of("java-idempotent", "franz-go", "kafka-python");
+
   /** A client has exited, or a producer could not deliver a batch in minutes. */
- private static final Pattern FATAL =
-      Pattern.compile("exited (with status|unexpectedly)|did not exit|Producer is closed forcefully|Expiring");
+  private static final Pattern FATAL =
+      Pattern.compile(
+          "exited (with status|unexpectedly)|did not exit|Producer is closed forcefully|Expiring");
 
   /** What happens to the clients besides the switchover. */
   enum Disruption {
