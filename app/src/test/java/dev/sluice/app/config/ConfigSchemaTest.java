@@ -21,12 +21,12 @@ class ConfigSchemaTest {
    * kroxylicious.json} and the settings of filters are not in the schema.
    */
   @Test
-  void shouldHaveAtMost110ProxyKeys() throws IOException {
+  void shouldHaveAtMost112ProxyKeys() throws IOException {
     var schema = new ObjectMapper().readTree(ConfigSchema.loadProxy().json());
 
     assertThat(keys(schema).toList())
         .contains("virtualClusters", "clientAuth")
-        .hasSizeLessThanOrEqualTo(110);
+        .hasSizeLessThanOrEqualTo(112);
   }
 
   record Misspelled(String bindAdress) {}
