@@ -134,6 +134,9 @@ class SwitchoverControllerTest {
       assertThat(awaitPhase(proxy, InstancePhase.PAUSED).unansweredRequests()).isEqualTo(1);
       try (var queued = proxy.connect()) {
         decide(1, Markers.ABORTED_PARTITIONS);
+        var aborted = await().until(() -> sync(proxy), progress -> progress.attempt() == 2);
+        assertThat(aborted.serving()).as("while the fence is removed").isEqualTo(Serve.NOTHING);
+        now = now.plusSeconds(2);
         assertServedBy(source, queued);
       }
       assertThat(awaitPhase(proxy, InstancePhase.READY).attempt()).isEqualTo(2);

@@ -3,6 +3,8 @@ package dev.sluice.proxy.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import dev.sluice.lifecycle.switchover.InstancePhase;
+import dev.sluice.lifecycle.switchover.InstanceState.Serve;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.RemovedApiVersion;
 import dev.sluice.proxy.KafkaFrames;
@@ -58,6 +60,8 @@ class VirtualClusterMetricsTest {
     metrics.recordDrain(Duration.ofMillis(1));
     metrics.registerMemory(MemoryManager.forJvm().register(OptionalLong.empty()));
     new CertificateMetrics(registry, "one").update(Map.of("tls", Instant.EPOCH));
+    new SwitchoverMetrics(registry, "one")
+        .update(InstancePhase.READY, Serve.SOURCE, Optional.of(0L));
     new BrokerPortMetrics(registry, "one")
         .update(Map.of("local", new TreeMap<>(Map.of(1, new Endpoint("a", 1)))));
     new BrokerHealthMetrics(registry, "one")
