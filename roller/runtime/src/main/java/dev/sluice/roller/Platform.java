@@ -4,6 +4,7 @@ import dev.sluice.planner.snapshot.PlatformStatus;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -46,6 +47,39 @@ public interface Platform {
       throws IOException, InterruptedException {
     throw new IOException("this platform cannot restart nodes directly");
   }
+
+  /**
+   * Identifies the storage behind a running node's log directories, for example by the {@code
+   * directory.id} in {@code meta.properties} (KIP-858). An ID is only compared with an earlier one.
+   * It must survive a restart and a resize, and change if the storage is replaced.
+   *
+   * @param logDirs absolute paths, as Kafka reports them
+   * @return the IDs by path, without the directories that this platform can never identify
+   * @throws IOException if an ID cannot be read now, but may be later
+   */
+  default Map<String, String> storageIds(RollNode node, List<String> logDirs)
+      throws IOException, InterruptedException {
+    return Map.of();
+  }
+
+  /**
+   * Returns how a process has ended, if the platform has seen that. The answer stays available
+   * after the next process has started. Does not block.
+   *
+   * @param processStartedAt the {@link PlatformStatus#since} of the process while it ran
+   */
+  default Optional<ProcessExit> exitOf(RollNode node, Instant processStartedAt) {
+    return Optional.empty();
+  }
+
+  /**
+   * How a process ended.
+   *
+   * @param killed whether it had no chance to shut down, as after SIGKILL. If not, a controlled
+   *     shutdown may still have timed out.
+   * @param description a clause such as "it was killed by signal 9"
+   */
+  record ProcessExit(boolean killed, String description) {}
 
   /** Returns the last lines of a node's log, or an empty list if the platform has none. */
   List<String> logTail(RollNode node, int maxLines);
