@@ -10,14 +10,9 @@ ARG BASE_IMAGE=debian:stable-slim
 FROM ${JDK_IMAGE} AS build
 COPY . /opt/sluice
 WORKDIR /opt/sluice
+RUN bin/link-runtime
 # The AOT caches are specific to the JDK that created them.
-RUN rm -rf lib/*.aot bin/warm-up systemd && chmod -R a+rX,go-w .
-# jdeps does not find the modules that are loaded by reflection, or those for diagnosing a running process.
-RUN modules=$(jdeps --multi-release 25 --ignore-missing-deps --print-module-deps --class-path 'lib/*' lib/*.jar) && \
-    jlink --add-modules "$(echo "$modules" | tail -n 1)" \
-      --add-modules java.management.rmi,java.security.jgss,java.security.sasl,jdk.naming.dns,jdk.naming.rmi,jdk.security.auth,jdk.security.jgss \
-      --add-modules jdk.jcmd,jdk.jfr,jdk.management,jdk.management.agent \
-      --strip-java-debug-attributes --no-header-files --no-man-pages --compress zip-6 --output runtime
+RUN rm -rf lib/*.aot bin/link-runtime bin/warm-up systemd && chmod -R a+rX,go-w .
 
 FROM ${BASE_IMAGE}
 COPY --from=build /opt/sluice /opt/sluice

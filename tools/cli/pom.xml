@@ -162,6 +162,10 @@
                 <resource>
                   <directory>../../app/src/main/distribution/bin</directory>
                   <filtering>true</filtering>
+                  <excludes>
+                    <!-- Its runtime is not meant for Kafka's brokers. -->
+                    <exclude>link-runtime</exclude>
+                  </excludes>
                 </resource>
                 <resource>
                   <directory>src/main/distribution/bin</directory>
