@@ -48,9 +48,12 @@ class DashboardIT {
   private static final String TOPIC = "orders";
   private static final int ONE_HOUR_MS = 3_600_000;
   private static final int PAUSED_NODE = 2;
-  private static final int PORTS = 11;
+  private static final int PORTS = 15;
   private static final int PAYMENTS_PORT_OFFSET = 5;
   private static final int MANAGEMENT_PORT_OFFSET = 10;
+
+  /** Clear of the previous range, because a reload may not give a broker's port to another. */
+  private static final int MOVED_PAYMENTS_PORT_OFFSET = 11;
 
   @TempDir private Path dir;
   private int port;
@@ -157,11 +160,12 @@ class DashboardIT {
     writeConfig(kafka, "2h", port + PAYMENTS_PORT_OFFSET);
     planAndApplyReload("drainTimeout", "applied");
     assertThat(browser.text("#reload-body tbody")).contains("Changed drainTimeout.", "applied");
-    try (var _ = new ServerSocket(port + 4, 1, InetAddress.getLoopbackAddress())) {
-      writeConfig(kafka, "2h", port + 4);
+    int occupiedPort = port + MOVED_PAYMENTS_PORT_OFFSET;
+    try (var _ = new ServerSocket(occupiedPort, 1, InetAddress.getLoopbackAddress())) {
+      writeConfig(kafka, "2h", occupiedPort);
       planAndApplyReload("gateways", "failed");
       assertThat(browser.text("#reload-body tbody"))
-          .contains("Kept the previous configuration", "" + (port + 4));
+          .contains("Kept the previous configuration", "" + occupiedPort);
       browser.awaitText("#reload-body summary", "applied");
       browser.screenshot(SCREENSHOTS_DIR.resolve("reload-failed.png"));
     }
