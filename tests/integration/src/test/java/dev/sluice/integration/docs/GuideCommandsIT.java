@@ -44,8 +44,9 @@ class GuideCommandsIT {
   /** The bootstrap port, the automatic broker ports and the management port. */
   private static final int PORTS = 66;
 
-  /** {@code DemoCommandIT} and the build itself cover these. */
-  private static final Set<String> TESTED_ELSEWHERE = Set.of("./sluice demo", "mvn verify");
+  /** {@code DemoCommandIT}, {@code SwitchoverDemoIT} and the build itself cover these. */
+  private static final Set<String> TESTED_ELSEWHERE =
+      Set.of("./sluice demo", "./sluice demo switchover", "mvn verify");
 
   @TempDir private Path dir;
   private final List<SluiceProcess> proxies = new ArrayList<>();
