@@ -32,7 +32,7 @@ public final class RollCommand implements Runnable {
     return new CommandLine(new RollCommand())
         .addSubcommand(new RollPlanCommand(terminal))
         .addSubcommand(new RollCheckCommand(terminal))
-        .addSubcommand(new RollRunCommand(terminal))
+        .addSubcommand(RollRunHelp.applyTo(new CommandLine(new RollRunCommand(terminal))))
         .addSubcommand(new RollExecCommand(terminal))
         .addSubcommand(new RollServeCommand(terminal))
         .addSubcommand(new RollStatusCommand(terminal))
