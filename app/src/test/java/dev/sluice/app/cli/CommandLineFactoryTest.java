@@ -63,6 +63,15 @@ class CommandLineFactoryTest {
   }
 
   @Test
+  void shouldPrintDateOfDeadlineBeforeRollConnects() throws IOException {
+    run("roll", "run", "--until", "06:00", "-c", writeRollConfig("invalid"));
+
+    assertThat(err.toString())
+        .containsPattern("No batch will start after \\d{4}-\\d\\d-\\d\\d 06:00 ")
+        .contains("Cannot create the Kafka Admin client");
+  }
+
+  @Test
   void shouldReportPositionOfRollConfigError() throws IOException {
     var file =
         writeConfig("platform: { command: {} }\nkafka: { bootstrapServers: 'localhost:1' }\n");

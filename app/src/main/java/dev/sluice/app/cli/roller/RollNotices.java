@@ -4,15 +4,34 @@ import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.roller.RollJournal.UnfinishedRoll;
 import dev.sluice.roller.RollOptions;
+import java.time.Instant;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
 import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** Messages about an earlier roll, a suspicious configuration or a run that has nothing to do. */
+/**
+ * Messages about an earlier roll, a deadline, a suspicious configuration or a run that has nothing
+ * to do.
+ */
 final class RollNotices {
+  private static final DateTimeFormatter DEADLINE_FORMAT =
+      DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm z", Locale.ENGLISH);
+
   private RollNotices() {}
+
+  /** Names the day, because a time that has just passed allows the roll another 24 hours. */
+  static String deadline(Instant until, ZonedDateTime now) {
+    var deadline = until.atZone(now.getZone());
+    return "No batch will start after %s (%s)."
+        .formatted(
+            DEADLINE_FORMAT.format(deadline),
+            deadline.toLocalDate().equals(now.toLocalDate()) ? "today" : "tomorrow");
+  }
 
   static String resuming(UnfinishedRoll roll) {
     return RollTable.truncateTimestamps(

@@ -81,7 +81,8 @@ final class RollRunCommand implements Callable<Integer> {
   @Option(
       names = "--until",
       paramLabel = "HH:MM",
-      description = "Do not start a batch after this local time.")
+      description =
+          "Do not start a batch after this local time, which is tomorrow if it has passed today.")
   private @Nullable String until;
 
   @Option(
@@ -116,6 +117,10 @@ final class RollRunCommand implements Callable<Integer> {
           commandSpec.commandLine(),
           "Specify how to restart nodes: pass --ssh --systemd-unit UNIT, or --config with a file that sets 'platform'.");
     }
+    options
+        .until()
+        .map(deadline -> RollNotices.deadline(deadline, ZonedDateTime.now(ZoneId.systemDefault())))
+        .ifPresent(terminal.err()::println);
     if (dryRun) {
       return RollPlanCommand.plan(config, options, execution.output(), terminal);
     }

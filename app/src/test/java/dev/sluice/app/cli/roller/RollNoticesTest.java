@@ -9,6 +9,7 @@ import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.roller.RollJournal.UnfinishedRoll;
 import dev.sluice.roller.RollRequest;
 import java.time.Instant;
+import java.time.ZonedDateTime;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -74,6 +75,16 @@ class RollNoticesTest {
     assertThat(
             RollNotices.failedEarlier(roll(NodeMaintenance.Status.PENDING, MaintenanceStep.START)))
         .isEmpty();
+  }
+
+  @Test
+  void shouldNameDayOfDeadlineInLocalTime() {
+    var now = ZonedDateTime.parse("2026-03-01T06:01+01:00[Europe/Berlin]");
+
+    assertThat(RollNotices.deadline(Instant.parse("2026-03-02T05:00:00Z"), now))
+        .isEqualTo("No batch will start after 2026-03-02 06:00 CET (tomorrow).");
+    assertThat(RollNotices.deadline(Instant.parse("2026-03-01T22:30:00Z"), now))
+        .isEqualTo("No batch will start after 2026-03-01 23:30 CET (today).");
   }
 
   @Test
