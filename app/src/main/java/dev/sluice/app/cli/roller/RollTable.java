@@ -34,6 +34,8 @@ public final class RollTable {
   private static final Pattern FRACTIONAL_SECONDS =
       Pattern.compile("(T\\d\\d:\\d\\d:\\d\\d)\\.\\d+Z");
 
+  private static final int MAX_ACTION_WIDTH = 50;
+
   private RollTable() {}
 
   /** Removes fractional seconds from all timestamps in the line. */
@@ -45,7 +47,10 @@ public final class RollTable {
     return formatNodes(nodes, List.of());
   }
 
-  /** Includes the host and rack columns if any location is known. */
+  /**
+   * Includes the host and rack columns if any location is known. The details of a state, and an
+   * action that is too long for its column, follow the table.
+   */
   private static List<String> formatNodes(List<NodeAssessment> nodes, List<RollNode> clusterNodes) {
     var locations =
         clusterNodes.stream()
@@ -59,6 +64,7 @@ public final class RollTable {
         locations.isEmpty()
             ? List.of("NODE", "ROLES", "VERSION", "STATE", "ACTION")
             : List.of("NODE", "ROLES", "HOST", "RACK", "VERSION", "STATE", "ACTION"));
+    var details = new ArrayList<String>();
     for (var node : nodes) {
       var row = new ArrayList<String>();
       row.add(Integer.toString(node.nodeId()));
@@ -70,11 +76,20 @@ public final class RollTable {
         row.addAll(locations.getOrDefault(node.nodeId(), List.of("-", "-")));
       }
       row.add(node.server().version().orElse("-"));
-      row.add(truncateTimestamps(node.stateMessage()));
-      row.add(truncateTimestamps(formatAction(node)));
+      var action = truncateTimestamps(formatAction(node));
+      row.add(node.state().label());
+      row.add(action.length() <= MAX_ACTION_WIDTH ? action : withoutReasons(action));
       rows.add(row);
+      Stream.of(truncateTimestamps(node.stateMessage()), action)
+          .filter(message -> !row.contains(message))
+          .forEach(message -> details.add("  node " + node.nodeId() + ": " + message));
     }
-    return TableFormatter.format(rows);
+    return Stream.concat(TableFormatter.format(rows).stream(), details.stream()).toList();
+  }
+
+  /** Shortens "restart: ..." to "restart", and "not selected (...)" to "not selected". */
+  private static String withoutReasons(String action) {
+    return action.split(": | \\(", 2)[0];
   }
 
   static String formatColdStart(List<List<Integer>> batches) {
@@ -336,7 +351,7 @@ public final class RollTable {
     return lines;
   }
 
-  /** Omits a reason that the state column already shows. */
+  /** Omits a reason that the details of the state already give. */
   private static String formatAction(NodeAssessment node) {
     return node.state() instanceof NodeState.Unknown(var reason)
             && node.requiredAction().equals(new RequiredAction.Undetermined(reason))

@@ -49,6 +49,33 @@ class RollTableTest {
   }
 
   @Test
+  void shouldPrintDetailsOfStateBelowTable() {
+    var reason =
+        "cannot read the process status: " + "ssh: connection timed out; ".repeat(6).strip();
+    var unknown =
+        node(2, true, new NodeState.Unknown(reason), new RequiredAction.Undetermined(reason));
+
+    assertThat(RollTable.format(List.of(readyNode(1), unknown)))
+        .containsExactly(
+            "NODE  ROLES   VERSION  STATE    ACTION",
+            "1     broker  4.4      ready    no action required",
+            "2     broker  -        unknown  cannot tell whether a restart is needed",
+            "  node 2: in an unknown state: " + reason);
+  }
+
+  @Test
+  void shouldPrintLongActionBelowTable() {
+    var keys = List.of("log.dirs", "listeners", "advertised.listeners", "broker.rack");
+    var restart = new RequiredAction.Restart(List.of(new RestartReason.StaticConfigChanged(keys)));
+
+    assertThat(RollTable.format(List.of(node(2, true, new NodeState.Ready(), restart))))
+        .containsExactly(
+            "NODE  ROLES   VERSION  STATE  ACTION",
+            "2     broker  -        ready  restart",
+            "  node 2: " + restart.message());
+  }
+
+  @Test
   void shouldWarnOnceAboutUnknownKeyInPlanAndRun() {
     var change =
         new ConfigChange(
@@ -173,12 +200,17 @@ class RollTableTest {
   }
 
   private static NodeAssessment readyNode(int id) {
+    return node(id, id == 1, new NodeState.Ready(), new RequiredAction.None());
+  }
+
+  private static NodeAssessment node(
+      int id, boolean selected, NodeState state, RequiredAction action) {
     return new NodeAssessment(
         id,
         Set.of(NodeRole.BROKER),
-        id == 1,
-        new NodeState.Ready(),
-        new RequiredAction.None(),
+        selected,
+        state,
+        action,
         Optional.empty(),
         Optional.empty(),
         0,
