@@ -9,10 +9,11 @@ public final class LockHeldException extends IOException {
   private final String owner;
 
   public LockHeldException(String owner) {
-    super(
-        "Another roller ("
-            + owner
-            + ") holds the lock for this cluster. Wait for it to finish, or stop it.");
+    this(owner, "Wait for it to finish, or stop it.");
+  }
+
+  public LockHeldException(String owner, String remedy) {
+    super("Another roller (" + owner + ") holds the lock for this cluster. " + remedy);
     this.owner = owner;
   }
 

@@ -97,7 +97,8 @@ final class RollExecCommand implements Callable<Integer> {
             config.withRestartCommand(new StepCommand(new CommandTemplate(command), timeout)))) {
       session.runner().verifyPlatform(options);
       return runWhenLocked(
-          session.runner(), Instant.now().plus(config.policy().timeouts().blockedTimeout()));
+          session.runner(),
+          Instant.now().plus(config.policy().timeouts().blockedTimeout()));
     }
   }
 
@@ -139,7 +140,10 @@ final class RollExecCommand implements Callable<Integer> {
             runner.run(
                 options,
                 new CompositeRollListener(
-                    List.of(tracker, new RollProgressPrinter(terminal, execution.verbose()))),
+                    List.of(
+                        tracker,
+                        new RollProgressPrinter(terminal, execution.verbose()))),
+                terminal.err()::println,
                 (_, _, loop) ->
                     Signals.onTermination(name -> loop.stopAfterBatch("received " + name)));
         return execution.printOutcome(

@@ -106,11 +106,12 @@ final class RollRunCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     var options =
-        execution.toOptions(
-            requestOptions.reason(),
-            requestOptions.nodeIds(),
-            requestOptions.maxParallel(),
-            Optional.ofNullable(until).map(this::nextOccurrence));
+        execution
+            .toOptions(
+                requestOptions.reason(),
+                requestOptions.nodeIds(),
+                requestOptions.maxParallel(),
+                Optional.ofNullable(until).map(this::nextOccurrence));
     var config = requestOptions.loadConfig(terminal);
     if (config.platform() instanceof RollConfig.PlatformConfig.None) {
       throw new ParameterException(
@@ -175,6 +176,7 @@ final class RollRunCommand implements Callable<Integer> {
           runner.run(
               options,
               new CompositeRollListener(listeners),
+              terminal.err()::println,
               (_, _, loop) -> onRollStarted(resumed, loop));
       boolean unchanged =
           outcome instanceof RollOutcome.Finished

@@ -31,7 +31,7 @@ record QuotaLockEntries(AdminClients clients, Duration timeout) implements Kafka
   static final String ACLS =
       "AlterConfigs and DescribeConfigs on Cluster, for the roll's lock (or pass --no-lock if no other roller can run)";
 
-  private static final String USER = "sluice-roll-lock";
+  static final String USER = "sluice-roll-lock";
 
   /** Unlike the other quotas, this one adds no work to produce and fetch requests. */
   private static final String QUOTA = "controller_mutation_rate";

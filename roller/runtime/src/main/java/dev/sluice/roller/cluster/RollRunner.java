@@ -204,10 +204,15 @@ public final class RollRunner {
   /**
    * Runs a roll, resuming an unfinished one if it has the same request.
    *
+   * @param lockNotices receives messages about the lock for the operator, on any thread
    * @throws LockHeldException if another roller holds the lock
    * @throws IOException if a node ID is unknown or the journal is unusable
    */
-  public RollOutcome run(RollOptions options, RollListener listener, StartCallback startCallback)
+  public RollOutcome run(
+      RollOptions options,
+      RollListener listener,
+      Consumer<String> lockNotices,
+      StartCallback startCallback)
       throws IOException, InterruptedException {
     checkNodeIds(options);
     context.recoveryProbe().checkCredentials(context.nodes());
@@ -223,7 +228,8 @@ public final class RollRunner {
               new QuotaLockEntries(context.adminClients(), context.timeout()),
               owner.get(),
               System::nanoTime,
-              Thread::sleep)) {
+              Thread::sleep,
+              lockNotices)) {
         lock.start(cancellation::cancel);
         try {
           return runLocked(options, listener, startCallback, journal, cancellation, lock::failure);

@@ -1,6 +1,7 @@
 package dev.sluice.roller.cluster;
 
 import static dev.sluice.roller.cluster.KafkaRollLock.LEASE;
+import static dev.sluice.roller.cluster.KafkaRollLock.VALIDITY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,15 +17,17 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class KafkaRollLockTest {
-  private static final int SEEDS = 200;
-  private static final int STEPS = 400;
+  private static final int SEEDS = 100;
+  private static final int STEPS = 1_000;
 
   private final FakeCluster cluster = new FakeCluster();
+  private final List<String> notices = new CopyOnWriteArrayList<>();
 
   @Test
   void shouldNameHolderUntilItReleasesLock() throws Exception {
@@ -67,11 +70,11 @@ class KafkaRollLockTest {
     acquire("alice");
     cluster.advance(Duration.ofHours(1));
     var lock = acquire("bob");
-    assertThat(cluster.read()).containsOnlyKeys("alice", "bob");
+    assertThat(cluster.read()).containsKeys("alice", "bob");
 
     cluster.advance(Duration.ofDays(1));
     lock.tryRenew();
-    assertThat(cluster.read()).containsOnlyKeys("bob");
+    assertThat(cluster.read()).containsOnlyKeys("bob", "bob/marker");
   }
 
   @Test
@@ -88,29 +91,120 @@ class KafkaRollLockTest {
     lock.tryRenew();
     assertThat(lock.failure()).isEmpty();
 
-    cluster.advance(LEASE.dividedBy(2));
+    cluster.advance(VALIDITY);
     assertThat(lock.failure().orElseThrow()).hasMessage("Kafka is down");
 
     cluster.advance(LEASE);
     cluster.available = true;
     lock.tryRenew();
+    assertThat(lock.failure()).isPresent();
+    renewFor(VALIDITY, lock);
     assertThat(lock.failure()).isEmpty();
   }
 
   @Test
-  void shouldReportLossAndLeaveLockToNewHolder() throws Exception {
+  void shouldRejectNewOwnerAfterEntryOfHolderWasDeleted() throws Exception {
+    var first = acquire("alice");
+
+    cluster.deleteAll();
+
+    assertThatThrownBy(() -> acquireWhileRenewing("bob", first::tryRenew))
+        .hasMessageContainingAll("alice", "holds the lock", "sluice roll unlock");
+    assertThat(notices).filteredOn(notice -> notice.contains("was deleted")).hasSize(1);
+    renewFor(VALIDITY.multipliedBy(2), first);
+    assertThat(first.failure()).isEmpty();
+  }
+
+  @Test
+  void shouldReportDeletionThatRenewalOverwrites() throws Exception {
+    var lock = acquire("alice");
+
+    cluster.deleteBeforeNextWrite = true;
+    renewFor(Duration.ofSeconds(2), lock);
+
+    assertThat(notices).filteredOn(notice -> notice.contains("was deleted")).hasSize(1);
+    assertThat(lock.failure()).isPresent();
+  }
+
+  @Test
+  void shouldRejectNewOwnerAfterClockJumpedAhead() throws Exception {
+    var first = acquire("alice");
+
+    cluster.clockOffset += LEASE.toMillis();
+
+    assertThatThrownBy(() -> acquireWhileRenewing("bob", first::tryRenew))
+        .hasMessageContaining("alice");
+    renewFor(VALIDITY.multipliedBy(2), first);
+    assertThat(first.failure()).isEmpty();
+  }
+
+  @Test
+  void shouldRejectNewOwnerWhileClockKeepsJumping() throws Exception {
+    var first = acquire("alice");
+    cluster.clockOffset += LEASE.toMillis();
+
+    assertThatThrownBy(
+            () ->
+                acquireWhileRenewing(
+                    "bob",
+                    () -> {
+                      first.tryRenew();
+                      cluster.clockOffset += LEASE.toMillis();
+                    }))
+        .hasMessageContaining("alice");
+  }
+
+  @Test
+  void shouldNotHoldLockWhileEntriesKeepBeingDeleted() throws Exception {
+    assertThat(acquireWhileRenewing("alice", cluster::deleteAll).failure()).isPresent();
+  }
+
+  @Test
+  void shouldSoonExpireEntryOfRollerThatWasKilledWhileItWaited() throws Exception {
+    newLock("alice", cluster::advance).tryRenew();
+
+    cluster.advance(LEASE.dividedBy(4));
+
+    assertThat(acquire("bob").failure()).isEmpty();
+  }
+
+  /** The roller that lost the lock may be in the middle of a restart. */
+  @Test
+  void shouldReportLossAndHoldBackNewHolderUntilClosed() throws Exception {
+    var first = acquire("alice");
+    cluster.advance(LEASE);
+    var second = acquire("bob");
+
+    assertThatThrownBy(() -> renewFor(LEASE, first, second)).hasMessageContaining("bob");
+    assertThat(first.failure()).isPresent();
+    assertThat(second.failure()).isPresent();
+
+    first.close();
+    renewFor(VALIDITY.multipliedBy(2), second);
+    assertThat(second.failure()).isEmpty();
+  }
+
+  @Test
+  void shouldReportLossFromBackground() throws Exception {
+    var starter = Thread.currentThread();
     var wakeUp = new Semaphore(0);
     var lost = new CompletableFuture<String>();
-    try (var first = new KafkaRollLock(cluster, "alice", cluster::nanos, _ -> wakeUp.acquire())) {
+    KafkaRollLock.Sleeper sleeper =
+        duration -> {
+          if (!Thread.currentThread().equals(starter)) {
+            wakeUp.acquire();
+          }
+          cluster.advance(duration);
+        };
+    try (var first = newLock("alice", sleeper)) {
       first.start(lost::complete);
       cluster.advance(LEASE);
       acquire("bob");
-      wakeUp.release();
+      wakeUp.release(60);
 
       assertThat(lost.get(1, TimeUnit.MINUTES)).contains("lost the lock", "bob");
-      assertThat(first.failure()).isPresent();
     }
-    assertThat(cluster.read()).containsOnlyKeys("bob");
+    assertThat(cluster.read()).containsOnlyKeys("bob", "bob/marker");
   }
 
   @Test
@@ -134,16 +228,54 @@ class KafkaRollLockTest {
   }
 
   private KafkaRollLock acquire(String owner) throws Exception {
-    var lock = new KafkaRollLock(cluster, owner, cluster::nanos, cluster::advance);
-    lock.tryRenew();
+    return acquireWhileRenewing(owner, () -> {});
+  }
+
+  private KafkaRollLock acquireWhileRenewing(String owner, Step duringEachSleep) throws Exception {
+    var lock = newLock(owner, sleepingWhile(duringEachSleep));
+    lock.acquire();
     return lock;
+  }
+
+  private KafkaRollLock newLock(String owner, KafkaRollLock.Sleeper sleeper) {
+    return new KafkaRollLock(cluster, owner, cluster::nanos, sleeper, notices::add);
+  }
+
+  private KafkaRollLock.Sleeper sleepingWhile(Step step) {
+    return duration -> {
+      cluster.advance(duration);
+      try {
+        step.run();
+      } catch (LockHeldException e) {
+        throw new AssertionError("The holder gave up", e);
+      }
+    };
+  }
+
+  private void renewFor(Duration duration, KafkaRollLock... locks) throws Exception {
+    for (long second = 0; second < duration.toSeconds(); second++) {
+      cluster.advance(Duration.ofSeconds(1));
+      for (var lock : locks) {
+        lock.tryRenew();
+      }
+    }
+  }
+
+  private interface Step {
+    void run() throws LockHeldException, InterruptedException;
   }
 
   /** A metadata log and a clock. */
   private static final class FakeCluster implements KafkaRollLock.Entries {
     final List<Map<String, Long>> versions = new ArrayList<>(List.of(Map.of()));
     boolean available = true;
+    boolean deleteBeforeNextWrite;
+    long clockOffset;
     private long millis;
+
+    void deleteAll() {
+      versions.add(Map.of());
+    }
 
     void advance(Duration duration) {
       millis += duration.toMillis();
@@ -158,7 +290,7 @@ class KafkaRollLockTest {
       if (!available) {
         throw new IOException("Kafka is down");
       }
-      return millis;
+      return millis + clockOffset;
     }
 
     @Override
@@ -168,6 +300,10 @@ class KafkaRollLockTest {
 
     @Override
     public void write(String owner, OptionalLong expiry) {
+      if (deleteBeforeNextWrite) {
+        deleteBeforeNextWrite = false;
+        deleteAll();
+      }
       var next = new TreeMap<>(read());
       expiry.ifPresentOrElse(value -> next.put(owner, value), () -> next.remove(owner));
       versions.add(next);
@@ -176,7 +312,8 @@ class KafkaRollLockTest {
 
   /**
    * Runs three rollers, one request at a time in an order that the seed determines. Reads are
-   * stale, writes time out with or without effect, and a roller can pause for longer than a lease.
+   * stale, writes time out with or without effect, a roller can pause, all entries are deleted, and
+   * the cluster's clock jumps.
    */
   private static final class Interleaving {
     private final FakeCluster cluster = new FakeCluster();
@@ -202,10 +339,16 @@ class KafkaRollLockTest {
           awaitSchedulerTurn();
         }
         for (int step = 0; step < STEPS; step++) {
-          cluster.advance(Duration.ofMillis(1 + random.nextInt(3_000)));
+          cluster.advance(Duration.ofMillis(1 + random.nextInt(300)));
+          switch (random.nextInt(200)) {
+            case 0 -> cluster.deleteAll();
+            case 1 -> cluster.clockOffset += LEASE.toMillis();
+            case 2 -> cluster.clockOffset -= LEASE.toMillis();
+            default -> {}
+          }
           Roller next = rollers.get(random.nextInt(rollers.size()));
           if (step >= next.pausedUntilStep) {
-            next.pausedUntilStep = random.nextInt(12) == 0 ? step + random.nextInt(200) : 0;
+            next.pausedUntilStep = random.nextInt(60) == 0 ? step + random.nextInt(200) : 0;
             next.turn.release();
             awaitSchedulerTurn();
           }
@@ -230,25 +373,30 @@ class KafkaRollLockTest {
     private final class Roller implements KafkaRollLock.Entries {
       final Semaphore turn = new Semaphore(0);
       final String owner;
-      final KafkaRollLock lock;
+      KafkaRollLock lock;
       int pausedUntilStep;
 
       Roller(String owner) {
         this.owner = owner;
-        this.lock = new KafkaRollLock(this, owner, cluster::nanos, _ -> awaitTurn());
+        this.lock = newRun();
+      }
+
+      private KafkaRollLock newRun() {
+        return new KafkaRollLock(this, owner, cluster::nanos, _ -> awaitTurn(), _ -> {});
       }
 
       void run() {
         try {
           while (true) {
             try {
-              lock.tryRenew();
+              do {
+                lock.tryRenew();
+              } while (random.nextInt(40) != 0);
             } catch (LockHeldException _) {
-              continue;
+              // The run ends.
             }
-            if (random.nextInt(4) == 0) {
-              lock.close();
-            }
+            lock.close();
+            lock = newRun();
           }
         } catch (InterruptedException _) {
           // The interleaving has ended.
@@ -269,10 +417,13 @@ class KafkaRollLockTest {
       @Override
       public Map<String, Long> read() throws InterruptedException {
         awaitTurn();
-        int version = Math.max(0, cluster.versions.size() - 1 - random.nextInt(4));
+        int version =
+            Math.max(0, cluster.versions.size() - 1 - (orderedReads ? random.nextInt(4) : 100));
         var expiries = new TreeMap<>(cluster.versions.get(version));
         if (!orderedReads) {
-          expiries.compute(owner, (_, _) -> cluster.read().get(owner));
+          for (String own : List.of(owner, owner + "/marker")) {
+            expiries.compute(own, (_, _) -> cluster.read().get(own));
+          }
         }
         return expiries;
       }

@@ -105,6 +105,7 @@ class RollRunnerTest {
                   runner.run(
                       options,
                       new RollListener() {},
+                      _ -> {},
                       (_, resumed, _) -> {
                         throw new CancellationException(resumed ? "resumed" : "new roll");
                       }))

@@ -102,6 +102,23 @@ class RollGuaranteesOnKafka39IT {
   }
 
   @Test
+  void shouldRejectSecondRollerAfterQuotasWereDeleted() throws Exception {
+    var owner = cluster.roller(dir.resolve("owner")).withRestartScript("pause");
+    var other = cluster.roller(dir.resolve("other"));
+
+    try (var first = owner.start("run", "--reason=a test", "--node=1")) {
+      owner.awaitPause(first);
+      cluster.deleteQuotas();
+      try (var second = other.start("run", "--reason=a test", "--node=2")) {
+        cluster.assertExit(second, 1, 0);
+        assertThat(second.output()).contains("holds the lock");
+      }
+      first.awaitOutput("was deleted");
+      first.kill();
+    }
+  }
+
+  @Test
   void shouldCompleteRestartCommandAfterCtrlC() throws Exception {
     Subprocess.assumeInstalled("setsid");
     var roller =

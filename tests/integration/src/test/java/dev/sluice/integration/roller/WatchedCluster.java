@@ -107,7 +107,11 @@ final class WatchedCluster implements AutoCloseable {
     for (int id : NODE_IDS) {
       alterConfig(broker(id), THROTTLE_RATE, "", AlterConfigOp.OpType.DELETE);
     }
-    // A roller that was killed leaves its lock, which is a quota.
+    deleteQuotas(); // A roller that was killed leaves its lock, which is a quota.
+    resetStarts();
+  }
+
+  void deleteQuotas() throws Exception {
     var removals = new ArrayList<ClientQuotaAlteration>();
     getResult(admin.describeClientQuotas(ClientQuotaFilter.all()).entities())
         .forEach(
@@ -117,7 +121,6 @@ final class WatchedCluster implements AutoCloseable {
               removals.add(new ClientQuotaAlteration(entity, ops.toList()));
             });
     getResult(admin.alterClientQuotas(removals).all());
-    resetStarts();
   }
 
   /** Rewrites each node's properties file as it was when the cluster started. */
@@ -401,7 +404,10 @@ final class WatchedCluster implements AutoCloseable {
 
       var line = new ArrayList<>(prefix);
       line.addAll(List.of(SluiceProcess.home() + "/bin/sluice", "roll", command));
-      line.addAll(List.of("-c", dir.resolve("roll.yaml").toString(), "-o", "json"));
+      line.addAll(List.of("-c", dir.resolve("roll.yaml").toString()));
+      if (!command.equals("unlock")) {
+        line.addAll(List.of("-o", "json"));
+      }
       line.addAll(List.of(options));
       var javaOptions = System.getenv().getOrDefault("JAVA_OPTS", "") + " -Djava.io.tmpdir=" + dir;
       return SluiceProcess.start(

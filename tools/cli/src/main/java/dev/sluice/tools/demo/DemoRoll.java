@@ -47,6 +47,7 @@ final class DemoRoll {
           runner.run(
               options,
               new CompositeRollListener(List.of(tracker, order, progress)),
+              env::printDetail,
               (_, _, _) -> {});
       var report = tracker.status().orElseThrow().report();
       RollTable.formatSummary(outcome, report).forEach(env::printDetail);
