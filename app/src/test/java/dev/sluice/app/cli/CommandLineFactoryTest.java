@@ -237,7 +237,7 @@ class CommandLineFactoryTest {
   void shouldRequireRollSubcommand() {
     assertThat(run("roll")).isEqualTo(ExitStatus.USAGE_ERROR);
     assertThat(err.toString())
-        .contains("Missing subcommand: plan, check, run, exec, serve, status or forget");
+        .contains("Missing subcommand: plan, check, run, exec, serve, status, unlock or forget");
   }
 
   @Test

@@ -36,6 +36,7 @@ public final class RollCommand implements Runnable {
         .addSubcommand(new RollExecCommand(terminal))
         .addSubcommand(new RollServeCommand(terminal))
         .addSubcommand(new RollStatusCommand(terminal))
+        .addSubcommand(new RollUnlockCommand(terminal))
         .addSubcommand(new RollForgetCommand(terminal));
   }
 
@@ -43,6 +44,6 @@ public final class RollCommand implements Runnable {
   public void run() {
     throw new ParameterException(
         commandSpec.commandLine(),
-        "Missing subcommand: plan, check, run, exec, serve, status or forget.");
+        "Missing subcommand: plan, check, run, exec, serve, status, unlock or forget.");
   }
 }

@@ -23,8 +23,10 @@ import dev.sluice.roller.store.FileRollStore;
 import dev.sluice.roller.store.JournalCodec;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +40,9 @@ import picocli.CommandLine.Spec;
 /** Implements {@code sluice roll status}. */
 @Command(
     name = "status",
-    description = {"Show the status of a running roll, or the journal of the latest roll."},
+    description = {
+      "Show the status of a running roll, or the journal of the latest roll and the owner of the lock."
+    },
     footer = {
       "",
       "Examples:",
@@ -71,6 +75,9 @@ final class RollStatusCommand implements Callable<Integer> {
       paramLabel = "URL",
       description = "Management URL of a running roll. See 'roll run --management-port'.")
   private java.net.@Nullable URI url;
+
+  /** The expiry of each owner's lock in Kafka; absent if it was not read. */
+  private Optional<Map<String, Instant>> locks = Optional.empty();
 
   RollStatusCommand(Terminal terminal) {
     this.terminal = terminal;
@@ -130,12 +137,33 @@ final class RollStatusCommand implements Callable<Integer> {
         });
     var node = JsonNodeFactory.instance.objectNode();
     entries.stream().map(JournalCodec::toJson).forEach(node.putArray("journal")::add);
+    if (locks.isPresent()) {
+      var array = node.putArray("locks");
+      locks
+          .get()
+          .forEach(
+              (owner, expiry) ->
+                  array.addObject().put("owner", owner).put("expiresAt", expiry.toString()));
+    }
     return node;
+  }
+
+  /** The journal is worth showing even if the principal may not read the lock. */
+  private void readLocks(RollSession session) throws InterruptedException {
+    try {
+      locks = Optional.of(session.lockInspector().owners());
+    } catch (IOException e) {
+      terminal.err().println("Cannot read the lock: " + e.getMessage());
+    }
   }
 
   /** Asks Kafka for the cluster ID, and falls back to the only local journal. */
   private String discoverClusterId(RollConfig config) throws IOException, InterruptedException {
     try (var session = ConfiguredRollEnvironment.openSession(config)) {
+      // A watch asks Kafka only once, so it would keep showing a lock that is gone.
+      if (!watch && !(config.platform() instanceof RollConfig.PlatformConfig.Kubernetes)) {
+        readLocks(session);
+      }
       return session.runner().clusterId();
     } catch (IOException e) {
       terminal.err().println(e.getMessage());
@@ -188,6 +216,12 @@ final class RollStatusCommand implements Callable<Integer> {
     for (var entry : status.path("journal")) {
       lines.add(
           RollTable.truncateTimestamps(entry.path("time").asText() + " " + formatEntry(entry)));
+    }
+    for (var lock : status.path("locks")) {
+      lines.add(
+          RollTable.truncateTimestamps(
+              "%s holds the lock until %s, unless it renews it. If that roller was killed, run 'sluice roll unlock'."
+                  .formatted(lock.path("owner").asText(), lock.path("expiresAt").asText())));
     }
     return lines;
   }

@@ -1,6 +1,7 @@
 package dev.sluice.roller.session;
 
 import dev.sluice.roller.JournalEntry;
+import dev.sluice.roller.cluster.KafkaRollLockInspector;
 import dev.sluice.roller.cluster.MetadataVersionProbe;
 import dev.sluice.roller.cluster.RollRunner;
 import dev.sluice.roller.cluster.client.AdminClients;
@@ -17,6 +18,7 @@ import java.util.regex.Pattern;
 public final class RollSession implements AutoCloseable {
 
   private static final Duration CLUSTER_ID_TIMEOUT = Duration.ofSeconds(15);
+  private static final Duration LOCK_REQUEST_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration FALLBACK_DELAY = Duration.ofSeconds(5);
   private static final Pattern CLUSTER_ID = Pattern.compile("[A-Za-z0-9_-]{1,64}");
 
@@ -175,6 +177,10 @@ public final class RollSession implements AutoCloseable {
     if (!adminClients.brokersRespond(CLUSTER_ID_TIMEOUT)) {
       throw new ClusterUnreachableException("No broker responds.");
     }
+  }
+
+  public KafkaRollLockInspector lockInspector() {
+    return new KafkaRollLockInspector(adminClients, LOCK_REQUEST_TIMEOUT);
   }
 
   public RollRunner runner() {

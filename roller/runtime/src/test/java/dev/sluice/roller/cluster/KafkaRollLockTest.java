@@ -208,6 +208,39 @@ class KafkaRollLockTest {
   }
 
   @Test
+  void shouldReleaseLockThatIsNotRenewed() throws Exception {
+    acquire("alice");
+    var inspector = new KafkaRollLockInspector(cluster, cluster::advance);
+    assertThat(inspector.owners()).containsOnlyKeys("alice");
+
+    assertThat(inspector.release(notices::add)).containsExactly("alice");
+
+    assertThat(inspector.owners()).isEmpty();
+    assertThat(acquire("bob").failure()).isEmpty();
+  }
+
+  @Test
+  void shouldNotReleaseLockThatIsRenewed() throws Exception {
+    var lock = acquire("alice");
+    var inspector = new KafkaRollLockInspector(cluster, sleepingWhile(lock::tryRenew));
+
+    assertThatThrownBy(() -> inspector.release(notices::add))
+        .hasMessageContainingAll("alice", "still renewing");
+
+    assertThat(inspector.owners()).containsOnlyKeys("alice");
+  }
+
+  @Test
+  void shouldNotReleaseLockThatCannotBeRenewedDuringOutage() throws Exception {
+    acquire("alice");
+    var inspector = new KafkaRollLockInspector(cluster, _ -> cluster.available = false);
+
+    assertThatThrownBy(() -> inspector.release(notices::add)).hasMessage("Kafka is down");
+
+    assertThat(cluster.read()).containsKey("alice");
+  }
+
+  @Test
   void shouldNeverHaveTwoHolders() throws Exception {
     Set<String> holders = new TreeSet<>();
     for (int seed = 0; seed < SEEDS; seed++) {

@@ -119,6 +119,34 @@ class RollGuaranteesOnKafka39IT {
   }
 
   @Test
+  void shouldShowLockAndReleaseItOnlyAfterRollerWasKilled() throws Exception {
+    var owner = cluster.roller(dir.resolve("owner")).withRestartScript("pause");
+    var other = cluster.roller(dir.resolve("other"));
+
+    try (var roll = owner.start("run", "--reason=a test", "--node=1")) {
+      owner.awaitPause(roll);
+      try (var unlock = other.start("unlock")) {
+        cluster.assertExit(unlock, 1, 0);
+        assertThat(unlock.output()).contains("still renewing");
+      }
+      roll.kill();
+      roll.awaitExit();
+    }
+    try (var status = other.start("status")) {
+      cluster.assertExit(status, 0, 0);
+      assertThat(result(status).at("/locks/0/owner").asText())
+          .startsWith(System.getProperty("user.name") + "@");
+    }
+    try (var unlock = other.start("unlock")) {
+      cluster.assertExit(unlock, 0, 0);
+      assertThat(unlock.output()).contains("Released the lock");
+    }
+    try (var roll = other.start("run")) {
+      cluster.assertExit(roll, 0, 0);
+    }
+  }
+
+  @Test
   void shouldCompleteRestartCommandAfterCtrlC() throws Exception {
     Subprocess.assumeInstalled("setsid");
     var roller =
