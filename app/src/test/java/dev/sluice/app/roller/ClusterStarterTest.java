@@ -71,8 +71,32 @@ class ClusterStarterTest {
   void shouldPlanColdStartWithoutStartingNodes() {
     assertThat(execute("plan")).isEqualTo(3);
 
-    assertThat(output.toString()).contains("Stopped nodes to start: [1], then [2, 3]");
+    assertThat(output.toString())
+        .contains("Stopped nodes to start: [1], then [2, 3]", "--controllers-intact");
     assertThat(dir).isDirectoryNotContaining("glob:**/started-*");
+  }
+
+  @Test
+  void shouldStartNothingUnlessStorageOfControllersIsConfirmed() throws IOException {
+    assertThat(execute("run", "--yes", "--reason=outage")).isNotZero();
+
+    assertThat(dir).isDirectoryNotContaining("glob:**/started-*");
+    assertThat(unfinishedReason()).isEmpty();
+  }
+
+  @Test
+  void shouldStartControllersWhoseStorageIsConfirmed() {
+    var _ = execute("run", "--yes", "--controllers-intact");
+
+    assertThat(dir.resolve("started-1")).exists();
+  }
+
+  @Test
+  void shouldStartBrokersWithoutConfirmation() {
+    var _ = execute("run", "--yes", "--node=2");
+
+    assertThat(dir.resolve("started-2")).exists();
+    assertThat(dir.resolve("started-1")).doesNotExist();
   }
 
   @Test
@@ -140,7 +164,7 @@ class ClusterStarterTest {
     var result = new RollConfigLoader(ConfigSchema.loadRoll(), _ -> Optional.empty()).load(file);
     return new ClusterStarter(
         new ConfiguredRollEnvironment(((RollConfigLoader.Result.Accepted) result).config()),
-        RollOptions.of(reason, Set.of()),
+        RollOptions.of(reason, Set.of()).withControllersIntact(true),
         _ -> {},
         _ -> {});
   }

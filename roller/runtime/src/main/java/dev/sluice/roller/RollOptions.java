@@ -10,6 +10,8 @@ import java.util.Set;
  * @param maxParallel overrides the configured value
  * @param until the time after which no batch starts
  * @param noLock whether to roll without the lock in Kafka
+ * @param controllersIntact whether the operator has confirmed that no controller, running or
+ *     stopped, has lost its metadata log
  */
 public record RollOptions(
     Optional<String> reason,
@@ -17,7 +19,8 @@ public record RollOptions(
     Optional<Integer> maxParallel,
     Optional<Instant> until,
     Resume resume,
-    boolean noLock) {
+    boolean noLock,
+    boolean controllersIntact) {
   /** What to do if an unfinished roll has the same reason and nodes. */
   public enum Resume {
     /** Resume it, unless it is so old that the operator may mean a new one. */
@@ -27,13 +30,29 @@ public record RollOptions(
     NEVER
   }
 
+  /** Creates options that confirm nothing about the controllers. */
+  public RollOptions(
+      Optional<String> reason,
+      Set<Integer> nodeIds,
+      Optional<Integer> maxParallel,
+      Optional<Instant> until,
+      Resume resume,
+      boolean noLock) {
+    this(reason, nodeIds, maxParallel, until, resume, noLock, false);
+  }
+
   public static RollOptions of(Optional<String> reason, Set<Integer> nodeIds) {
     return new RollOptions(
         reason, nodeIds, Optional.empty(), Optional.empty(), Resume.IF_RECENT, false);
   }
 
   public RollOptions withResume(Resume newResume) {
-    return new RollOptions(reason, nodeIds, maxParallel, until, newResume, noLock);
+    return new RollOptions(
+        reason, nodeIds, maxParallel, until, newResume, noLock, controllersIntact);
+  }
+
+  public RollOptions withControllersIntact(boolean intact) {
+    return new RollOptions(reason, nodeIds, maxParallel, until, resume, noLock, intact);
   }
 
   public boolean noResume() {

@@ -67,7 +67,8 @@ final class RollPlanCommand implements Callable<Integer> {
         new ClusterStarter(
             new ConfiguredRollEnvironment(config),
             options,
-            _ -> {},
+            (output.format() == OutputOption.Format.table ? terminal.out() : terminal.err())
+                ::println,
             batches -> printColdStart(batches, output, terminal));
     try (var session = starter.openReadOnly().orElse(null)) {
       return session == null

@@ -79,6 +79,12 @@ final class RollRunCommand implements Callable<Integer> {
   private boolean yes;
 
   @Option(
+      names = "--controllers-intact",
+      description =
+          "Confirm that no controller has lost its metadata log. Required to start the controllers of a cluster that is down.")
+  private boolean controllersIntact;
+
+  @Option(
       names = "--until",
       paramLabel = "HH:MM",
       description =
@@ -111,7 +117,8 @@ final class RollRunCommand implements Callable<Integer> {
                 requestOptions.reason(),
                 requestOptions.nodeIds(),
                 requestOptions.maxParallel(),
-                Optional.ofNullable(until).map(this::nextOccurrence));
+                Optional.ofNullable(until).map(this::nextOccurrence))
+            .withControllersIntact(controllersIntact);
     var config = requestOptions.loadConfig(terminal);
     if (config.platform() instanceof RollConfig.PlatformConfig.None) {
       throw new ParameterException(

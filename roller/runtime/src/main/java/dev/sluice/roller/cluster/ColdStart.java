@@ -66,6 +66,24 @@ public final class ColdStart {
     return batches.stream().map(ColdStart::ids).toList();
   }
 
+  /**
+   * Explains why this start needs the operator's word that no controller has lost its log.
+   *
+   * <p>Without a leader, the controllers that start decide which log survives. Empty ones can elect
+   * one of their own, and the controller with the data then truncates its log. A running controller
+   * may be empty too, and no platform reports what is on a controller's disk.
+   */
+  public Optional<String> findStorageRisk() {
+    List<RollNode> controllers =
+        batches.stream().flatMap(List::stream).filter(ColdStart::isController).toList();
+    if (controllers.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "Starting controllers %s can erase the cluster's metadata if any controller has lost its metadata log. Check that none was reformatted or lacks its volume, and pass --controllers-intact to 'roll run'. Otherwise start the controllers by hand."
+            .formatted(ids(controllers)));
+  }
+
   private static List<List<RollNode>> plan(
       Map<RollNode, Observed<PlatformStatus>> statuses, IntPredicate selected) {
     List<RollNode> running = new ArrayList<>();

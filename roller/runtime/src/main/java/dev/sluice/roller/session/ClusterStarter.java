@@ -86,9 +86,10 @@ public final class ClusterStarter {
     } catch (ClusterUnreachableException outage) {
       boolean controllersRespond = clusterId.isPresent();
       try (var platform = environment.openPlatform()) {
-        var batches = plan(createFactory(platform), outage).batches();
-        if (!batches.isEmpty()) {
-          confirmation.accept(batches);
+        var coldStart = plan(createFactory(platform), outage);
+        if (!coldStart.batches().isEmpty()) {
+          confirmation.accept(coldStart.batches());
+          findRefusal(coldStart).ifPresent(progress);
           return Optional.empty();
         }
       }
@@ -261,6 +262,10 @@ public final class ClusterStarter {
     try (var _ = store.lock(_ -> {})) {
       var coldStart = plan(factory, outage);
       if (!coldStart.batches().isEmpty()) {
+        var refusal = findRefusal(coldStart);
+        if (refusal.isPresent()) {
+          throw new IOException("No broker responds, and nothing was started. " + refusal.get());
+        }
         confirmation.accept(coldStart.batches());
         var now = Instant.now();
         if (!MaintenanceWindow.permits(config.policy().maintenanceWindows(), now)
@@ -283,6 +288,10 @@ public final class ClusterStarter {
       }
       return coldStart;
     }
+  }
+
+  private Optional<String> findRefusal(ColdStart coldStart) {
+    return options.controllersIntact() ? Optional.empty() : coldStart.findStorageRisk();
   }
 
   private boolean mayStart(int nodeId) {

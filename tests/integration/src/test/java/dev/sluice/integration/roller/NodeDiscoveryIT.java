@@ -76,7 +76,11 @@ class NodeDiscoveryIT {
       int starts = 1;
       for (var platform : List.of(withNodes, withoutNodes)) {
         kafka.nodes().stream().filter(LocalNode::isAlive).forEach(LocalNode::kill);
-        assertThat(roll(kafka, platform, "state", 0, "run", "--reason", "outage"))
+        assertThat(roll(kafka, platform, "state", 1, "run", "--reason=outage"))
+            .contains("--controllers-intact");
+        assertThat(harness.downNodeIds()).hasSize(4);
+        assertThat(
+                roll(kafka, platform, "state", 0, "run", "--reason=outage", "--controllers-intact"))
             .containsSubsequence("Starting controllers [1, 2, 3]", "Starting brokers [4]")
             .doesNotContain("could not be established", "Resuming");
         assertThat(harness.startCounts().values()).containsOnly(++starts);
