@@ -100,8 +100,9 @@ public record DiscoveredNodes(List<RollNode> nodes, Map<Integer, String> unmanag
     }
     configured.ifPresent(node -> roles.addAll(node.roles()));
     if (roles.isEmpty() && topology.observerIds().contains(id)) {
-      // Either a controller that has not been added to the voters or a broker that is starting.
-      roles.add(topology.controllerHosts().containsKey(id) ? NodeRole.CONTROLLER : NodeRole.BROKER);
+      // A standby controller. A broker looks the same only until it first registers, and has no
+      // replicas to protect before then.
+      roles.add(NodeRole.CONTROLLER);
     }
     return roles;
   }

@@ -27,6 +27,7 @@ class DiscoveredNodesTest {
   private boolean includesFenced;
   private Set<Integer> replicaIds = Set.of();
   private Set<Integer> laggingVoterIds = Set.of();
+  private Set<Integer> observerIds = Set.of();
   private Optional<String> brokerListError = Optional.empty();
 
   @Test
@@ -68,6 +69,16 @@ class DiscoveredNodesTest {
     brokerListError = Optional.of("missing ACL");
 
     assertThat(merge().unmanaged().get(2)).contains("missing ACL");
+  }
+
+  @Test
+  void shouldTreatObserverAsStandbyControllerUntilItRegistersAsBroker() {
+    observerIds = Set.of(7);
+    var standby = new RollNode(7, Set.of(CONTROLLER), Optional.empty());
+    assertThat(merge().nodes()).contains(standby);
+
+    replicaIds = Set.of(7);
+    assertThat(merge(standby).nodes()).contains(new RollNode(7, Set.of(BROKER), Optional.empty()));
   }
 
   @Test
@@ -136,7 +147,7 @@ class DiscoveredNodesTest {
             brokerListError,
             Set.of(1, 2),
             laggingVoterIds,
-            Set.of(),
+            observerIds,
             Map.of(1, "voter-1", 2, "voter-2")));
   }
 

@@ -2,6 +2,7 @@ package dev.sluice.integration.roller;
 
 import static dev.sluice.integration.fixture.JavaClients.getResult;
 import static dev.sluice.integration.fixture.RollTestHarness.ROLL_TIMEOUT;
+import static dev.sluice.integration.roller.WatchedCluster.eventually;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -220,6 +221,40 @@ class RollFailureIT {
           .containsExactly(List.of(102, 103));
     }
     assertThat(harness.startsSince(initialStarts)).isEqualTo(Map.of(102, 1, 103, 1));
+  }
+
+  @Test
+  void shouldPlanStandbyControllerWithoutBootstrapControllers() throws Exception {
+    int id = followingController();
+    var quorum = getResult(admin.describeMetadataQuorum().quorumInfo());
+    var directoryId =
+        quorum.voters().stream()
+            .filter(voter -> voter.replicaId() == id)
+            .findFirst()
+            .orElseThrow()
+            .replicaDirectoryId();
+    var endpoints = Set.copyOf(requireNonNull(quorum.nodes().get(id)).endpoints());
+    getResult(admin.removeRaftVoter(id, directoryId).all());
+    try {
+      eventually(
+          () ->
+              assertThat(getResult(admin.describeMetadataQuorum().quorumInfo()).observers())
+                  .anyMatch(observer -> observer.replicaId() == id));
+      eventually(
+          () -> {
+            try (var plan =
+                SluiceProcess.start(
+                    "roll",
+                    "plan",
+                    "--bootstrap-server=" + kafka.bootstrapServers(),
+                    "--state-dir=" + dir)) {
+              assertThat(plan.awaitExit(ROLL_TIMEOUT)).as(plan.output()).isZero();
+              assertThat(plan.output()).containsPattern("(?m)^" + id + " .* controller ");
+            }
+          });
+    } finally {
+      eventually(() -> getResult(admin.addRaftVoter(id, directoryId, endpoints).all()));
+    }
   }
 
   /** A node's agent moves to another port when the node restarts, which ends its probes. */
