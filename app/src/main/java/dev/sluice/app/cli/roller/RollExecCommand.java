@@ -6,9 +6,13 @@ import dev.sluice.app.console.Signals;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.roller.ConfiguredRollEnvironment;
 import dev.sluice.app.roller.config.RollConfig;
+import dev.sluice.planner.model.NodeState;
+import dev.sluice.planner.model.RollDecision;
 import dev.sluice.roller.CompositeRollListener;
 import dev.sluice.roller.LockHeldException;
+import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollJournal;
+import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.cluster.RollRunner;
 import dev.sluice.roller.platform.CommandTemplate;
@@ -98,6 +102,7 @@ final class RollExecCommand implements Callable<Integer> {
       session.runner().verifyPlatform(options);
       return runWhenLocked(
           session.runner(),
+          !(config.platform() instanceof RollConfig.PlatformConfig.None),
           Instant.now().plus(config.policy().timeouts().blockedTimeout()));
     }
   }
@@ -128,7 +133,7 @@ final class RollExecCommand implements Callable<Integer> {
             .isPresent();
   }
 
-  private int runWhenLocked(RollRunner runner, Instant deadline)
+  private int runWhenLocked(RollRunner runner, boolean hasPlatform, Instant deadline)
       throws IOException, InterruptedException {
     for (boolean first = true; ; first = false) {
       try {
@@ -142,7 +147,8 @@ final class RollExecCommand implements Callable<Integer> {
                 new CompositeRollListener(
                     List.of(
                         tracker,
-                        new RollProgressPrinter(terminal, execution.verbose()))),
+                        new RollProgressPrinter(terminal, execution.verbose()),
+                        hasPlatform ? new RollListener() {} : new DownNodeAdvisor())),
                 terminal.err()::println,
                 (_, _, loop) ->
                     Signals.onTermination(name -> loop.stopAfterBatch("received " + name)));
@@ -160,6 +166,32 @@ final class RollExecCommand implements Callable<Integer> {
         }
         Thread.sleep(LOCK_RETRY_INTERVAL);
       }
+    }
+  }
+
+  /** Without a platform, a stopped node looks like one in log recovery, so it is left alone. */
+  private final class DownNodeAdvisor implements RollListener {
+    private boolean first = true;
+
+    @Override
+    public void onDecision(Observation observation, RollDecision decision) {
+      // In between, the node is down because it is restarting.
+      if ((first || decision instanceof RollDecision.Halt)
+          && decision.nodes().stream()
+              .filter(node -> node.nodeId() == nodeId)
+              .map(node -> node.state())
+              .anyMatch(
+                  state ->
+                      state instanceof NodeState.Unknown
+                          || state instanceof NodeState.Starting
+                          || state instanceof NodeState.Stopping)) {
+        terminal
+            .err()
+            .println(
+                "Node %d does not respond. If it is stopped, start it yourself: without a platform, Sluice cannot rule out log recovery, and runs the command only once the node is up."
+                    .formatted(nodeId));
+      }
+      first = false;
     }
   }
 }

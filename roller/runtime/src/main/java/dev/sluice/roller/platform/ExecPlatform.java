@@ -31,7 +31,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Without a platform, only Kafka can tell that a node has restarted. The moment at which its
  * listener closes then stands in for the start time of the new process. It is kept in a file, so
- * that a later run knows it too.
+ * that a later run knows it too. So is the listener's address, because Kafka before 4.0 omits a
+ * broker that the command has left down.
  */
 public final class ExecPlatform implements Platform {
   /** Much shorter than any restart of Kafka. */
@@ -73,10 +74,12 @@ public final class ExecPlatform implements Platform {
   public void verify(List<RollNode> nodes, Set<Integer> skippedIds)
       throws IOException, InterruptedException {
     for (RollNode node : nodes.stream().filter(node -> !skippedIds.contains(node.id())).toList()) {
-      if (needsWatching() && node.address().isEmpty()) {
+      if (needsWatching() && withLastAddress(node).address().isEmpty()) {
         throw new IOException(
-            "Cannot tell when node %d restarts. Set its address and roles under 'nodes', or configure a platform."
-                .formatted(node.id()));
+            node.isBroker()
+                ? "Node %d is down. Start it, and run the command again.".formatted(node.id())
+                : "Cannot tell when node %d restarts. Set its address and roles under 'nodes', or configure a platform."
+                    .formatted(node.id()));
       }
       try {
         var _ = expand(command.template(), node);
@@ -139,9 +142,11 @@ public final class ExecPlatform implements Platform {
             return executor.poll(step);
           }
 
-          private void watch(NodeMaintenance step) {
+          private void watch(NodeMaintenance step) throws IOException {
             if (needsWatching()) {
-              RollNode node = Objects.requireNonNull(byId.get(step.nodeId()));
+              RollNode node = withLastAddress(Objects.requireNonNull(byId.get(step.nodeId())));
+              Files.createDirectories(nodeDir(node));
+              Files.writeString(addressFile(node), node.address().orElse(""));
               watchers.compute(
                   node.id(),
                   (_, watcher) ->
@@ -172,7 +177,24 @@ public final class ExecPlatform implements Platform {
     return template.expand(node, variables.getOrDefault(node.id(), Map.of()));
   }
 
+  private RollNode withLastAddress(RollNode node) throws IOException {
+    if (node.address().isPresent() || !Files.exists(addressFile(node))) {
+      return node;
+    }
+    Optional<String> address =
+        Optional.of(Files.readString(addressFile(node))).filter(text -> !text.isEmpty());
+    return new RollNode(node.id(), node.roles(), address, node.host(), node.rack());
+  }
+
+  private Path addressFile(RollNode node) {
+    return nodeDir(node).resolve("last-address");
+  }
+
   private Path marker(RollNode node) {
-    return stateDir.resolve("node-" + node.id()).resolve("last-shutdown");
+    return nodeDir(node).resolve("last-shutdown");
+  }
+
+  private Path nodeDir(RollNode node) {
+    return stateDir.resolve("node-" + node.id());
   }
 }

@@ -93,6 +93,26 @@ class ExecPlatformTest {
     assertThatThrownBy(() -> platform.verify(nodes, Set.of(9))).hasMessageContaining("{unit}");
   }
 
+  /** Before Kafka 4.0, a broker that is down has no address. */
+  @Test
+  void shouldAcceptNodeThatHasBeenDownSinceEarlierCommand() throws Exception {
+    var executor = stepExecutor(platform(new ReadOnlyPlatform(), "true"));
+    executor.start(step);
+    assertThat(awaitResult(executor)).isEqualTo(new StepResult.Succeeded());
+    var down = new RollNode(NODE.id(), NODE.roles(), Optional.empty());
+
+    platform(new ReadOnlyPlatform(), "true").verify(List.of(down), Set.of());
+  }
+
+  @Test
+  void shouldAskToStartBrokerThatKafkaOmits() {
+    var down = new RollNode(4, Set.of(NodeRole.BROKER), Optional.empty());
+
+    assertThatThrownBy(
+            () -> platform(new ReadOnlyPlatform(), "true").verify(List.of(down), Set.of()))
+        .hasMessageContainingAll("Node 4 is down", "Start it");
+  }
+
   private ExecPlatform platform(Platform delegate, String... command) {
     return new ExecPlatform(
         delegate,

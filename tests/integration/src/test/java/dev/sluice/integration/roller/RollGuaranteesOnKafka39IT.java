@@ -147,6 +147,25 @@ class RollGuaranteesOnKafka39IT {
   }
 
   @Test
+  void shouldRunExecAgainAfterNodeCouldNotStart() throws Exception {
+    var roller =
+        cluster
+            .roller(dir)
+            .withoutPlatform()
+            .withRestartScript("test -e ran || { touch ran; node stop; exit 7; }; node restart");
+    try (var exec = roller.startExec(3)) {
+      cluster.assertExit(exec, 3, 1);
+    }
+
+    try (var exec = roller.startExec(3)) {
+      exec.awaitOutput("If it is stopped, start it yourself");
+      cluster.kafka().node(3).start();
+      cluster.assertExit(exec, 0, 1);
+    }
+    assertThat(cluster.starts()).isEqualTo(Map.of(3, 2));
+  }
+
+  @Test
   void shouldCompleteRestartCommandAfterCtrlC() throws Exception {
     Subprocess.assumeInstalled("setsid");
     var roller =
