@@ -18,12 +18,15 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.DescribeLogDirsOptions;
+import org.apache.kafka.clients.admin.LogDirDescription;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.utils.Utils;
@@ -53,7 +56,8 @@ final class CanaryTopic {
 
   /**
    * Returns the partition that prefers each broker, by broker ID. Creates a missing topic, and adds
-   * partitions to Sluice's own.
+   * partitions to Sluice's own. A cordoned broker cannot be given a partition, so if it has none,
+   * it shares one that it never leads.
    *
    * @throws IOException if the topic is not usable, or not yet
    */
@@ -65,10 +69,62 @@ final class CanaryTopic {
         info ->
             partitions.putIfAbsent(
                 info.replicas().getFirst().id(), new TopicPartition(name, info.partition())));
-    List<RollNode> uncovered =
-        brokers.stream().filter(broker -> !partitions.containsKey(broker.id())).toList();
-    if (uncovered.isEmpty()) {
+    if (brokers.stream().allMatch(broker -> partitions.containsKey(broker.id()))) {
       return partitions;
+    }
+    if (existing.isEmpty() || name.equals(DEFAULT_NAME)) {
+      try {
+        cover(brokers, existing, partitions);
+        return partitions;
+      } catch (ExecutionException e) {
+        // Describing the log directories lists every replica, so it is done only when needed.
+        if (!(e.getCause() instanceof InvalidReplicaAssignmentException)) {
+          throw e;
+        }
+      }
+    }
+    cover(uncordonedBrokers(), existing, partitions);
+    if (partitions.isEmpty()) {
+      throw new IOException("cannot create topic " + name + " because every broker is cordoned");
+    }
+    brokers.forEach(broker -> partitions.putIfAbsent(broker.id(), new TopicPartition(name, 0)));
+    return partitions;
+  }
+
+  /** Includes the brokers that do not answer, and leaves it to Kafka to reject them. */
+  private List<RollNode> uncordonedBrokers() throws InterruptedException {
+    var descriptions =
+        adminClients
+            .brokers()
+            .describeLogDirs(
+                brokers.stream().map(RollNode::id).toList(),
+                new DescribeLogDirsOptions().timeoutMs((int) timeout.toMillis()))
+            .descriptions();
+    List<RollNode> uncordoned = new ArrayList<>(brokers);
+    for (var description : descriptions.entrySet()) {
+      try {
+        Map<String, LogDirDescription> dirs = AdminClients.get(description.getValue(), timeout);
+        if (dirs.values().stream().anyMatch(LogDirDescription::isCordoned)
+            && dirs.values().stream().allMatch(dir -> dir.isCordoned() || dir.error() != null)) {
+          uncordoned.removeIf(broker -> broker.id() == description.getKey());
+        }
+      } catch (ExecutionException | TimeoutException _) {
+        // A broker that is down can still be assigned replicas.
+      }
+    }
+    return uncordoned;
+  }
+
+  /** Adds a partition for each of the given brokers that has none, with replicas only on them. */
+  private void cover(
+      List<RollNode> eligible,
+      List<TopicPartitionInfo> existing,
+      Map<Integer, TopicPartition> partitions)
+      throws IOException, ExecutionException, InterruptedException, TimeoutException {
+    List<RollNode> uncovered =
+        eligible.stream().filter(broker -> !partitions.containsKey(broker.id())).toList();
+    if (uncovered.isEmpty()) {
+      return;
     }
     if (!existing.isEmpty() && !name.equals(DEFAULT_NAME)) {
       throw new IOException(
@@ -77,15 +133,14 @@ final class CanaryTopic {
     }
     int replicaCount =
         existing.isEmpty()
-            ? Math.min(MAX_REPLICAS, brokers.size())
+            ? Math.min(MAX_REPLICAS, eligible.size())
             : existing.getFirst().replicas().size();
     extend(
         existing.size(),
-        uncovered.stream().map(leader -> assign(leader, brokers, replicaCount)).toList());
+        uncovered.stream().map(leader -> assign(leader, eligible, replicaCount)).toList());
     for (int i = 0; i < uncovered.size(); i++) {
       partitions.put(uncovered.get(i).id(), new TopicPartition(name, existing.size() + i));
     }
-    return partitions;
   }
 
   private void extend(int existingCount, List<List<Integer>> assignments)

@@ -5,6 +5,7 @@ import static dev.sluice.integration.fixture.RollTestHarness.ROLL_TIMEOUT;
 import static dev.sluice.integration.roller.WatchedCluster.eventually;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -31,7 +32,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.CreateTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -255,6 +261,34 @@ class RollFailureIT {
     } finally {
       eventually(() -> getResult(admin.addRaftVoter(id, directoryId, endpoints).all()));
     }
+  }
+
+  @Test
+  void shouldRunCanaryWhileAnotherBrokerIsCordoned() throws Exception {
+    // Kafka could not create the offsets topic on the other two brokers.
+    getResult(admin.listConsumerGroupOffsets("any").all());
+    int controller = followingController();
+    var canary = Files.writeString(dir.resolve("client.properties"), "");
+    alterCordon(3, AlterConfigOp.OpType.SET);
+    try {
+      var probe = List.of(new NewTopic("probe", Map.of(0, List.of(3))));
+      var validateOnly = new CreateTopicsOptions().validateOnly(true);
+      eventually(
+          () ->
+              assertThatThrownBy(() -> getResult(admin.createTopics(probe, validateOnly).all()))
+                  .hasCauseInstanceOf(InvalidReplicaAssignmentException.class));
+
+      harness.roll("--reason=a test", "--node=" + controller, "--canary=" + canary);
+    } finally {
+      alterCordon(3, AlterConfigOp.OpType.DELETE);
+    }
+    assertThat(harness.startsSince(initialStarts)).isEqualTo(Map.of(controller, 1));
+  }
+
+  private void alterCordon(int brokerId, AlterConfigOp.OpType type) throws Exception {
+    var broker = new ConfigResource(ConfigResource.Type.BROKER, Integer.toString(brokerId));
+    var operation = new AlterConfigOp(new ConfigEntry("cordoned.log.dirs", "*"), type);
+    getResult(admin.incrementalAlterConfigs(Map.of(broker, List.of(operation))).all());
   }
 
   /** A node's agent moves to another port when the node restarts, which ends its probes. */
