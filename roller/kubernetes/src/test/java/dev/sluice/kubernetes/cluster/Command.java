@@ -56,7 +56,8 @@ public final class Command implements Container, AutoCloseable {
   @Override
   public void stop(Duration gracePeriod) {
     if (gracePeriod.isPositive()) {
-      process.destroy();
+      // Process.destroy() would also close standard input, on which a Kafka node halts at once.
+      process.toHandle().destroy();
       exitsWithin(gracePeriod);
     }
     close();
