@@ -2,6 +2,7 @@ package dev.sluice.roller.platform;
 
 import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.StepExecutor;
@@ -17,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /** Observes and restarts nodes by running commands such as {@code ssh} and {@code systemctl}. */
@@ -25,6 +27,11 @@ public final class CommandPlatform implements Platform {
   private static final String UNKNOWN_REVISION = "";
 
   private final StateChangeTimes stateChangeTimes = new StateChangeTimes();
+  private final ProcessExits exits = new ProcessExits();
+
+  /** By node ID, the start time of the process that was last seen running. */
+  private final Map<Integer, Instant> lastStartTimes = new ConcurrentHashMap<>();
+
   private final Commands commands;
   private final Path stateDir;
   private final SortedMap<Integer, Map<String, String>> variables;
@@ -161,7 +168,10 @@ public final class CommandPlatform implements Platform {
 
   @Override
   public PlatformStatus status(RollNode node) throws IOException, InterruptedException {
+    // Read first, so that a slow status cannot be taken for the end of a later process.
+    Optional<Instant> lastStart = Optional.ofNullable(lastStartTimes.get(node.id()));
     StatusCommandOutput status = runStatusCommand(node);
+    trackProcess(node, status, lastStart);
     Instant localSince = stateChangeTimes.update(node.id(), status, Instant.now());
 
     Map<String, String> revision = Map.of();
@@ -182,6 +192,50 @@ public final class CommandPlatform implements Platform {
         List.of(),
         Optional.empty(),
         localSince);
+  }
+
+  /** An exit without a start time belongs to the process last seen running, once that is gone. */
+  private void trackProcess(
+      RollNode node, StatusCommandOutput status, Optional<Instant> lastStart) {
+    if (status.processState() == ProcessState.STOPPING) {
+      return;
+    }
+    boolean running = status.processState() == ProcessState.RUNNING;
+    if (running) {
+      lastStartTimes.put(node.id(), status.since());
+    }
+    if (status.lastExit().isPresent()) {
+      StatusCommandOutput.LastExit last = status.lastExit().get();
+      last.processStartedAt()
+          .or(() -> lastStart)
+          .filter(startedAt -> !running || !startedAt.equals(status.since()))
+          .ifPresent(startedAt -> exits.record(node.id(), startedAt, last.exit()));
+    }
+  }
+
+  @Override
+  public Optional<ProcessExit> exitOf(RollNode node, Instant processStartedAt) {
+    return exits.find(node.id(), processStartedAt);
+  }
+
+  @Override
+  public Map<String, String> storageIds(RollNode node, List<String> logDirs)
+      throws IOException, InterruptedException {
+    Map<String, String> ids = new HashMap<>();
+    Optional<List<String>> ssh =
+        SshSystemdCommands.directoryIds(expand(commands.status(), node), logDirs);
+    if (ssh.isEmpty()) {
+      runStatusCommand(node).storageId().ifPresent(id -> logDirs.forEach(dir -> ids.put(dir, id)));
+      return ids;
+    }
+    Map<String, String> idsByIndex = StatusCommandOutput.parsePairs(run(ssh.get()));
+    for (int i = 0; i < logDirs.size(); i++) {
+      String id = idsByIndex.getOrDefault(Integer.toString(i), "");
+      if (!id.isEmpty()) {
+        ids.put(logDirs.get(i), id);
+      }
+    }
+    return ids;
   }
 
   @Override
@@ -241,7 +295,10 @@ public final class CommandPlatform implements Platform {
 
   private String run(CommandTemplate template, RollNode node)
       throws IOException, InterruptedException {
-    List<String> command = expand(template, node);
+    return run(expand(template, node));
+  }
+
+  private String run(List<String> command) throws IOException, InterruptedException {
     return CommandResult.run(command, commands.statusTimeout()).outputOrThrow(command);
   }
 

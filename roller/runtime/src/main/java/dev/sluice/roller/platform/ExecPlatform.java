@@ -105,6 +105,17 @@ public final class ExecPlatform implements Platform {
   }
 
   @Override
+  public Map<String, String> storageIds(RollNode node, List<String> logDirs)
+      throws IOException, InterruptedException {
+    return delegate.storageIds(node, logDirs);
+  }
+
+  @Override
+  public Optional<ProcessExit> exitOf(RollNode node, Instant processStartedAt) {
+    return delegate.exitOf(node, processStartedAt);
+  }
+
+  @Override
   public List<String> logTail(RollNode node, int maxLines) {
     return delegate.logTail(node, maxLines);
   }

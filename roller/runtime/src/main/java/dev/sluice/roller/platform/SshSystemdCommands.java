@@ -24,6 +24,7 @@ public record SshSystemdCommands(String unit, Optional<String> user, List<String
   private static final List<String> DEFAULT_OPTIONS =
       List.of("ConnectTimeout=5", "ServerAliveInterval=15", "LogLevel=ERROR");
   private static final String SELECT_SUDO = "sudo=\"sudo -n\"; [ \"$(id -u)\" = 0 ] && sudo=; ";
+  private static final String SHOW_UNIT = "TZ=UTC LC_ALL=C systemctl show ";
 
   public SshSystemdCommands {
     if (!UNIT.matcher(unit).matches()) {
@@ -44,10 +45,10 @@ public record SshSystemdCommands(String unit, Optional<String> user, List<String
   /** Sets the time zone because older versions of systemctl lack {@code --timestamp}. */
   public CommandTemplate status() {
     return remote(
-        "TZ=UTC LC_ALL=C systemctl show "
+        SHOW_UNIT
             + quote(unit)
             + " -p Id,LoadState,ActiveState,SubState,Result,MainPID,ExecMainStartTimestamp,"
-            + "ExecMainStartTimestampMonotonic,ExecMainExitTimestamp"
+            + "ExecMainStartTimestampMonotonic,ExecMainExitTimestamp,ExecMainCode,ExecMainStatus"
             + " && date +now=%s && read -r seconds idle < /proc/uptime && echo uptime=$seconds");
   }
 
@@ -63,6 +64,32 @@ public record SshSystemdCommands(String unit, Optional<String> user, List<String
   public CommandTemplate log() {
     String journalctl = "journalctl -u " + quote(unit) + " -n 50 -o cat --no-pager";
     return remote(SELECT_SUDO + "$sudo " + journalctl + " 2>/dev/null || " + journalctl);
+  }
+
+  /**
+   * Returns a command that prints {@code INDEX=DIRECTORY_ID} for each log directory, with an empty
+   * ID if it cannot be read. It logs in as the status command does, and uses sudo only if it must.
+   *
+   * @param status a node's expanded status command
+   * @return empty unless the status command came from {@link #status()}
+   */
+  static Optional<List<String>> directoryIds(List<String> status, List<String> logDirs) {
+    if (!status.getLast().startsWith("sh -c '" + SHOW_UNIT)
+        || !status.contains("-oBatchMode=yes")) {
+      return Optional.empty();
+    }
+    var script =
+        new StringBuilder(SELECT_SUDO)
+            .append("directory_id() { { cat \"$1\" || $sudo cat \"$1\"; } 2>/dev/null")
+            .append(" | sed -n \"s/^directory[.]id=//p\"; }");
+    for (int i = 0; i < logDirs.size(); i++) {
+      script.append(
+          "; echo \"%d=$(directory_id %s)\""
+              .formatted(i, quote(logDirs.get(i) + "/meta.properties")));
+    }
+    var command = new ArrayList<>(status);
+    command.set(command.size() - 1, "sh -c " + quote(script.toString()));
+    return Optional.of(command);
   }
 
   /** Returns a command that runs a shell script on the node's host. */

@@ -2,6 +2,7 @@ package dev.sluice.roller.platform;
 
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.roller.Platform.ProcessExit;
 import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -17,14 +18,17 @@ import java.util.regex.Pattern;
  *
  * <p>Only {@code key=value} lines are read. The keys are either those printed by {@code systemctl
  * show --timestamp=unix -p
- * ActiveState,SubState,ExecMainStartTimestamp,ExecMainExitTimestamp,Result}, or {@code state}
- * ({@code running}, {@code starting}, {@code stopping}, {@code stopped}, {@code failed}), {@code
- * since} (ISO 8601 or epoch seconds), {@code ready} and {@code reason}. Either form may add the
- * host's time as {@code now}, and the seconds since it booted as {@code uptime}.
+ * ActiveState,SubState,ExecMainStartTimestamp,ExecMainExitTimestamp,ExecMainCode,ExecMainStatus,Result},
+ * or {@code state} ({@code running}, {@code starting}, {@code stopping}, {@code stopped}, {@code
+ * failed}), {@code since} (ISO 8601 or epoch seconds), {@code ready}, {@code reason} and {@code
+ * exit}. Either form may add the host's time as {@code now}, the seconds since it booted as {@code
+ * uptime}, and {@code storage}.
  *
  * @param since when the process entered this state, by the host's clock
  * @param age how long the process has at least been in this state, if the host reported its time
  * @param fingerprint distinguishes a running process from those on other hosts, if known
+ * @param lastExit how the last process that is no longer running has ended
+ * @param storageId identifies the storage of all log directories
  */
 record StatusCommandOutput(
     ProcessState processState,
@@ -32,12 +36,21 @@ record StatusCommandOutput(
     boolean ready,
     String reason,
     Optional<Duration> age,
-    Optional<String> fingerprint) {
+    Optional<String> fingerprint,
+    Optional<LastExit> lastExit,
+    Optional<String> storageId) {
+
+  /** The end of a process, with its start time if the output has it. */
+  record LastExit(ProcessExit exit, Optional<Instant> processStartedAt) {}
 
   /** What every version of systemctl prints with {@code TZ=UTC}. */
   private static final Pattern SYSTEMD_TIMESTAMP = Pattern.compile("^\\w+ (\\S+) (\\S+) UTC$");
 
   private static final String MONOTONIC_START = "ExecMainStartTimestampMonotonic";
+  private static final String EXIT_STATUS = "\\d{1,3}";
+
+  /** The {@code ExecMainCode} with which {@code ExecMainStatus} is not a signal; see waitid(2). */
+  private static final String CLD_EXITED = "1";
 
   static StatusCommandOutput parse(String output) throws IOException {
     return parse(output, Optional.empty());
@@ -96,7 +109,37 @@ record StatusCommandOutput(
         since.isPresent() ? parseAge(fields, since.get(), running) : Optional.empty(),
         running && hasMainProcess && fields.containsKey(MONOTONIC_START)
             ? Optional.of(fields.get("MainPID") + "@" + fields.get(MONOTONIC_START))
-            : Optional.empty());
+            : Optional.empty(),
+        parseLastExit(fields, processState),
+        Optional.ofNullable(fields.get("storage")).filter(id -> !id.isEmpty()));
+  }
+
+  private static Optional<LastExit> parseLastExit(Map<String, String> fields, ProcessState state)
+      throws IOException {
+    String exit = fields.getOrDefault("exit", "");
+    if (exit.matches(EXIT_STATUS)) {
+      return Optional.of(
+          new LastExit(ProcessExits.fromStatus(Integer.parseInt(exit)), Optional.empty()));
+    }
+    // The result is final only once the unit has stopped, and the next start resets it.
+    boolean stopped = state == ProcessState.ABSENT || state == ProcessState.CANNOT_START;
+    String code = fields.getOrDefault("ExecMainCode", "0");
+    String status = fields.getOrDefault("ExecMainStatus", "");
+    if (!stopped || code.equals("0") || !status.matches(EXIT_STATUS)) {
+      return Optional.empty();
+    }
+    ProcessExit systemdExit =
+        switch (fields.getOrDefault("Result", "")) {
+          case "timeout" -> new ProcessExit(true, "systemd killed it after a timeout");
+          case "oom-kill" -> new ProcessExit(true, "it was killed for lack of memory");
+          case "core-dump" -> new ProcessExit(true, "it dumped core on signal " + status);
+          default ->
+              code.equals(CLD_EXITED)
+                  ? ProcessExits.fromStatus(Integer.parseInt(status))
+                  : ProcessExits.fromSignal(Integer.parseInt(status));
+        };
+    return Optional.of(
+        new LastExit(systemdExit, parseInstant(fields.getOrDefault("ExecMainStartTimestamp", ""))));
   }
 
   /** systemd reports {@code success} for any unit that has not failed. */

@@ -9,6 +9,7 @@ import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.StepResult;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.roller.Platform.ProcessExit;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.StepExecutor;
 import dev.sluice.roller.platform.CommandPlatform.Commands;
@@ -27,6 +28,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class CommandPlatformTest {
 
@@ -159,6 +162,99 @@ class CommandPlatformTest {
             "ActiveState=activating\nSubState=start-post\nMainPID=7\nExecMainStartTimestamp=@1700000000");
 
     assertThat(status.processState()).isEqualTo(ProcessState.RUNNING);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "success, 1, 0, false, it exited with status 0",
+    "exit-code, 1, 143, false, it exited with status 143",
+    "success, 2, 15, false, it ended on signal 15",
+    "signal, 2, 9, true, it was killed by signal 9",
+    "exit-code, 1, 137, true, it was killed by signal 9 (exit status 137)",
+    "timeout, 1, 143, true, systemd killed it after a timeout",
+    "oom-kill, 2, 9, true, it was killed for lack of memory",
+    "core-dump, 3, 6, true, it dumped core on signal 6"
+  })
+  void shouldRememberExitOfUnitAfterNextStart(
+      String result, int code, int status, boolean killed, String description) throws Exception {
+    var platform = platformWithStatusFile();
+
+    observe(
+        platform,
+        "ActiveState=inactive ExecMainStartTimestamp=@10 Result=%s ExecMainCode=%d ExecMainStatus=%d"
+            .formatted(result, code, status));
+    observe(
+        platform, "ActiveState=active ExecMainStartTimestamp=@20 ExecMainCode=0 ExecMainStatus=0");
+
+    assertThat(exitOf(platform, 10)).contains(new ProcessExit(killed, description));
+    assertThat(exitOf(platform, 20)).isEmpty();
+  }
+
+  @Test
+  void shouldNotReportExitOfUnitThatSystemdHasUnloaded() throws Exception {
+    var platform = platformWithStatusFile();
+
+    observe(platform, "ActiveState=active ExecMainStartTimestamp=@10");
+    observe(platform, "ActiveState=inactive Result=success ExecMainCode=0 ExecMainStatus=0");
+
+    assertThat(exitOf(platform, 10)).isEmpty();
+  }
+
+  @Test
+  void shouldAttributeExitStatusToProcessThatEnded() throws Exception {
+    var platform = platformWithStatusFile();
+
+    observe(platform, "state=running since=10 exit=137");
+    observe(platform, "state=running since=10 exit=137");
+    observe(platform, "state=stopping since=10 exit=137");
+    assertThat(exitOf(platform, 10)).isEmpty();
+
+    observe(platform, "state=stopped exit=143");
+    observe(platform, "state=failed exit=137"); // A process that was never seen running.
+    observe(platform, "state=running since=20 exit=137");
+    observe(platform, "state=running since=30 exit=137");
+
+    assertThat(exitOf(platform, 10)).map(ProcessExit::killed).contains(false);
+    assertThat(exitOf(platform, 20)).map(ProcessExit::killed).contains(true);
+    assertThat(exitOf(platform, 30)).isEmpty();
+  }
+
+  @Test
+  void shouldForgetOnlyOldestExitsOfNodeInCrashLoop() {
+    var exits = new ProcessExits();
+    exits.record(1, Instant.EPOCH, ProcessExits.fromStatus(0));
+
+    for (int i = 0; i <= ProcessExits.MAX_EXITS_PER_NODE; i++) {
+      exits.record(2, Instant.ofEpochSecond(i), ProcessExits.fromStatus(1));
+    }
+
+    assertThat(exits.find(2, Instant.EPOCH)).isEmpty();
+    assertThat(exits.find(2, Instant.ofEpochSecond(1))).isPresent();
+    assertThat(exits.find(1, Instant.EPOCH)).isPresent();
+  }
+
+  @Test
+  void shouldUseStorageOfStatusCommandForAllLogDirs() throws Exception {
+    var platform = platformWithStatusFile();
+    var logDirs = List.of("/a", "/b");
+
+    observe(platform, "state=running since=10 storage=id=x");
+    assertThat(platform.storageIds(NODE, logDirs)).isEqualTo(Map.of("/a", "id=x", "/b", "id=x"));
+    observe(platform, "state=running since=10 storage=");
+    assertThat(platform.storageIds(NODE, logDirs)).isEmpty();
+  }
+
+  private CommandPlatform platformWithStatusFile() {
+    return platform("true", "cat " + dir.resolve("status"), Optional.empty());
+  }
+
+  private void observe(CommandPlatform platform, String pairs) throws Exception {
+    Files.writeString(dir.resolve("status"), pairs.replace(' ', '\n'));
+    var _ = platform.status(NODE);
+  }
+
+  private static Optional<ProcessExit> exitOf(CommandPlatform platform, long startedAtSeconds) {
+    return platform.exitOf(NODE, Instant.ofEpochSecond(startedAtSeconds));
   }
 
   @Test

@@ -11,6 +11,7 @@ import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.StepExecutor;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -80,6 +81,22 @@ class ExecPlatformTest {
     assertThat(awaitResult(executor)).isEqualTo(new StepResult.Succeeded());
     assertThat(platform.status(NODE).since()).isEqualTo(Instant.ofEpochSecond(7));
     assertThat(listenerChecks).hasValue(0);
+  }
+
+  @Test
+  void shouldReportStorageAndExitsOfConfiguredPlatform() throws Exception {
+    var status = Files.writeString(dir.resolve("status"), "state=running\nsince=7\nstorage=x");
+    var cat = new CommandTemplate(List.of("cat", status.toString()));
+    var commands =
+        new CommandPlatform.Commands(
+            cat, cat, Optional.empty(), Optional.empty(), TIMEOUT, TIMEOUT);
+    var platform = platform(new CommandPlatform(commands, new TreeMap<>(), dir), "true");
+    Instant startedAt = platform.status(NODE).since();
+
+    assertThat(platform.storageIds(NODE, List.of("/a"))).isEqualTo(Map.of("/a", "x"));
+    Files.writeString(status, "state=stopped\nexit=137");
+    assertThat(platform.status(NODE).isStopped()).isTrue();
+    assertThat(platform.exitOf(NODE, startedAt)).isPresent();
   }
 
   @Test

@@ -13,6 +13,7 @@ import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.platform.CommandPlatform;
 import dev.sluice.roller.platform.SshSystemdCommands;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -55,6 +56,31 @@ class SshSystemdCommandsIT {
               "sudo -n systemctl stop kafka\\x2da@1",
               "sudo -n systemctl start kafka\\x2da@1");
     }
+  }
+
+  @Test
+  void shouldReadDirectoryIdsThatUserOrSudoCanRead() throws Exception {
+    String readable = logDir("it's {id} \"$(a)\" *", "version=1\ndirectory.id=abc-_\n");
+    String withoutId = logDir("old", "version=1\n");
+    var logDirs = List.of(withoutId, readable, "/missing/protected", "/missing/denied");
+    try (var sshd = startServer()) {
+      sshd.install("id", "echo 1000");
+      sshd.install(
+          "sudo",
+          "[ \"$*\" = '-n cat /missing/protected/meta.properties' ] && echo directory.id=def");
+
+      assertThat(platform("kafka", sshd.clientOptions()).storageIds(NODE, logDirs))
+          .isEqualTo(Map.of(readable, "abc-_", "/missing/protected", "def"));
+      assertThatThrownBy(() -> platformWithout("IdentityFile", sshd).storageIds(NODE, logDirs))
+          .isInstanceOf(IOException.class)
+          .hasMessageContaining("Permission denied");
+    }
+  }
+
+  private String logDir(String name, String metaProperties) throws IOException {
+    Path logDir = Files.createDirectory(dir.resolve(name));
+    Files.writeString(logDir.resolve("meta.properties"), metaProperties);
+    return logDir.toString();
   }
 
   @Test
@@ -126,8 +152,12 @@ class SshSystemdCommandsIT {
   }
 
   private void verifyWithout(String key, LoopbackSshServer sshd) throws Exception {
+    platformWithout(key, sshd).verify(List.of(NODE), Set.of());
+  }
+
+  private CommandPlatform platformWithout(String key, LoopbackSshServer sshd) {
     var options = sshd.clientOptions().stream().filter(option -> !option.startsWith(key)).toList();
-    platform("kafka", options).verify(List.of(NODE), Set.of());
+    return platform("kafka", options);
   }
 
   private LoopbackSshServer startServer() throws Exception {
