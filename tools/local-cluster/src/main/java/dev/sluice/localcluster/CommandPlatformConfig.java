@@ -20,6 +20,9 @@ public final class CommandPlatformConfig {
         exit
       fi
       value() { sed -n "s/^$1=//p" "$folder/supervisor.properties"; }
+      if [ "$verb" = status ]; then
+        sed -n 's/^directory[.]id=/storage=/p' "$folder/server-$id/data/meta.properties" 2>/dev/null || true
+      fi
       question="facts -1 0"
       case $verb in restart | stop | start) question="$verb $id 60000" ;; esac
       exec 3<>"/dev/tcp/127.0.0.1/$(value port)"
@@ -29,8 +32,8 @@ public final class CommandPlatformConfig {
       while read -r server _ alive _ _ started ended _ running desired <&3; do
         if [ "$server" != "$id" ]; then continue; fi
         case "$verb $alive" in
-          "status true") echo "state=running"; echo "since=$started" ;;
-          "status false") echo "state=failed"; echo "since=$ended" ;;
+          "status true" | "state true") echo "state=running"; echo "since=$started" ;;
+          "status false" | "state false") echo "state=failed"; echo "since=$ended" ;;
           "revision "*) echo "running=$running"; echo "desired=$desired" ;;
         esac
       done
@@ -63,6 +66,12 @@ public final class CommandPlatformConfig {
         %3$s
         """
         .formatted(escape(script), escape(kafka.dir()), nodes);
+  }
+
+  /** Like {@link #yaml}, but with a status command that does not identify the storage. */
+  public static String yamlWithoutStorageIds(LocalCluster kafka, Path directory)
+      throws IOException {
+    return yaml(kafka, directory).replace(", status, ", ", state, ");
   }
 
   private static String escape(Path path) {
