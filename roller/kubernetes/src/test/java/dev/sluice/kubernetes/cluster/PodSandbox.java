@@ -38,7 +38,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Mount and network namespaces would need privileges. Instead, mount paths and the wildcard
  * address are replaced by the pod's directory and loopback address wherever they occur in
- * arguments, variables and mounted files.
+ * arguments, variables and mounted files. A claim or {@code hostPath} outlasts the pod, so its
+ * mount path is a path on this machine.
  *
  * <p>File contents are held as ISO 8859-1 strings, which preserve every byte. Not thread-safe.
  */
@@ -171,12 +172,15 @@ final class PodSandbox {
     Files.writeString(file, translate(content), ISO_8859_1);
   }
 
+  private Volume volumeOf(VolumeMount mount) {
+    return pod.getSpec().getVolumes().stream()
+        .filter(candidate -> candidate.getName().equals(mount.getName()))
+        .findFirst()
+        .orElseThrow();
+  }
+
   private Map<String, String> filesOf(VolumeMount mount) {
-    Volume volume =
-        pod.getSpec().getVolumes().stream()
-            .filter(candidate -> candidate.getName().equals(mount.getName()))
-            .findFirst()
-            .orElseThrow();
+    Volume volume = volumeOf(mount);
     if (volume.getConfigMap() != null) {
       var source = volume.getConfigMap();
       return configMap(source.getName(), source.getItems(), source.getOptional());
@@ -307,8 +311,11 @@ final class PodSandbox {
   private String translate(String text) {
     String result = WILDCARD.matcher(text).replaceAll(ip);
     for (VolumeMount mount : spec.getVolumeMounts()) {
+      Volume volume = volumeOf(mount);
+      boolean persistent =
+          volume.getPersistentVolumeClaim() != null || volume.getHostPath() != null;
       // Tests keep their own files under /tmp.
-      if (!mount.getMountPath().equals("/tmp")) {
+      if (!persistent && !mount.getMountPath().equals("/tmp")) {
         result =
             result.replaceAll(
                 "(?<![\\w./-])" + Pattern.quote(mount.getMountPath()) + "(?![\\w.-])",

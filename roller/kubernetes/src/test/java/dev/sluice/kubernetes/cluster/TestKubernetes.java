@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.readiness.Readiness;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -16,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -181,6 +184,35 @@ public final class TestKubernetes implements AutoCloseable {
       return kubectl("apply", "-f", Files.writeString(newFile("manifest"), yaml).toString());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Creates or replaces a claim, and binds it to a new volume, because no controller does. */
+  public void provisionClaim(String name) {
+    var old = client().persistentVolumeClaims().withName(name);
+    if (old.get() != null) {
+      // No controller removes the finalizer that protects a claim either.
+      old.patch(PatchContext.of(PatchType.JSON_MERGE), "{\"metadata\":{\"finalizers\":null}}");
+      old.delete();
+    }
+    String volume =
+        """
+        apiVersion: v1
+        kind: PersistentVolume
+        metadata: { name: %2$s }
+        spec: { accessModes: [ReadWriteOnce], capacity: { storage: 1Gi }, hostPath: { path: /unused } }
+        """;
+    String claim =
+        """
+        apiVersion: v1
+        kind: PersistentVolumeClaim
+        metadata: { name: %1$s, annotations: { pv.kubernetes.io/bind-completed: "yes" } }
+        spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } }, volumeName: %2$s }
+        """;
+    String volumeName = "volume-" + UUID.randomUUID();
+    for (String manifest : List.of(volume, claim)) {
+      // A StatefulSet may have recreated the claim in the meantime.
+      client().resource(manifest.formatted(name, volumeName)).forceConflicts().serverSideApply();
     }
   }
 

@@ -55,8 +55,8 @@ class BitnamiRollIT {
                 image: kafka
                 args: [/config/$(HOSTNAME)]
                 readinessProbe: { tcpSocket: { port: %4$d } }
-                volumeMounts: [ { name: config, mountPath: /config } ]
-            volumes: [ { name: config, configMap: { name: kafka } } ]
+                volumeMounts: [ { name: config, mountPath: /config }, { name: data, mountPath: "%5$s" } ]
+            volumes: [ { name: config, configMap: { name: kafka } }, { name: data, hostPath: { path: "%5$s" } } ]
       """;
 
   @TempDir private Path dir;
@@ -77,8 +77,8 @@ class BitnamiRollIT {
           "kafka-user-passwords",
           "--from-literal=client-passwords=client-secret");
       kubernetes.apply(
-          STATEFUL_SET.formatted("controller", "controller-eligible", COMBINED.size(), 9093)
-              + STATEFUL_SET.formatted("broker", "broker", 1, 9092));
+          STATEFUL_SET.formatted("controller", "controller-eligible", COMBINED.size(), 9093, dir)
+              + STATEFUL_SET.formatted("broker", "broker", 1, 9092, dir));
       kubernetes.awaitReadyPods("app.kubernetes.io/part-of=kafka", PODS.size());
 
       var guide = new ChartGuide(kubernetes, image, dir, "docs/roller/bitnami.md");
