@@ -30,6 +30,7 @@ rules:
   {{- if .Values.roll.enabled }}
   - { apiGroups: [""], resources: [pods], verbs: [watch] }
   - { apiGroups: [""], resources: [pods/log], verbs: [get] }
+  - { apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get] }
   - { apiGroups: [""], resources: [events], verbs: [create] }
   - { apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update] }
   {{- if $evicts }}

@@ -3,6 +3,7 @@ package dev.sluice.kubernetes;
 import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.coordination.LeaseGuard;
+import dev.sluice.kubernetes.model.ContainerInfo;
 import dev.sluice.kubernetes.model.PodInfo;
 import dev.sluice.kubernetes.model.PodNodeMapping;
 import dev.sluice.kubernetes.model.PodRollSettings;
@@ -11,17 +12,20 @@ import dev.sluice.kubernetes.model.PodSetSnapshot;
 import dev.sluice.kubernetes.observe.PodLogReader;
 import dev.sluice.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.kubernetes.observe.PodStateMapper;
+import dev.sluice.kubernetes.observe.PodStorageReader;
 import dev.sluice.kubernetes.restart.PodEvictor;
 import dev.sluice.kubernetes.restart.RestartApprover;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
+import dev.sluice.roller.platform.ProcessExits;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -47,6 +51,8 @@ final class KubernetesPlatform implements Platform {
   private final PodRollSettings settings;
   private final PodEvictor evictor;
   private final PodLogReader logReader;
+  private final PodStorageReader storageReader;
+  private final ProcessExits exits = new ProcessExits();
   private final LeaseGuard leaseGuard;
   private final Clock clock;
   private final Map<Integer, Instant> absentSince = new ConcurrentHashMap<>();
@@ -65,6 +71,7 @@ final class KubernetesPlatform implements Platform {
     this.settings = settings;
     this.evictor = new PodEvictor(api, leaseGuard);
     this.logReader = new PodLogReader(api, settings.container());
+    this.storageReader = new PodStorageReader(api);
     this.leaseGuard = leaseGuard;
     this.clock = clock;
   }
@@ -105,12 +112,56 @@ final class KubernetesPlatform implements Platform {
       return PodStateMapper.absent(since, absenceReason(node, snapshot));
     }
     absentSince.remove(node.id());
+    recordExits(pod.get());
     return PodStateMapper.toStatus(
         pod.get(),
         snapshot.ownerOf(pod.get()),
         snapshot.budgets(),
         Optional.ofNullable(snapshot.notReadyNodes().get(pod.get().nodeName())),
         reader::firstSeen);
+  }
+
+  /** Remembers how a pod's Kafka containers have ended, which is lost when the pod is deleted. */
+  void recordExits(PodInfo pod) {
+    PodSetSnapshot.nodeIdOf(settings.selections(), pod)
+        .ifPresent(
+            nodeId -> {
+              pod.kafkaContainer().lastTermination().ifPresent(last -> recordExit(nodeId, last));
+              if (pod.kafkaContainer().state()
+                  instanceof ContainerInfo.State.Terminated(var current)) {
+                recordExit(nodeId, current);
+              }
+            });
+  }
+
+  private void recordExit(int nodeId, ContainerInfo.Termination termination) {
+    // The kubelet reports exit code 137 for a container that it cannot find.
+    if (termination.startedAt().isAfter(Instant.EPOCH)
+        && !termination.reason().equals("ContainerStatusUnknown")) {
+      exits.record(
+          nodeId,
+          termination.startedAt(),
+          termination.reason().equals("OOMKilled")
+              ? new ProcessExit(true, "it was killed for lack of memory (OOMKilled)")
+              : ProcessExits.fromStatus(termination.exitCode()));
+    }
+  }
+
+  @Override
+  public Optional<ProcessExit> exitOf(RollNode node, Instant processStartedAt) {
+    return exits.find(node.id(), processStartedAt);
+  }
+
+  @Override
+  public Map<String, String> storageIds(RollNode node, List<String> logDirs)
+      throws IOException, InterruptedException {
+    PodInfo pod =
+        reader.read().podOf(node.id()).orElseThrow(() -> new IOException("the node has no pod"));
+    Map<String, String> ids = new HashMap<>();
+    for (String logDir : logDirs) {
+      storageReader.storageId(pod, logDir).ifPresent(id -> ids.put(logDir, id));
+    }
+    return ids;
   }
 
   private static String absenceReason(RollNode node, PodSetSnapshot snapshot) {

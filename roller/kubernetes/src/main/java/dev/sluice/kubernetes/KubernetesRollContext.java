@@ -186,14 +186,22 @@ public final class KubernetesRollContext implements AutoCloseable {
 
   /**
    * Runs a callback whenever a Kafka pod changes. A watch that closes, fails, expires or stalls is
-   * restarted indefinitely. The next poll picks up any missed changes.
+   * restarted indefinitely. The next poll picks up any missed changes. The watch also tells the
+   * platform how containers have ended.
    */
   public AutoCloseable watch(Runnable onChange) {
     return watch(onChange, PodWatcher.Timing.DEFAULT);
   }
 
-  AutoCloseable watch(Runnable onChange, PodWatcher.Timing timing) {
-    return PodWatcher.start(api, settings.selections(), onChange, timing);
+  PodWatcher watch(Runnable onChange, PodWatcher.Timing timing) {
+    return PodWatcher.start(
+        api,
+        settings,
+        pod -> {
+          platform.recordExits(pod);
+          onChange.run();
+        },
+        timing);
   }
 
   @Override

@@ -3,6 +3,7 @@ package dev.sluice.kubernetes;
 import dev.sluice.kubernetes.coordination.ConfigMapJournal;
 import dev.sluice.kubernetes.coordination.LeaseAcquirer;
 import dev.sluice.kubernetes.coordination.RollLease;
+import dev.sluice.kubernetes.observe.PodWatcher;
 import dev.sluice.planner.history.ManagedConfigs;
 import dev.sluice.roller.JournalEntry;
 import dev.sluice.roller.RollStore;
@@ -33,7 +34,13 @@ public final class KubernetesRollStore implements RollStore {
     checkRestartsAllowed();
     var lease = acquireLease(onLost);
     cluster.setLease(clusterId, lease);
-    return lease;
+    // A pod is deleted right after it reports its exit code, which polling would miss.
+    var watcher = cluster.watch(() -> {}, PodWatcher.Timing.DEFAULT);
+    return () -> {
+      try (lease) {
+        watcher.close();
+      }
+    };
   }
 
   @Override

@@ -100,6 +100,10 @@ class RbacRoleTest {
           .atMost(TIMEOUT)
           .until(() -> platform(RestartMethod.DELETE).status(FIRST_NODE).ready());
       platform(RestartMethod.DELETE).logTail(FIRST_NODE, 10);
+      PodStorageAndExitTest.createClaim(admin, "data", "volume");
+      PodStorageAndExitTest.createPod(admin, "kafka-9");
+      platform(RestartMethod.DELETE)
+          .storageIds(new RollNode(9, Set.of(NodeRole.BROKER), Optional.empty()), List.of("/data"));
       var strimziResources = new SimStrimzi(admin);
       strimziResources.applyKafka(true);
       strimziResources.createBrokerPodSet();

@@ -30,9 +30,11 @@ public record ContainerInfo(
    * Details of a container's termination.
    *
    * @param message the tail of the termination log; may be empty
+   * @param startedAt the epoch if the kubelet has lost the container, and made up the exit code
    * @param finishedAt the epoch if the kubelet does not know the time
    */
-  public record Termination(int exitCode, String reason, String message, Instant finishedAt) {
+  public record Termination(
+      int exitCode, String reason, String message, Instant startedAt, Instant finishedAt) {
     public String describe() {
       return "terminated at %s with exit code %d%s%s"
           .formatted(

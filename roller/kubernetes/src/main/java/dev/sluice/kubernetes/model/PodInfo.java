@@ -32,6 +32,7 @@ public record PodInfo(
     Optional<Cause> notReadyCause,
     List<ContainerInfo> initContainers,
     ContainerInfo kafkaContainer,
+    List<VolumeMountInfo> kafkaMounts,
     Optional<Owner> owner,
     Map<String, String> labels,
     Map<String, String> annotations,
@@ -39,6 +40,7 @@ public record PodInfo(
 
   public PodInfo {
     initContainers = List.copyOf(initContainers);
+    kafkaMounts = List.copyOf(kafkaMounts);
     labels = Map.copyOf(labels);
     annotations = Map.copyOf(annotations);
     annotationTimes = Map.copyOf(annotationTimes);

@@ -64,6 +64,10 @@ public record PodSetSnapshot(
 
   /** Returns the Kafka node ID of a pod, or empty if it is missing or not a number. */
   public Optional<Integer> nodeIdOf(PodInfo pod) {
+    return nodeIdOf(selections, pod);
+  }
+
+  public static Optional<Integer> nodeIdOf(List<PodNodeMapping> selections, PodInfo pod) {
     return selections.stream()
         .filter(selection -> selection.matches(pod.labels()))
         .findFirst()

@@ -2,7 +2,9 @@ package dev.sluice.kubernetes.observe;
 
 import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.kubernetes.model.PodInfo;
 import dev.sluice.kubernetes.model.PodNodeMapping;
+import dev.sluice.kubernetes.model.PodRollSettings;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.informers.ResourceEventHandler;
 import io.fabric8.kubernetes.client.informers.SharedIndexInformer;
@@ -11,11 +13,12 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches pods and runs a callback on every change.
+ * Watches pods and passes every change to a callback, including a deleted pod's last state.
  *
  * <p>An informer reconnects when its watch closes, but cannot distinguish a dead connection from an
  * idle one. This class periodically compares each informer's cache with a fresh listing and
@@ -28,7 +31,7 @@ public final class PodWatcher implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PodWatcher.class);
 
   private final NamespacedApi api;
-  private final Runnable onChange;
+  private final Consumer<Pod> onChange;
   private final Timing timing;
   private final List<SelectionWatch> watches;
   private final Thread checkThread;
@@ -45,17 +48,17 @@ public final class PodWatcher implements AutoCloseable {
   }
 
   private PodWatcher(
-      NamespacedApi api, List<PodNodeMapping> selections, Runnable onChange, Timing timing) {
+      NamespacedApi api, PodRollSettings settings, Consumer<PodInfo> onChange, Timing timing) {
     this.api = api;
-    this.onChange = onChange;
+    this.onChange = pod -> onChange.accept(ResourceMapper.toPodInfo(pod, settings.container()));
     this.timing = timing;
-    this.watches = selections.stream().map(SelectionWatch::new).toList();
+    this.watches = settings.selections().stream().map(SelectionWatch::new).toList();
     this.checkThread = Thread.ofVirtual().name("pod-watch").unstarted(this::runChecks);
   }
 
   public static PodWatcher start(
-      NamespacedApi api, List<PodNodeMapping> selections, Runnable onChange, Timing timing) {
-    var watcher = new PodWatcher(api, selections, onChange, timing);
+      NamespacedApi api, PodRollSettings settings, Consumer<PodInfo> onChange, Timing timing) {
+    var watcher = new PodWatcher(api, settings, onChange, timing);
     watcher.watches.forEach(SelectionWatch::start);
     watcher.checkThread.start();
     return watcher;
@@ -168,20 +171,20 @@ public final class PodWatcher implements AutoCloseable {
     return true;
   }
 
-  private record ChangeNotifier(Runnable onChange) implements ResourceEventHandler<Pod> {
+  private record ChangeNotifier(Consumer<Pod> onChange) implements ResourceEventHandler<Pod> {
     @Override
     public void onAdd(Pod pod) {
-      onChange.run();
+      onChange.accept(pod);
     }
 
     @Override
     public void onUpdate(Pod oldPod, Pod pod) {
-      onChange.run();
+      onChange.accept(pod);
     }
 
     @Override
     public void onDelete(Pod pod, boolean finalStateUnknown) {
-      onChange.run();
+      onChange.accept(pod);
     }
   }
 }

@@ -11,6 +11,8 @@ import dev.sluice.kubernetes.model.PodInfo;
 import dev.sluice.kubernetes.model.PodOwnerInfo;
 import dev.sluice.kubernetes.model.PodOwnerKinds;
 import dev.sluice.kubernetes.model.UnreadyKubernetesNode;
+import dev.sluice.kubernetes.model.VolumeMountInfo;
+import dev.sluice.kubernetes.model.VolumeMountInfo.Source;
 import io.fabric8.kubernetes.api.model.ContainerState;
 import io.fabric8.kubernetes.api.model.ContainerStateTerminated;
 import io.fabric8.kubernetes.api.model.ContainerStatus;
@@ -20,6 +22,8 @@ import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodCondition;
+import io.fabric8.kubernetes.api.model.PodSpec;
+import io.fabric8.kubernetes.api.model.Volume;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.ArrayList;
@@ -77,10 +81,38 @@ final class ResourceMapper {
             .or(() -> containers.stream().findFirst())
             .map(ResourceMapper::toContainerInfo)
             .orElse(new ContainerInfo(containerName, new State.Unknown(), Optional.empty(), 0)),
+        pod.getSpec() == null ? List.of() : toMounts(pod.getSpec(), containerName),
         controllerOwner(metadata),
         requireNonNullElse(metadata.getLabels(), Map.of()),
         requireNonNullElse(metadata.getAnnotations(), Map.of()),
         annotationTimes(metadata));
+  }
+
+  private static List<VolumeMountInfo> toMounts(PodSpec spec, String containerName) {
+    Map<String, Source> sources = new HashMap<>();
+    spec.getVolumes().forEach(volume -> sources.put(volume.getName(), toSource(volume)));
+    return spec.getContainers().stream()
+        .filter(container -> containerName.equals(container.getName()))
+        .findFirst()
+        .or(() -> spec.getContainers().stream().findFirst())
+        .stream()
+        .flatMap(container -> container.getVolumeMounts().stream())
+        .map(
+            mount ->
+                new VolumeMountInfo(
+                    mount.getMountPath(),
+                    nullToEmpty(mount.getSubPath()) + nullToEmpty(mount.getSubPathExpr()),
+                    sources.getOrDefault(mount.getName(), new Source.Unknown())))
+        .toList();
+  }
+
+  private static Source toSource(Volume volume) {
+    if (volume.getPersistentVolumeClaim() != null) {
+      return new Source.Claim(volume.getPersistentVolumeClaim().getClaimName());
+    }
+    return volume.getEmptyDir() != null || volume.getEphemeral() != null
+        ? new Source.Ephemeral()
+        : new Source.Unknown();
   }
 
   /** Maps a StrimziPodSet, which lists its desired pods and their revisions. */
@@ -224,6 +256,7 @@ final class ResourceMapper {
         requireNonNullElse(terminated.getExitCode(), 0),
         nullToEmpty(terminated.getReason()),
         nullToEmpty(terminated.getMessage()),
+        parseInstant(terminated.getStartedAt()).orElse(Instant.EPOCH),
         parseInstant(terminated.getFinishedAt()).orElse(Instant.EPOCH));
   }
 

@@ -34,7 +34,7 @@ class PodStateMapperTest {
   private static final Instant LATER = Instant.parse("2026-01-01T11:00:00Z");
   private static final Instant FIRST_SEEN = Instant.parse("2026-01-01T12:00:00Z");
   private static final State RUNNING = new State.Running(STARTED);
-  private static final Termination KILLED = new Termination(137, "OOMKilled", "", LATER);
+  private static final Termination KILLED = new Termination(137, "OOMKilled", "", STARTED, LATER);
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("phases")
@@ -502,6 +502,7 @@ class PodStateMapperTest {
           unready,
           init,
           new ContainerInfo("kafka", state, lastTermination, lastTermination.isPresent() ? 1 : 0),
+          List.of(),
           owner,
           labels,
           annotations,
