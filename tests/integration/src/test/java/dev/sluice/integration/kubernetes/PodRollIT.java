@@ -12,7 +12,9 @@ import dev.sluice.audit.config.LoadProfile;
 import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.AuditThresholds;
 import dev.sluice.audit.report.ReportTable;
+import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.MinIsrMonitor;
+import dev.sluice.integration.fixture.PodImages;
 import dev.sluice.integration.fixture.PodRollTestHarness;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SluiceProcess;
@@ -29,7 +31,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -239,6 +244,48 @@ class PodRollIT {
 
         awaitLeaderReady(harness, roller);
       }
+    }
+  }
+
+  /** Every broker has the only replica of one partition, so the restart order does not matter. */
+  @Test
+  void shouldHaltWhenPodComesBackWithEmptyVolume() throws Exception {
+    try (var harness = PodRollTestHarness.start(LocalClusterConfig.isolated(1, 3), dir)) {
+      var pods = harness.pods();
+      var brokers = List.of("broker-0", "broker-1", "broker-2");
+      var clients = new JavaClients(harness.kafka().bootstrapServers());
+      try (var admin = clients.admin();
+          var producer = clients.producer(Map.of())) {
+        var topic =
+            new NewTopic("ledger", Map.of(0, List.of(1), 1, List.of(2), 2, List.of(3)))
+                .configs(Map.of("min.insync.replicas", "1"));
+        JavaClients.getResult(admin.createTopics(List.of(topic)).all());
+        JavaClients.awaitTopicOnAllBrokers(admin, "ledger");
+        for (int i = 0; i < 30; i++) {
+          producer.send(new ProducerRecord<>("ledger", i % 3, "key", "value")).get();
+        }
+      }
+      var replaced = new AtomicBoolean();
+      harness
+          .kubernetes()
+          .registerImage(
+              "kafka",
+              launch -> {
+                if (!replaced.getAndSet(true)) {
+                  pods.replaceVolume(launch.podName());
+                }
+                return PodImages.kafka(pods::nodeOf).start(launch);
+              });
+      harness.kubernetes().kubectl("annotate", "statefulset", "broker", "sluice.dev/restart=test");
+
+      String message = rollUntilHalted(harness);
+
+      var restarted =
+          pods.names().stream().filter(pod -> harness.kubernetes().creationCount(pod) > 1).toList();
+      assertThat(restarted).hasSize(1);
+      assertThat(totalCreations(harness)).isEqualTo(pods.names().size() + 1);
+      assertThat(message)
+          .contains("lost its storage", "ledger-" + brokers.indexOf(restarted.getFirst()));
     }
   }
 
