@@ -4,6 +4,7 @@ module dev.sluice.planner {
 
   exports dev.sluice.planner;
   exports dev.sluice.planner.batching;
+  exports dev.sluice.planner.change;
   exports dev.sluice.planner.config;
   exports dev.sluice.planner.history;
   exports dev.sluice.planner.model;

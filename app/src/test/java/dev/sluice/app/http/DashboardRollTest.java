@@ -11,7 +11,7 @@ import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.VerifyPolicy;
-import dev.sluice.planner.snapshot.ClientChecks;
+import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.ListenerProperty;
 import dev.sluice.planner.snapshot.ListenerReport;
@@ -369,13 +369,13 @@ class DashboardRollTest {
         StartupConfig.UNCHANGED);
   }
 
-  private ClientChecks clientChecks(int id) {
+  private NodeChecks clientChecks(int id) {
     var check =
         new ListenerReport.Check(
             new ListenerProperty("EXTERNAL", ListenerProperty.Kind.CONNECTS, ""),
             "kafka:9094",
             Optional.of("Connection refused").filter(_ -> deadListenerIds.contains(id)));
-    return new ClientChecks(
+    return new NodeChecks(
         Observed.known(new ListenerReport(List.of(check), Optional.empty()), now),
         List.of(),
         Optional.empty());

@@ -12,7 +12,7 @@ import dev.sluice.kubernetes.model.PodRollSettings.ConfigLocation;
 import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
 import dev.sluice.kubernetes.restart.RollEventPublisher;
 import dev.sluice.planner.model.RequiredAction;
-import dev.sluice.planner.model.RestartReason;
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.snapshot.NodeRole;

@@ -13,7 +13,7 @@ import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.CanaryStatus;
-import dev.sluice.planner.snapshot.ClientChecks;
+import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.ListenerProperty;
 import dev.sluice.planner.snapshot.ListenerReport;
@@ -248,7 +248,7 @@ class RollControllerHaltTest {
     return pod(id).defect().filter(defect::equals).map(Defect::name);
   }
 
-  private ClientChecks clientChecks(int id) {
+  private NodeChecks clientChecks(int id) {
     var listener =
         new ListenerReport.Check(
             new ListenerProperty("EXTERNAL", ListenerProperty.Kind.CONNECTS, ""),
@@ -259,12 +259,12 @@ class RollControllerHaltTest {
             ? Optional.of("rejected")
             : failure(id, Defect.CANARY_ERRORS);
     var since = error.isPresent() ? pod(id).startedAt() : now;
-    return new ClientChecks(
+    return new NodeChecks(
         Observed.known(new ListenerReport(List.of(listener), Optional.empty()), now),
         List.of(
             new CanaryStatus("client.properties", since, error.isEmpty(), !canaryDenied, error)),
         Optional.of(
-            Observed.known(new ClientChecks.HookResult(failure(id, Defect.FAILING_HOOK)), now)));
+            Observed.known(new NodeChecks.HookResult(failure(id, Defect.FAILING_HOOK)), now)));
   }
 
   private ConfigDiff configDiff(int id) {

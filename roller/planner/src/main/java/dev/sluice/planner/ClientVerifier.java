@@ -10,7 +10,7 @@ import dev.sluice.planner.model.PartitionSet;
 import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.CanaryStatus;
-import dev.sluice.planner.snapshot.ClientChecks;
+import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.ListenerProperty;
 import dev.sluice.planner.snapshot.ListenerReport;
@@ -168,7 +168,7 @@ final class ClientVerifier {
 
   /** Returns why the check that a node is waiting for fails, or empty if it only lacks a result. */
   Optional<String> findFailure(NodeStatus node, Phase phase) {
-    ClientChecks checks = node.checks();
+    NodeChecks checks = node.checks();
     return switch (phase) {
       case LISTENERS ->
           checks.listeners() instanceof Missing<ListenerReport>(String reason)
@@ -189,7 +189,7 @@ final class ClientVerifier {
           checks
               .hook()
               .flatMap(result -> fresh(node, result))
-              .flatMap(ClientChecks.HookResult::failure)
+              .flatMap(NodeChecks.HookResult::failure)
               .map("its verify hook fails: %s"::formatted);
       default -> Optional.empty();
     };

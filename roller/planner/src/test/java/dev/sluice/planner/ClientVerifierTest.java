@@ -18,7 +18,7 @@ import dev.sluice.planner.model.UnverifiedListeners;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.RollTimeouts;
 import dev.sluice.planner.policy.VerifyPolicy;
-import dev.sluice.planner.snapshot.ClientChecks;
+import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import java.time.Duration;
 import java.util.List;
@@ -132,17 +132,17 @@ class ClientVerifierTest {
   @ParameterizedTest
   @EnumSource(names = {"LISTENERS", "CANARY", "VERIFY_HOOK"})
   void shouldNotAcceptResultFromBeforeRestart(Phase phase) {
-    ClientChecks stale = cluster.snapshot().node(1).checks();
+    NodeChecks stale = cluster.snapshot().node(1).checks();
     var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
     ClusterSnapshot snapshot = cluster.snapshot();
-    ClientChecks fresh = snapshot.node(1).checks();
+    NodeChecks fresh = snapshot.node(1).checks();
     var nodes = new TreeMap<>(snapshot.nodes());
     nodes.put(
         1,
         snapshot
             .node(1)
             .withChecks(
-                new ClientChecks(
+                new NodeChecks(
                     (phase == Phase.LISTENERS ? stale : fresh).listeners(),
                     (phase == Phase.CANARY ? stale : fresh).canaries(),
                     (phase == Phase.VERIFY_HOOK ? stale : fresh).hook())));

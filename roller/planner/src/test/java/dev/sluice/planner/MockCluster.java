@@ -5,10 +5,10 @@ import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.RequiredAction;
-import dev.sluice.planner.model.RestartReason;
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.snapshot.CanaryStatus;
-import dev.sluice.planner.snapshot.ClientChecks;
+import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.ListenerProperty;
 import dev.sluice.planner.snapshot.ListenerReport;
@@ -577,7 +577,7 @@ public final class MockCluster {
         clientChecks(node));
   }
 
-  private ClientChecks clientChecks(MockNode node) {
+  private NodeChecks clientChecks(MockNode node) {
     Instant checkedAt = node.checkedAt.orElse(now);
     List<ListenerReport.Check> checks =
         Stream.of("CLIENT", "INTERNAL")
@@ -596,12 +596,12 @@ public final class MockCluster {
             node.leadsCanary && node.canaryFailingSince.isEmpty(),
             true,
             node.canaryFailingSince.map(_ -> "cannot produce: not authorized"));
-    return new ClientChecks(
+    return new NodeChecks(
         node.listenersUnavailable
             ? Observed.missing("DescribeConfigs timed out")
             : Observed.known(new ListenerReport(checks, Optional.empty()), checkedAt),
         hasCanary && node.roles.contains(NodeRole.BROKER) ? List.of(canary) : List.of(),
-        Optional.of(Observed.known(new ClientChecks.HookResult(node.hookFailure), checkedAt))
+        Optional.of(Observed.known(new NodeChecks.HookResult(node.hookFailure), checkedAt))
             .filter(_ -> hasVerifyHook));
   }
 

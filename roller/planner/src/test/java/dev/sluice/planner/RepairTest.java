@@ -7,7 +7,7 @@ import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.Outage;
 import dev.sluice.planner.model.RequiredAction;
-import dev.sluice.planner.model.RestartReason;
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.SafetyRule;

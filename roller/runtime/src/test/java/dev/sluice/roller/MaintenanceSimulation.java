@@ -11,7 +11,7 @@ import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.StepResult;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.snapshot.ClientChecks;
+import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.ListenerProperty;
 import dev.sluice.planner.snapshot.ListenerReport;
@@ -591,14 +591,14 @@ final class MaintenanceSimulation
         clientChecks(node));
   }
 
-  private ClientChecks clientChecks(SimulatedNode node) {
+  private NodeChecks clientChecks(SimulatedNode node) {
     var check =
         new ListenerReport.Check(
             new ListenerProperty("CLIENT", ListenerProperty.Kind.CONNECTS, ""),
             "kafka-" + node.id + ":9092",
             Optional.of("connection refused")
                 .filter(_ -> node.has(Defect.BROKEN_LISTENER) || isBrokenByUpdate(node)));
-    return new ClientChecks(
+    return new NodeChecks(
         isInSync(node)
             ? Observed.known(new ListenerReport(List.of(check), Optional.empty()), now)
             : Observed.missing("the node is not serving"),

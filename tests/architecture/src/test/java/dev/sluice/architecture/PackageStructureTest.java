@@ -43,7 +43,7 @@ class PackageStructureTest {
 
           protocol: rewrite > scan > .
 
-          planner: . > safety history > policy > model > batching snapshot > config
+          planner: . > safety history > policy > model > change > batching snapshot > config
 
           roller: session > cluster platform recovery status store > cluster.partition verify > cluster.client > .
 

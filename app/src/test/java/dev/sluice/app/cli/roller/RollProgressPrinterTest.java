@@ -10,11 +10,11 @@ import dev.sluice.planner.model.NodeAssessment.RestartStatus;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.NodeState.CatchingUp;
 import dev.sluice.planner.model.RequiredAction;
-import dev.sluice.planner.model.RestartReason;
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.model.WaitReason;
-import dev.sluice.planner.snapshot.ClientChecks;
+import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.ListenerProperty;
 import dev.sluice.planner.snapshot.ListenerReport;
@@ -55,7 +55,7 @@ class RollProgressPrinterTest {
   private final StringWriter err = new StringWriter();
   private final TreeMap<Integer, NodeAssessment> nodes = new TreeMap<>();
   private RollProgressPrinter printer = newPrinter(false);
-  private ClientChecks checks = ClientChecks.NONE;
+  private NodeChecks checks = NodeChecks.NONE;
 
   RollProgressPrinterTest() {
     List.of(1, 2, 3).forEach(id -> nodes.put(id, node(id, READY, RestartStatus.NONE)));
@@ -168,7 +168,7 @@ class RollProgressPrinterTest {
             "kafka:9094",
             Optional.of("Connection refused"));
     checks =
-        new ClientChecks(
+        new NodeChecks(
             Observed.known(new ListenerReport(List.of(check), Optional.empty()), Instant.EPOCH),
             List.of(),
             Optional.empty());

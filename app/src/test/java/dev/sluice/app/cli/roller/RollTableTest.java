@@ -12,12 +12,12 @@ import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.PartitionIsrStatus;
 import dev.sluice.planner.model.RequiredAction;
-import dev.sluice.planner.model.RestartReason;
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.model.WaitReason;
-import dev.sluice.planner.snapshot.ClientChecks;
+import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.ServerInfo;
@@ -113,7 +113,7 @@ class RollTableTest {
             false,
             NodeAssessment.RestartStatus.NONE,
             ServerInfo.UNKNOWN,
-            ClientChecks.NONE,
+            NodeChecks.NONE,
             Optional.empty());
     var output = new StringWriter();
     var printer =
@@ -217,7 +217,7 @@ class RollTableTest {
         false,
         NodeAssessment.RestartStatus.NONE,
         new ServerInfo(Optional.of("4.4").filter(_ -> id == 1), Observed.missing("not observed")),
-        ClientChecks.NONE,
+        NodeChecks.NONE,
         Optional.empty());
   }
 }

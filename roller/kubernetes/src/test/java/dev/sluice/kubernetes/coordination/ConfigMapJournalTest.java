@@ -15,7 +15,7 @@ import dev.sluice.planner.history.ManagedConfigs;
 import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.PartitionSet;
-import dev.sluice.planner.model.RestartReason;
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.roller.JournalEntry;
 import dev.sluice.roller.RollOutcome;

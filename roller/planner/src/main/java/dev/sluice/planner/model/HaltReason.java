@@ -1,5 +1,6 @@
 package dev.sluice.planner.model;
 
+import dev.sluice.planner.change.RestartReason;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;

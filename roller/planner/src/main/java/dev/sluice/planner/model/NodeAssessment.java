@@ -4,7 +4,7 @@ import dev.sluice.planner.config.ConfigChange;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.model.NodeState.Ready;
-import dev.sluice.planner.snapshot.ClientChecks;
+import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.ServerInfo;
 import java.time.Instant;
@@ -37,7 +37,7 @@ public record NodeAssessment(
     boolean fenced,
     RestartStatus restartStatus,
     ServerInfo server,
-    ClientChecks checks,
+    NodeChecks checks,
     Optional<String> failedCheck) {
 
   /** The status of a restart that the roller initiated, or of a config update that took effect. */

@@ -29,7 +29,7 @@ public record NodeStatus(
     Observed<ConfigDiff> configDiff,
     ServerInfo server,
     StartupConfig startupConfig,
-    ClientChecks checks) {
+    NodeChecks checks) {
 
   /** Creates a status without client checks, which only a roll and its plan add. */
   public NodeStatus(
@@ -52,7 +52,7 @@ public record NodeStatus(
         configDiff,
         server,
         startupConfig,
-        ClientChecks.NONE);
+        NodeChecks.NONE);
   }
 
   public NodeStatus {
@@ -68,7 +68,7 @@ public record NodeStatus(
     Objects.requireNonNull(configDiff, "configDiff");
   }
 
-  public NodeStatus withChecks(ClientChecks newChecks) {
+  public NodeStatus withChecks(NodeChecks newChecks) {
     return new NodeStatus(
         id,
         roles,

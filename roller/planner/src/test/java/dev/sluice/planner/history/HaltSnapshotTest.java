@@ -7,7 +7,7 @@ import dev.sluice.planner.Planner;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.NodeState.CatchingUp.Phase;
-import dev.sluice.planner.model.RestartReason;
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
 import java.time.Duration;

@@ -2,7 +2,7 @@ package dev.sluice.roller.verify;
 
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.snapshot.ClientChecks;
+import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.roller.ClusterStateSource;
@@ -18,7 +18,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Adds the {@link ClientChecks} of each node to another source's observations. Use only on the roll
+ * Adds the {@link NodeChecks} of each node to another source's observations. Use only on the roll
  * thread.
  */
 public final class ClientObserver implements ClusterStateSource, AutoCloseable {
@@ -69,7 +69,7 @@ public final class ClientObserver implements ClusterStateSource, AutoCloseable {
     for (RollNode node : observation.nodes()) {
       int id = node.id();
       var checks =
-          new ClientChecks(
+          new NodeChecks(
               listeners.report(id),
               canary.map(running -> running.statuses(id)).orElse(List.of()),
               hook.map(monitor -> monitor.poll(node, history.forNode(id))));

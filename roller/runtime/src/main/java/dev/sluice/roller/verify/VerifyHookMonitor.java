@@ -2,7 +2,7 @@ package dev.sluice.roller.verify;
 
 import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.model.NodeState.CatchingUp.Phase;
-import dev.sluice.planner.snapshot.ClientChecks.HookResult;
+import dev.sluice.planner.snapshot.NodeChecks.HookResult;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.Observed.Known;
 import dev.sluice.roller.RollNode;

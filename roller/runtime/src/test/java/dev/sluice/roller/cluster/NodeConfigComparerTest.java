@@ -15,10 +15,10 @@ import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.RequiredAction;
-import dev.sluice.planner.model.RestartReason;
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
-import dev.sluice.planner.snapshot.ClientChecks;
+import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.PlatformStatus;
@@ -219,7 +219,7 @@ class NodeConfigComparerTest {
             false,
             NodeAssessment.RestartStatus.NONE,
             ServerInfo.UNKNOWN,
-            ClientChecks.NONE,
+            NodeChecks.NONE,
             Optional.empty()));
   }
 

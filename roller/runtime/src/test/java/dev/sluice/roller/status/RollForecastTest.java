@@ -12,7 +12,7 @@ import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.model.WaitReason;
-import dev.sluice.planner.snapshot.ClientChecks;
+import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.ServerInfo;
 import dev.sluice.roller.status.RollReport.Batch;
@@ -170,7 +170,7 @@ class RollForecastTest {
         false,
         NodeAssessment.RestartStatus.NONE,
         ServerInfo.UNKNOWN,
-        ClientChecks.NONE,
+        NodeChecks.NONE,
         Optional.empty());
   }
 }

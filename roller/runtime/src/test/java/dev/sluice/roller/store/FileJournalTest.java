@@ -19,7 +19,7 @@ import dev.sluice.planner.history.Verification;
 import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.PartitionSet;
-import dev.sluice.planner.model.RestartReason;
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ListenerProperty;

@@ -11,7 +11,7 @@ import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.policy.Exemption;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.VerifyPolicy;
-import dev.sluice.planner.snapshot.ClientChecks;
+import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeStatus;
@@ -162,7 +162,7 @@ final class PlannerMutants {
                 mutateNodes(
                     node ->
                         node.withChecks(
-                            new ClientChecks(
+                            new NodeChecks(
                                 node.checks().listeners(), List.of(), Optional.empty())))),
         new Mutant<>(
             "does not verify dynamic updates",

@@ -2,7 +2,7 @@ package dev.sluice.simulation.roll;
 
 import dev.sluice.planner.model.Outage;
 import dev.sluice.planner.model.RequiredAction;
-import dev.sluice.planner.model.RestartReason;
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.planner.policy.RollPolicy;

@@ -3,7 +3,7 @@ package dev.sluice.simulation.roll;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.snapshot.CanaryStatus;
-import dev.sluice.planner.snapshot.ClientChecks;
+import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.ListenerProperty;
 import dev.sluice.planner.snapshot.ListenerReport;
 import dev.sluice.planner.snapshot.Observed;
@@ -173,13 +173,13 @@ final class SimClients {
     private final Map<Integer, Instant> failingSince = new HashMap<>();
     private final Set<Integer> succeeded = new TreeSet<>();
 
-    ClientChecks observe(SimNode node) {
+    NodeChecks observe(SimNode node) {
       var check =
           new ListenerReport.Check(
               CONNECTS,
               "kafka-" + node.id + ":9092",
               Optional.of("connection refused").filter(_ -> has(node, Symptom.LISTENER_REFUSES)));
-      return new ClientChecks(
+      return new NodeChecks(
           node.isServing()
               ? Observed.known(
                   new ListenerReport(List.of(check), Optional.empty()), cluster.time.now())

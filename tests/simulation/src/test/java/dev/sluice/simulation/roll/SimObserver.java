@@ -5,7 +5,7 @@ import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.snapshot.ClientChecks;
+import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeStatus;
@@ -197,7 +197,7 @@ final class SimObserver {
         cluster.faults.missingVoters()
             ? new StartupConfig(Optional.of(desiredVoters()), List.of())
             : StartupConfig.UNCHANGED,
-        clients.map(observer -> observer.observe(node)).orElse(ClientChecks.NONE));
+        clients.map(observer -> observer.observe(node)).orElse(NodeChecks.NONE));
   }
 
   private static ServerInfo serverInfo(SimNode node, Instant now) {

@@ -1,4 +1,4 @@
-package dev.sluice.planner.model;
+package dev.sluice.planner.change;
 
 import dev.sluice.planner.snapshot.PlatformStatus.RestartTrigger;
 import java.time.Instant;

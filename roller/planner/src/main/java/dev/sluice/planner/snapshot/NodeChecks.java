@@ -11,17 +11,17 @@ import java.util.Optional;
  * @param canaries one for each canary client; empty for a dedicated controller
  * @param hook the latest result of the operator's verify hook; empty if there is no such hook
  */
-public record ClientChecks(
+public record NodeChecks(
     Observed<ListenerReport> listeners,
     List<CanaryStatus> canaries,
     Optional<Observed<HookResult>> hook) {
 
   /** For an observation that precedes no change, and so needs no checks. */
-  public static final ClientChecks NONE =
-      new ClientChecks(
+  public static final NodeChecks NONE =
+      new NodeChecks(
           Observed.known(ListenerReport.EMPTY, Instant.EPOCH), List.of(), Optional.empty());
 
-  public ClientChecks {
+  public NodeChecks {
     canaries = List.copyOf(canaries);
   }
 
