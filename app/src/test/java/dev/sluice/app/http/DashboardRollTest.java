@@ -11,11 +11,11 @@ import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.VerifyPolicy;
-import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.ListenerProperty;
 import dev.sluice.planner.snapshot.ListenerReport;
 import dev.sluice.planner.snapshot.LogRecoveryStatus;
+import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
@@ -375,8 +375,8 @@ class DashboardRollTest {
             new ListenerProperty("EXTERNAL", ListenerProperty.Kind.CONNECTS, ""),
             "kafka:9094",
             Optional.of("Connection refused").filter(_ -> deadListenerIds.contains(id)));
-    return new NodeChecks(
-        Observed.known(new ListenerReport(List.of(check), Optional.empty()), now),
+    return NodeChecks.NONE.withClients(
+        Observed.known(new ListenerReport(List.of(check), Optional.empty(), Optional.empty()), now),
         List.of(),
         Optional.empty());
   }
@@ -393,7 +393,7 @@ class DashboardRollTest {
         base.maintenanceWindows(),
         base.configApprovals(),
         base.expectedVersion(),
-        new VerifyPolicy(soak, Set.of()));
+        new VerifyPolicy(soak, Set.of(), false, Set.of()));
   }
 
   private PartitionTable partitions(Set<Integer> downNodeIds) {

@@ -222,7 +222,7 @@ public final class RollController {
    */
   private static boolean hasUnverifiedChange(RollJournal.UnfinishedRoll roll) {
     return roll.history().nodes().values().stream()
-        .anyMatch(node -> node.activeVerification().isPresent());
+        .anyMatch(node -> node.change().pending().isPresent());
   }
 
   /** Keeps reporting a halt, because without the roll's history a failed node may look ready. */

@@ -13,11 +13,11 @@ import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.CanaryStatus;
-import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.ListenerProperty;
 import dev.sluice.planner.snapshot.ListenerReport;
 import dev.sluice.planner.snapshot.LogRecoveryStatus;
+import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
@@ -259,10 +259,17 @@ class RollControllerHaltTest {
             ? Optional.of("rejected")
             : failure(id, Defect.CANARY_ERRORS);
     var since = error.isPresent() ? pod(id).startedAt() : now;
-    return new NodeChecks(
-        Observed.known(new ListenerReport(List.of(listener), Optional.empty()), now),
+    return NodeChecks.NONE.withClients(
+        Observed.known(
+            new ListenerReport(List.of(listener), Optional.empty(), Optional.empty()), now),
         List.of(
-            new CanaryStatus("client.properties", since, error.isEmpty(), !canaryDenied, error)),
+            new CanaryStatus(
+                "client.properties",
+                now,
+                CanaryStatus.Route.OWN_BROKER,
+                new CanaryStatus.Counts(canaryDenied ? 0 : 4 * now.getEpochSecond(), 0, false),
+                error,
+                since)),
         Optional.of(
             Observed.known(new NodeChecks.HookResult(failure(id, Defect.FAILING_HOOK)), now)));
   }

@@ -7,7 +7,6 @@ import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeAssessment;
-import dev.sluice.planner.model.NodeAssessment.RestartStatus;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
@@ -136,9 +135,7 @@ final class ConfigApprovalChecks {
     return selected.stream()
         .filter(node -> node.isConfirmedDown() && node.configDiff().isEmpty())
         .filter(
-            node ->
-                node.requiredAction() instanceof RequiredAction.Restart
-                    && node.restartStatus() != RestartStatus.IN_PROGRESS)
+            node -> node.requiredAction() instanceof RequiredAction.Restart && !node.isChanging())
         .findFirst()
         .flatMap(
             node ->

@@ -1,19 +1,18 @@
 package dev.sluice.planner;
 
+import dev.sluice.planner.change.Failure;
+import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.Restart;
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.NodeMaintenance;
-import dev.sluice.planner.history.RestartProgress;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeAssessment;
-import dev.sluice.planner.model.NodeAssessment.RestartStatus;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.RequiredAction;
-import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.policy.RollPolicy;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,13 +22,12 @@ import java.util.TreeMap;
 /** Detects the conditions that halt a roll. */
 final class HaltDetector {
 
-  private final Instant now;
   private final List<NodeAssessment> nodes;
   private final RollHistory history;
   private final RollPolicy policy;
 
-  HaltDetector(Instant now, List<NodeAssessment> nodes, RollHistory history, RollPolicy policy) {
-    this.now = now;
+  HaltDetector(List<NodeAssessment> nodes, RollHistory history, RollPolicy policy) {
+
     this.nodes = nodes;
     this.history = history;
     this.policy = policy;
@@ -78,17 +76,21 @@ final class HaltDetector {
   }
 
   private Optional<HaltReason> checkRestartFailed(NodeAssessment node) {
-    return node.restartStatus() == RestartStatus.FAILED || (node.needsRepair() && isSkipped(node))
-        ? Optional.of(restartFailure(node, history, now))
+    return node.change() instanceof NodeChange.Failed || (node.needsRepair() && isSkipped(node))
+        ? Optional.of(restartFailure(node))
         : Optional.empty();
   }
 
-  static HaltReason.RestartFailed restartFailure(
-      NodeAssessment node, RollHistory history, Instant now) {
-    Instant lastProgressAt =
-        history.forNode(node.nodeId()).progress().map(RestartProgress::reachedAt).orElse(now);
-    return new HaltReason.RestartFailed(
-        node.nodeId(), node.state(), Duration.between(lastProgressAt, now));
+  static HaltReason.RestartFailed restartFailure(NodeAssessment node) {
+    return node.change() instanceof NodeChange.Failed(_, Failure failure)
+        ? new HaltReason.RestartFailed(node.nodeId(), node.state(), failure.type(), failure.cause())
+        : new HaltReason.RestartFailed(
+            node.nodeId(),
+            node.state(),
+            Failure.Type.DEFECT,
+            node.state() instanceof NodeState.Faulty(String defect)
+                ? "failed verification: " + defect
+                : "did not become ready after its change; it is " + node.state().message());
   }
 
   private Optional<HaltReason> checkRestartLoop(NodeAssessment node) {
@@ -97,10 +99,10 @@ final class HaltDetector {
     List<RestartReason> lastRestartReasons =
         nodeHistory
             .pendingRestart()
-            .filter(_ -> node.restartStatus() == RestartStatus.COMPLETED)
+            .filter(_ -> node.change() instanceof NodeChange.Accepted)
             .or(nodeHistory::lastRestart)
-            .filter(_ -> !nodeHistory.restarts().isEmpty())
-            .map(NodeHistory.Restart::reasons)
+            .filter(_ -> !nodeHistory.attempts().restarts().isEmpty())
+            .map(Restart::reasons)
             .orElse(List.of());
     if (isSkipped(node)
         || !(node.requiredAction()
@@ -109,21 +111,23 @@ final class HaltDetector {
     }
     return reasons.stream()
         .filter(
-            reason ->
-                node.restartStatus() != RestartStatus.IN_PROGRESS
-                    && lastRestartReasons.stream().anyMatch(reason::repeats))
+            reason -> !node.isChanging() && lastRestartReasons.stream().anyMatch(reason::repeats))
         .findFirst()
-        .map(reason -> new HaltReason.RestartLoop(node.nodeId(), reason));
+        .map(
+            reason ->
+                node.state().isServing() || node.state() instanceof NodeState.Unknown
+                    ? new HaltReason.RestartLoop(node.nodeId(), reason)
+                    : new HaltReason.NodeDownAfterRestart(node.nodeId(), node.state()));
   }
 
   private Optional<HaltReason> checkRestartLimit(NodeAssessment node) {
     if (isSkipped(node)
-        || node.restartStatus() == RestartStatus.IN_PROGRESS
+        || node.isChanging()
         || !(node.requiredAction()
             instanceof RequiredAction.Restart(List<RestartReason> reasons))) {
       return Optional.empty();
     }
-    Map<String, Integer> restarts = history.forNode(node.nodeId()).restarts();
+    Map<String, Integer> restarts = history.forNode(node.nodeId()).attempts().restarts();
     return reasons.stream()
         .filter(reason -> restarts.getOrDefault(reason.kind(), 0) >= RollPolicy.MAX_ATTEMPTS)
         .findFirst()
@@ -138,7 +142,7 @@ final class HaltDetector {
     boolean shouldHalt =
         down
             && !(node.requiredAction() instanceof RequiredAction.Restart)
-            && node.restartStatus() != RestartStatus.IN_PROGRESS
+            && !node.isChanging()
             && !isSkipped(node)
             && !history.maintenance().isRollingBack()
             && !policy.continueWithNodesDown();
@@ -148,7 +152,7 @@ final class HaltDetector {
   }
 
   private Optional<HaltReason> checkReconfigurationLimit(NodeAssessment node) {
-    int attempts = history.forNode(node.nodeId()).reconfigurations();
+    int attempts = history.forNode(node.nodeId()).attempts().updates();
     if (isSkipped(node)
         || attempts < RollPolicy.MAX_ATTEMPTS
         || !(node.requiredAction()

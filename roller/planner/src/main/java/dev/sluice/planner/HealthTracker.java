@@ -1,9 +1,9 @@
 package dev.sluice.planner;
 
+import dev.sluice.planner.change.Change;
+import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.history.ClusterHealth;
 import dev.sluice.planner.history.HealthHistory;
-import dev.sluice.planner.history.NodeHistory;
-import dev.sluice.planner.history.RestartProgress;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.NodeAssessment;
@@ -13,15 +13,14 @@ import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
-import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed.Known;
 import dev.sluice.planner.snapshot.Observed.Missing;
 import dev.sluice.planner.snapshot.PartitionCursor;
 import dev.sluice.planner.snapshot.PartitionTable;
 import dev.sluice.planner.snapshot.PartitionVisibility;
-import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.Reassignments;
+import dev.sluice.planner.snapshot.ShutdownReport;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -112,7 +111,7 @@ final class HealthTracker {
                 history
                     .forNode(id)
                     .pendingRestart()
-                    .filter(NodeHistory.Restart::interruptedService)
+                    .filter(Restart::interruptedService)
                     .isPresent())
         || (partition.hasReplica(unverified) && !partition.hasReplica(unverified.or(up).negate()));
   }
@@ -210,17 +209,22 @@ final class HealthTracker {
     return incidents;
   }
 
-  /** Errors on the partition of a node that fails its own verification are reported as that. */
+  /**
+   * Errors during an announced outage are expected, and those of a failing node are reported as its
+   * own.
+   */
   private Optional<Incident> findCanaryErrors(
       NodeAssessment node, List<Integer> restarting, String when) {
     if (node.failedCheck().isPresent()
+        || history.nodes().values().stream()
+            .anyMatch(other -> other.change().pending().filter(Change::causesOutage).isPresent())
         || history.maintenance().rollbackCauses().containsKey(node.nodeId())) {
       return Optional.empty();
     }
     return node.checks().canaries().stream()
         .filter(
             canary ->
-                canary.hasSucceeded()
+                canary.counts().clean() > 0
                     && canary.hasFailedFor(policy.timeouts().checkTimeout(), snapshot.now()))
         .findFirst()
         .map(
@@ -230,7 +234,7 @@ final class HealthTracker {
                     restarting,
                     "%s (for %s%s)"
                         .formatted(
-                            ClientVerifier.describe(canary, node.nodeId()),
+                            ClientChecks.describe(canary, node.nodeId()),
                             PlannerMessageFormat.duration(policy.timeouts().checkTimeout()),
                             when)));
   }
@@ -271,49 +275,24 @@ final class HealthTracker {
     return partition.isOffline() && partition.isr().stream().allMatch(id -> id == nodeId);
   }
 
-  /**
-   * A controlled shutdown moves all leadership away before the listener closes. After any other
-   * exit, the broker remains the leader until its session times out.
-   */
+  /** The change keeps the evidence, so that each shutdown is reported once. */
   private Optional<Incident> findUncleanShutdown(NodeAssessment node) {
     int id = node.nodeId();
-    NodeHistory nodeHistory = history.forNode(id);
-    NodeHistory.Restart restart = nodeHistory.pendingRestart().orElseThrow();
-    NodeStatus status = snapshot.node(id);
-    boolean betweenProcesses =
-        status.platform() instanceof Known<PlatformStatus>(PlatformStatus platform, _)
-            && (platform.isStopped() || restart.hasReplacedProcess(platform))
-            && !status.responds()
-            && nodeHistory.progress().filter(RestartProgress::hasServed).isEmpty();
-    if (!betweenProcesses
-        || !restart.wasActive()
-        || nodeHistory.hasFailed()
+    Change change = history.forNode(id).change().pending().orElseThrow();
+    Optional<ShutdownReport> report =
+        ChangeVerifier.findShutdown(node.checks(), node.state(), change);
+    if (change.shutdown().isPresent()
+        || report.isEmpty()
+        || report.get().controlled()
         || policy.isExempt(id, SafetyRule.CONTROLLED_SHUTDOWN)) {
       return Optional.empty();
     }
-    boolean stillLeads =
-        partitions
-            .filter(
-                table ->
-                    !PartitionSet.of(
-                            table, partition -> partition.isLedBy(id) && partition.isrSize() > 1)
-                        .isEmpty())
-            .isPresent();
-    boolean recovers =
-        node.state() instanceof NodeState.Recovering recovering
-            && recovering.remainingSegments() > 0;
-    return stillLeads || recovers
-        ? Optional.of(
-            new Incident(
-                Incident.Type.UNCLEAN_SHUTDOWN,
-                List.of(id),
-                "node %d was not shut down in a controlled way: %s; stop it with SIGTERM and allow it time to exit"
-                    .formatted(
-                        id,
-                        stillLeads
-                            ? "it still led partitions after it had exited"
-                            : "it had to recover its logs")))
-        : Optional.empty();
+    return Optional.of(
+        new Incident(
+            Incident.Type.UNCLEAN_SHUTDOWN,
+            List.of(id),
+            "node %d was not shut down in a controlled way: %s; stop it with SIGTERM and allow it time to exit"
+                .formatted(id, report.get().evidence())));
   }
 
   /** Describes how the cluster is, or may be, less healthy than before the roll. */
@@ -353,7 +332,7 @@ final class HealthTracker {
     problems.addAll(
         describe(
             now.offline().minus(before.offline()), now.underMinIsr().minus(before.underMinIsr())));
-    ClientVerifier.findCanaryFailure(snapshot, Duration.ZERO).ifPresent(problems::add);
+    ClientChecks.findCanaryFailure(snapshot, Duration.ZERO).ifPresent(problems::add);
     return problems;
   }
 

@@ -1,5 +1,7 @@
 package dev.sluice.planner;
 
+import dev.sluice.planner.change.Failure;
+import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.history.MaintenanceState;
 import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RollHistory;
@@ -191,14 +193,16 @@ public final class MaintenancePlanner {
     if (step.filter(this::failedToStart).isPresent()) {
       return step.map(NodeMaintenance::message);
     }
-    boolean failed = node.restartStatus() == NodeAssessment.RestartStatus.FAILED;
+    boolean failed =
+        node.change() instanceof NodeChange.Failed(_, Failure failure)
+            && failure.type() == Failure.Type.DEFECT;
     // During a rollback, a repair would apply the change again, and an update only restores.
     boolean needsRollback =
         history.maintenance().isRollingBack()
             ? (failed || node.needsRepair()) && !history.forNode(node.nodeId()).hasPendingUpdate()
             : failed;
     return needsRollback && step.filter(NodeMaintenance::isActive).isEmpty()
-        ? Optional.of(HaltDetector.restartFailure(node, history, now).problem())
+        ? Optional.of(HaltDetector.restartFailure(node).problem())
         : Optional.empty();
   }
 
@@ -275,13 +279,13 @@ public final class MaintenancePlanner {
   }
 
   private Optional<NodeMaintenance> awaitReady(NodeMaintenance node) {
-    return switch (assessment(node).restartStatus()) {
-      case COMPLETED -> Optional.of(node.advanced(now, "succeeded"));
-      case NOT_STARTED ->
+    return switch (assessment(node).change()) {
+      case NodeChange.Accepted _ -> Optional.of(node.advanced(now, "succeeded"));
+      case NodeChange.Untouched _ ->
           Optional.of(
               node.rewoundTo(stopStep == MaintenanceStep.STOP ? MaintenanceStep.START : stopStep)
                   .failed(now, "exited with status 0, but no new process started"));
-      case NONE, IN_PROGRESS, FAILED, NEEDS_REPAIR -> Optional.empty();
+      default -> Optional.empty();
     };
   }
 

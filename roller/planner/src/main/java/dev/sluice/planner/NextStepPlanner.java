@@ -1,6 +1,9 @@
 package dev.sluice.planner;
 
 import dev.sluice.planner.batching.BatchSolver;
+import dev.sluice.planner.change.Check;
+import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RollHistory;
@@ -10,8 +13,7 @@ import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.NodeAssessment;
-import dev.sluice.planner.model.NodeAssessment.RestartStatus;
-import dev.sluice.planner.model.NodeState;
+import dev.sluice.planner.model.PartitionSet;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
@@ -26,6 +28,7 @@ import dev.sluice.planner.safety.SafetyChecks;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.Obstacles;
+import dev.sluice.planner.snapshot.PartitionTable;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import java.time.Duration;
 import java.time.Instant;
@@ -130,14 +133,16 @@ final class NextStepPlanner {
     if (!activeSteps.isEmpty()) {
       return waitFor(new WaitReason.MaintenanceInProgress(activeSteps));
     }
-    Optional<HaltReason> halt = new HaltDetector(snapshot.now(), nodes, history, policy).detect();
+    Optional<HaltReason> halt = new HaltDetector(nodes, history, policy).detect();
     if (halt.isPresent()) {
       return halt(halt.get());
     }
     List<NodeAssessment> restarting = restartingNodes();
     // Harm that is already known must not wait for the end of a soak.
     if (!restarting.isEmpty()
-        && !(hasIncidents() && restarting.stream().allMatch(NodeAssessment::isSoaking))) {
+        && !(hasIncidents()
+            && restarting.stream()
+                .allMatch(node -> node.isSoaking() || node.awaits(Check.IMPACT)))) {
       return obstacles.permanentErrors().isEmpty() || mayBeFailingNode()
           ? waitFor(new WaitReason.RestartInProgress(restarting))
           : halt(findAccessError().orElseThrow());
@@ -176,13 +181,17 @@ final class NextStepPlanner {
    * credentials. The Admin client sends requests to any broker.
    */
   private boolean mayBeFailingNode() {
-    var clients = new ClientVerifier(snapshot, history, policy);
+    Instant cutoff = snapshot.now().minus(policy.timeouts().checkTimeout().multipliedBy(2));
     return nodes.stream()
-        .map(NodeAssessment::nodeId)
         .anyMatch(
-            id ->
-                history.maintenance().awaitsRollback(id)
-                    || (clients.hasFailedFor(id, 0) && !clients.hasFailedFor(id, 2)));
+            node ->
+                history.maintenance().awaitsRollback(node.nodeId())
+                    || history
+                        .forNode(node.nodeId())
+                        .progress()
+                        .failingSince()
+                        .filter(cutoff::isBefore)
+                        .isPresent());
   }
 
   /** Returns why the change cannot be called complete although no action remains. */
@@ -192,12 +201,12 @@ final class NextStepPlanner {
       return Optional.of(new HaltReason.UnmanagedNodes(unmanaged));
     }
     for (NodeAssessment node : nodes) {
-      Optional<NodeState> mismatch =
-          RestartVerifier.checkVersion(snapshot.node(node.nodeId()), policy);
+      Optional<String> mismatch =
+          ChangeVerifier.findWrongVersion(snapshot.node(node.nodeId()), policy);
       if (node.selected() && mismatch.isPresent()) {
         return Optional.of(
             new HaltReason.ClusterDegraded(
-                List.of("node " + node.nodeId() + " is " + mismatch.get().message())));
+                List.of("node " + node.nodeId() + " is faulty: " + mismatch.get())));
       }
     }
     return Optional.empty();
@@ -327,7 +336,7 @@ final class NextStepPlanner {
         configChecks.beforeAction().isPresent()
             || hasIncidents()
             || !restartingNodes().isEmpty()
-            || new HaltDetector(snapshot.now(), nodes, history, policy).detect().isPresent();
+            || new HaltDetector(nodes, history, policy).detect().isPresent();
     for (int id : action.targets().keySet()) {
       if (rejected || candidates.stream().noneMatch(node -> node.nodeId() == id)) {
         staleTargets.add(new BlockedNode(id, new BlockReason.StaleDecision(action.stage())));
@@ -355,9 +364,7 @@ final class NextStepPlanner {
   }
 
   private List<NodeAssessment> restartingNodes() {
-    return nodes.stream()
-        .filter(node -> node.restartStatus() == RestartStatus.IN_PROGRESS)
-        .toList();
+    return nodes.stream().filter(node -> node.isChanging()).toList();
   }
 
   /**
@@ -390,7 +397,8 @@ final class NextStepPlanner {
             .filter(this::isRetryingUpdate)
             .max(
                 Comparator.comparing(
-                    node -> history.forNode(node.nodeId()).verification().orElseThrow().since()));
+                    node ->
+                        history.forNode(node.nodeId()).change().pending().orElseThrow().since()));
     if (retrying.isPresent()) {
       return candidates.stream()
           .filter(
@@ -412,9 +420,10 @@ final class NextStepPlanner {
   private boolean isRetryingUpdate(NodeAssessment node) {
     NodeHistory nodeHistory = history.forNode(node.nodeId());
     return nodeHistory.hasPendingUpdate()
-        && node.restartStatus() == RestartStatus.NONE
+        && node.change() instanceof NodeChange.Applying
+        && !node.isChanging()
         && (node.failedCheck().isPresent()
-            || (node.selected() && nodeHistory.reconfigurations() < RollPolicy.MAX_ATTEMPTS));
+            || (node.selected() && nodeHistory.attempts().updates() < RollPolicy.MAX_ATTEMPTS));
   }
 
   private Optional<RollDecision> actionForStage(RollStage stage, List<NodeAssessment> candidates) {
@@ -422,7 +431,11 @@ final class NextStepPlanner {
         withoutExempt(check(stage, candidates.stream().map(List::of).toList()));
     blocked.addAll(blocking);
     List<NodeAssessment> allowed = without(candidates, blocking);
-    if (allowed.isEmpty()) {
+    // A broker cannot become ready until the controllers have started.
+    if (allowed.isEmpty()
+        || (!allowed.getFirst().isController()
+            && blocking.stream()
+                .anyMatch(node -> node.reason().rule() == SafetyRule.METADATA_LOG))) {
       return Optional.empty();
     }
     // The batch is only a proposal until the same check has accepted it as a whole.
@@ -472,6 +485,14 @@ final class NextStepPlanner {
       if (stage != RollStage.RECONFIGURE) {
         checkPlatform(node).ifPresent(reasons::add);
       }
+      // A node that this roll has stopped is compared with its baseline instead.
+      if (stage != RollStage.RECONFIGURE
+          && node.isController()
+          && node.isConfirmedDown()
+          && node.change().pending().isEmpty()
+          && quorum.hasMajorityDown()) {
+        reasons.add(new BlockReason.MetadataLogUnknown());
+      }
       checkVerifiable(node).ifPresent(reasons::add);
       reasons.forEach(reason -> violations.add(new BlockedNode(node.nodeId(), reason)));
     }
@@ -489,13 +510,42 @@ final class NextStepPlanner {
         || history.forNode(node.nodeId()).hasPendingUpdate()) {
       return Optional.empty();
     }
-    return (node.checks().listeners() instanceof Observed.Missing<?>(String reason)
-            ? Optional.of("its listeners cannot be listed: " + reason)
-            : ClientVerifier.findCanaryFailure(snapshot, Duration.ZERO))
+    if (node.checks().listeners() instanceof Observed.Missing<?>(String reason)) {
+      return Optional.of(new BlockReason.Unverifiable("its listeners cannot be listed: " + reason));
+    }
+    if (node.checks().storage() instanceof Observed.Missing<?>(String reason)) {
+      return Optional.of(new BlockReason.Unverifiable("its storage cannot be read: " + reason));
+    }
+    return ClientChecks.findCanaryFailure(snapshot, Duration.ZERO)
+        .or(this::findHookFailure)
         .map(BlockReason.Unverifiable::new);
   }
 
+  private Optional<String> findHookFailure() {
+    return nodes.stream()
+        .filter(node -> node.change().pending().isEmpty())
+        .flatMap(
+            node ->
+                node.checks().hookFailure().stream()
+                    .map(
+                        failure ->
+                            "the verify hook already fails for node %d: %s"
+                                .formatted(node.nodeId(), failure)))
+        .findFirst();
+  }
+
+  private boolean holdsOnlyCopy(int nodeId) {
+    PartitionTable table = snapshot.partitions().toOptional().orElse(PartitionTable.EMPTY);
+    return quorum.isOnlyVoter(nodeId)
+        || !PartitionSet.of(
+                table, partition -> partition.isLedBy(nodeId) && partition.isrSize() == 1)
+            .isEmpty();
+  }
+
   Optional<BlockReason> checkPlatform(NodeAssessment node) {
+    if (policy.verify().ephemeralStorage() && node.isActive() && holdsOnlyCopy(node.nodeId())) {
+      return Optional.of(new BlockReason.OnlyCopy());
+    }
     return snapshot
         .node(node.nodeId())
         .platform()
@@ -532,17 +582,15 @@ final class NextStepPlanner {
   private boolean hasTriedChange(NodeAssessment node) {
     NodeHistory nodeHistory = history.forNode(node.nodeId());
     boolean onTrial =
-        !nodeHistory.restarts().isEmpty()
-            && nodeHistory
-                .pendingRestart()
-                .filter(NodeHistory.Restart::replacesHealthyProcess)
-                .isPresent();
-    if (onTrial && node.restartStatus() == RestartStatus.IN_PROGRESS) {
+        !nodeHistory.reverted()
+            && !nodeHistory.attempts().restarts().isEmpty()
+            && nodeHistory.pendingRestart().filter(Restart::replacesHealthyProcess).isPresent();
+    if (onTrial && node.isChanging()) {
       return true; // No batch starts now, but a plan assumes that the restart succeeds.
     }
     return node.requiredAction() instanceof RequiredAction.None
         && (history.hasProvenRestart(node.nodeId())
-            || (onTrial && node.restartStatus() == RestartStatus.COMPLETED));
+            || (onTrial && node.change() instanceof NodeChange.Accepted));
   }
 
   private List<NodeAssessment> selectStartBatch(List<NodeAssessment> allowed) {
@@ -631,13 +679,18 @@ final class NextStepPlanner {
             .or(() -> findRefusal(blocked))
             .or(
                 () ->
-                    ClientVerifier.findCanaryFailure(snapshot, policy.timeouts().checkTimeout())
+                    ClientChecks.findCanaryFailure(snapshot, policy.timeouts().checkTimeout())
+                        .or(
+                            () ->
+                                blockedFor().compareTo(policy.timeouts().checkTimeout()) < 0
+                                    ? Optional.empty()
+                                    : findHookFailure())
                         .filter(
                             _ ->
                                 blocked.stream()
                                     .anyMatch(
                                         node -> node.reason() instanceof BlockReason.Unverifiable))
-                        .map(HaltReason.CanaryFailed::new));
+                        .map(HaltReason.CheckFailsBeforeChange::new));
     if (futile.isPresent()) {
       return halt(futile.get());
     }

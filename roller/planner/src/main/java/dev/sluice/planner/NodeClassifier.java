@@ -1,19 +1,20 @@
 package dev.sluice.planner;
 
+import dev.sluice.planner.change.Check;
+import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.Progress;
+import dev.sluice.planner.change.Restart;
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.OriginalConfig;
 import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.NodeMaintenance;
-import dev.sluice.planner.history.RestartProgress;
 import dev.sluice.planner.history.RollHistory;
-import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.NodeAssessment;
-import dev.sluice.planner.model.NodeAssessment.RestartStatus;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.RequiredAction;
-import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.RollTimeouts;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
@@ -28,11 +29,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
 
 /** Determines the state and required action of each node. */
 final class NodeClassifier {
@@ -40,15 +37,11 @@ final class NodeClassifier {
   /** With a larger skew, timestamps cannot be used to order events. */
   private static final Duration MAX_CLOCK_SKEW = Duration.ofSeconds(10);
 
-  /** How long a node that halted an earlier run may make no progress before it is repaired. */
-  private static final Duration REPAIR_DELAY = Duration.ofSeconds(30);
-
   private final Instant now;
   private final ClusterSnapshot snapshot;
   private final RollHistory history;
   private final RollPolicy policy;
   private final RollTimeouts timeouts;
-  private final ClientVerifier clients;
 
   /** Creates a classifier for a snapshot from which stale observations have been removed. */
   NodeClassifier(ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
@@ -58,116 +51,36 @@ final class NodeClassifier {
     this.history = history;
     this.policy = policy;
     this.timeouts = policy.timeouts();
-    this.clients = new ClientVerifier(snapshot, history, policy);
   }
 
   List<NodeAssessment> assess() {
-    Map<Integer, NodeState> states = new TreeMap<>();
-    snapshot.nodes().forEach((id, node) -> states.put(id, classify(node, history.forNode(id))));
-    Set<Integer> activeIds =
-        states.entrySet().stream()
-            .filter(
-                entry -> entry.getValue().isServing() && !isFenced(snapshot.node(entry.getKey())))
-            .map(Map.Entry::getKey)
-            .collect(Collectors.toSet());
-    var verifier = new RestartVerifier(snapshot, history, policy, activeIds);
-    List<NodeAssessment> nodes = new ArrayList<>();
-    states.forEach(
-        (id, state) -> {
-          NodeStatus node = snapshot.node(id);
-          boolean updated =
-              state instanceof NodeState.Ready && history.forNode(id).hasPendingUpdate();
-          nodes.add(
-              assess(
-                  node,
-                  node.platform()
-                      .toOptional()
-                      .filter(process -> activeIds.contains(id) && isReplaced(node, process))
-                      .map(process -> verifier.verify(node, process))
-                      .orElseGet(
-                          () ->
-                              updated
-                                  ? clients.verifyUpdate(node, hasOperations(configDiff(node)))
-                                  : state)));
-        });
-    return nodes;
+    return snapshot.nodes().values().stream().map(this::assess).toList();
   }
 
-  private boolean isReplaced(NodeStatus node, PlatformStatus process) {
-    return history
-        .forNode(node.id())
-        .pendingRestart()
-        .filter(restart -> restart.hasReplacedProcess(process))
-        .isPresent();
-  }
-
-  private static boolean hasOperations(Observed<ConfigDiff> configDiff) {
-    return configDiff instanceof Known<ConfigDiff>(ConfigDiff diff, _)
-        && !diff.operations().isEmpty();
-  }
-
-  private static boolean isFenced(NodeStatus node) {
-    return node.isBroker() && node.fenced().toOptional().orElse(false);
-  }
-
-  private NodeAssessment assess(NodeStatus node, NodeState observed) {
+  private NodeAssessment assess(NodeStatus node) {
     boolean selected = !policy.skippedNodes().contains(node.id());
-    Optional<String> failedCheck = findFailedCheck(node, observed);
-    boolean failed = failedCheck.isPresent() && clients.hasFailedFor(node.id(), 1);
-    NodeState state =
-        failed && !(observed instanceof NodeState.NotRunning)
-            ? new NodeState.Faulty(failedCheck.get())
-            : observed;
     Observed<ConfigDiff> configDiff = configDiff(node);
-    RestartStatus restartStatus =
-        restartStatus(node, state, configDiff, failed || state instanceof NodeState.Faulty);
+    ChangeVerifier.Verdict verdict =
+        new ChangeVerifier(
+                snapshot, history, policy, node, classify(node, history.forNode(node.id())))
+            .next(configDiff.toOptional().map(ConfigDiff::operations));
+    boolean needsRepair = verdict.change() instanceof NodeChange.AwaitingRepair;
     return new NodeAssessment(
         node.id(),
         node.roles(),
         selected,
-        state,
+        verdict.state(),
         history.maintenance().isRollingBack()
-            ? rollbackAction(node, state, configDiff, restartStatus)
-            : requiredAction(node, state, restartStatus),
+            ? rollbackAction(node, verdict.state(), configDiff, needsRepair)
+            : requiredAction(node, verdict.state(), needsRepair),
         configDiff.toOptional().map(diff -> selected ? diff : diff.skipped()),
         node.platform().toOptional().map(PlatformStatus::since),
         snapshot.partitions().toOptional().map(table -> table.outOfSyncCount(node.id())).orElse(0),
-        isFenced(node),
-        restartStatus,
+        node.isFenced(),
+        verdict.change(),
         node.server(),
         node.checks(),
-        failedCheck);
-  }
-
-  private Optional<String> findFailedCheck(NodeStatus node, NodeState state) {
-    if (state instanceof NodeState.CatchingUp(var phase, _, _)) {
-      return clients.findFailure(node, phase);
-    }
-    if (!(node.platform() instanceof Known<PlatformStatus>(PlatformStatus process, _))) {
-      return Optional.empty();
-    }
-    if (process.processState() == ProcessState.CANNOT_START) {
-      // Kubernetes has no steps, and its crash loops and pending pods can resolve themselves.
-      return history
-          .maintenance()
-          .forNode(node.id())
-          .filter(step -> !step.isComplete() && step.step() == MaintenanceStep.AWAIT_READY)
-          .map(_ -> "it has exited: " + reasonOrDefault(process.reason()));
-    }
-    // Kafka unfences a broker only after log recovery, so this one has nothing left to wait for.
-    boolean unreachable =
-        (isReplaced(node, process) || history.forNode(node.id()).hasPendingUpdate())
-            && process.processState() == ProcessState.RUNNING
-            && node.isBroker()
-            && !node.fenced().toOptional().orElse(true)
-            && !node.responds()
-            && !(state instanceof NodeState.Recovering);
-    return Optional.of(
-            "it is unfenced, but does not serve Sluice on its advertised address"
-                + (node.responsive() instanceof Missing<Boolean>(String reason)
-                    ? " (" + reason + ")"
-                    : ""))
-        .filter(_ -> unreachable);
+        verdict.failedCheck());
   }
 
   /** During a rollback, a node's desired dynamic configs are those that it had before the roll. */
@@ -184,10 +97,7 @@ final class NodeClassifier {
 
   /** A rollback restarts only failed nodes, and restores the dynamic configs of all nodes. */
   private RequiredAction rollbackAction(
-      NodeStatus node,
-      NodeState state,
-      Observed<ConfigDiff> configDiff,
-      RestartStatus restartStatus) {
+      NodeStatus node, NodeState state, Observed<ConfigDiff> configDiff, boolean needsRepair) {
     NodeHistory nodeHistory = history.forNode(node.id());
     RequiredAction restore =
         switch (configDiff) {
@@ -203,10 +113,8 @@ final class NodeClassifier {
             && (nodeHistory.hasPendingUpdate()
                 ? !(restore instanceof RequiredAction.None)
                 : restore instanceof RequiredAction.Reconfigure
-                    && nodeHistory.reconfigurations() < RollPolicy.MAX_ATTEMPTS);
-    boolean restarts =
-        restartStatus == RestartStatus.NEEDS_REPAIR
-            && history.maintenance().rollbackCauses().containsKey(node.id());
+                    && nodeHistory.attempts().updates() < RollPolicy.MAX_ATTEMPTS);
+    boolean restarts = needsRepair && history.maintenance().rollbackCauses().containsKey(node.id());
     return restarts && !restoresFirst
         ? new RequiredAction.Restart(List.of(new RestartReason.Rollback()))
         : restore;
@@ -240,7 +148,7 @@ final class NodeClassifier {
             .filter(restart -> restart.wasActive() && !restart.hasReplacedProcess(platform))
             .isPresent();
     return platform.processState() == ProcessState.STOPPING
-        || (platform.isRunning() && stoppedByRoll && (isFenced(node) || !node.responds()));
+        || (platform.isRunning() && stoppedByRoll && (node.isFenced() || !node.responds()));
   }
 
   private boolean expectsDowntime(NodeStatus node) {
@@ -283,7 +191,7 @@ final class NodeClassifier {
     };
   }
 
-  private static String reasonOrDefault(String reason) {
+  static String reasonOrDefault(String reason) {
     return reason.isBlank() ? "no reason reported" : reason;
   }
 
@@ -299,7 +207,7 @@ final class NodeClassifier {
     return switch (node.responsive()) {
       case Missing<Boolean>(String reason) ->
           new NodeState.Unknown(
-              (isFenced(node) ? "it may be stopped or in log recovery; " : "")
+              (node.isFenced() ? "it may be stopped or in log recovery; " : "")
                   + "cannot confirm that it responds to requests: "
                   + reason);
       case Known<Boolean>(Boolean responsive, _) when !responsive ->
@@ -309,18 +217,16 @@ final class NodeClassifier {
   }
 
   private NodeState classifyRecovering(LogRecoveryStatus recovery, NodeHistory nodeHistory) {
-    NodeState state =
-        new NodeState.Recovering(
-            recovery.remainingLogs(), recovery.remainingSegments(), Optional.empty());
-    Instant lastProgressAt =
-        RestartProgress.after(nodeHistory.progress(), state, now)
-            .map(RestartProgress::reachedAt)
-            .orElse(now);
-    Duration stalledFor = Duration.between(lastProgressAt, now);
-    return stalledFor.compareTo(timeouts.restartProgressTimeout()) < 0
-        ? state
-        : new NodeState.Recovering(
-            recovery.remainingLogs(), recovery.remainingSegments(), Optional.of(stalledFor));
+    int logs = recovery.remainingLogs();
+    int segments = recovery.remainingSegments();
+    Progress progress =
+        nodeHistory.progress().after(Progress.Milestone.recovering(logs, segments), 0, now);
+    Duration stalledFor = Duration.between(progress.progressAt(), now);
+    return new NodeState.Recovering(
+        logs,
+        segments,
+        Optional.of(stalledFor)
+            .filter(time -> time.compareTo(timeouts.restartProgressTimeout()) >= 0));
   }
 
   /**
@@ -347,22 +253,21 @@ final class NodeClassifier {
           return new NodeState.Unknown("cannot determine whether it is fenced: " + reason);
         }
         case Known<Boolean>(Boolean fenced, _) when fenced -> {
-          return new NodeState.CatchingUp(NodeState.CatchingUp.Phase.FENCED, 0);
+          return new NodeState.CatchingUp(Check.REGISTRATION, "still fenced", 0);
         }
         case Known<Boolean> _ -> {}
       }
     }
     return hasElapsed(platform.localSince(), timeouts.minReadyTime())
         ? new NodeState.Ready()
-        : NodeState.CatchingUp.healthySince(platform.localSince());
+        : new NodeState.CatchingUp(Check.READY_TIME, "healthy, but not yet for minReadyTime", 0);
   }
 
   private boolean hasElapsed(Instant since, Duration duration) {
     return Duration.between(since, now).compareTo(duration) >= 0;
   }
 
-  private RequiredAction requiredAction(
-      NodeStatus node, NodeState state, RestartStatus restartStatus) {
+  private RequiredAction requiredAction(NodeStatus node, NodeState state, boolean needsRepair) {
     NodeHistory nodeHistory = history.forNode(node.id());
     List<RestartReason> reasons = new ArrayList<>();
     List<String> unknownReasons = new ArrayList<>();
@@ -389,8 +294,8 @@ final class NodeClassifier {
           unknownReasons.add("cannot compare the configuration: " + detail);
     }
     if (!operations.isEmpty()
-        && nodeHistory.reconfiguredAt().isPresent()
-        && nodeHistory.reconfigurations() >= RollPolicy.MAX_ATTEMPTS) {
+        && nodeHistory.attempts().updatedAt().isPresent()
+        && nodeHistory.attempts().updates() >= RollPolicy.MAX_ATTEMPTS) {
       reasons.add(
           new RestartReason.ReconfigurationFailed(
               operations.stream().map(ConfigOperation::key).distinct().toList()));
@@ -398,7 +303,7 @@ final class NodeClassifier {
     if (state instanceof NodeState.NotReady(String detail, _)) {
       reasons.add(new RestartReason.NotServing(detail));
     }
-    if (restartStatus == RestartStatus.NEEDS_REPAIR) {
+    if (needsRepair) {
       reasons.add(new RestartReason.Repair());
     }
     if (reasons.isEmpty() && history.maintenance().awaitsBatch(node.id())) {
@@ -437,104 +342,10 @@ final class NodeClassifier {
   /** A restart outside the roll may have had another purpose, and did not run the roll's hooks. */
   private static boolean isFulfilled(
       RestartReason.Requested request, PlatformStatus platform, NodeHistory nodeHistory) {
-    Optional<NodeHistory.Restart> restart = nodeHistory.latestRestart(platform);
+    Optional<Restart> restart = nodeHistory.latestRestart(platform);
     return restart.filter(done -> done.reasons().contains(request)).isPresent()
         || (request.trigger() == PlatformStatus.RestartTrigger.ROLL
             ? restart.filter(done -> !done.startedAt().isBefore(request.requestedAt())).isPresent()
             : platform.localSince().isAfter(request.requestedAt()));
-  }
-
-  /** An incomplete update is left to be retried. After a halt, that may also correct a bad one. */
-  private RestartStatus updateStatus(
-      NodeStatus node, NodeState state, Observed<ConfigDiff> configDiff, boolean faulty) {
-    NodeHistory nodeHistory = history.forNode(node.id());
-    if (hasOperations(configDiff)) {
-      boolean correctable = nodeHistory.hasFailed() && !policy.skippedNodes().contains(node.id());
-      return faulty && !correctable ? RestartStatus.FAILED : RestartStatus.NONE;
-    }
-    if (state instanceof NodeState.Ready) {
-      return RestartStatus.COMPLETED;
-    }
-    // A restart would load the change that a rollback has not undone on this node.
-    return unreadyStatus(
-        state,
-        RestartProgress.after(nodeHistory.progress(), state, now),
-        faulty,
-        nodeHistory.hasFailed() && !history.maintenance().isRollingBack());
-  }
-
-  private RestartStatus restartStatus(
-      NodeStatus node, NodeState state, Observed<ConfigDiff> configDiff, boolean faulty) {
-    NodeHistory nodeHistory = history.forNode(node.id());
-    if (history.maintenance().awaitsRollback(node.id())) {
-      return RestartStatus.NEEDS_REPAIR;
-    }
-    if (nodeHistory.hasPendingUpdate()) {
-      return updateStatus(node, state, configDiff, faulty);
-    }
-    if (nodeHistory.pendingRestart().isEmpty()) {
-      return RestartStatus.NONE;
-    }
-    if (expectsDowntime(node)) {
-      return RestartStatus.IN_PROGRESS;
-    }
-    NodeHistory.Restart restart = nodeHistory.pendingRestart().get();
-    Optional<PlatformStatus> process = node.platform().toOptional();
-    boolean replaced = process.filter(restart::hasReplacedProcess).isPresent();
-    boolean unchanged =
-        state instanceof NodeState.NotRunning
-            ? nodeHistory.isReplacing(process.map(PlatformStatus::since))
-            : state instanceof NodeState.Ready && !replaced;
-    if (unchanged) {
-      Instant lastStepAt =
-          history
-              .maintenance()
-              .forNode(node.id())
-              .filter(step -> !step.isComplete())
-              .map(NodeMaintenance::since)
-              .orElse(restart.startedAt());
-      if (!hasElapsed(lastStepAt, timeouts.actionStartTimeout())) {
-        return RestartStatus.IN_PROGRESS;
-      }
-      // Forgetting a repair that never began would let the broken node pass for a healthy one.
-      return restart.isRepair() ? RestartStatus.NEEDS_REPAIR : RestartStatus.NOT_STARTED;
-    }
-    if (replaced && state instanceof NodeState.Ready) {
-      return RestartStatus.COMPLETED;
-    }
-    if (replaced
-        && state instanceof NodeState.CatchingUp catchingUp
-        && catchingUp.healthySince().isPresent()) {
-      return RestartStatus.IN_PROGRESS;
-    }
-    return unreadyStatus(
-        state,
-        replaced
-            ? RestartProgress.after(nodeHistory.progress(), state, now)
-            : nodeHistory.progress(),
-        faulty,
-        nodeHistory.hasFailed());
-  }
-
-  /**
-   * Returns the status of a changed node that is not ready.
-   *
-   * @param repairable whether a halt has reported the failure, so that a restart may follow
-   */
-  private RestartStatus unreadyStatus(
-      NodeState state, Optional<RestartProgress> progress, boolean faulty, boolean repairable) {
-    Instant lastProgressAt = progress.map(RestartProgress::reachedAt).orElse(now);
-    if (repairable) {
-      boolean broken =
-          state instanceof NodeState.Faulty
-              || state instanceof NodeState.NotRunning
-              || state instanceof NodeState.NotReady;
-      return broken || hasElapsed(lastProgressAt, REPAIR_DELAY)
-          ? RestartStatus.NEEDS_REPAIR
-          : RestartStatus.IN_PROGRESS;
-    }
-    return faulty || hasElapsed(lastProgressAt, timeouts.restartProgressTimeout())
-        ? RestartStatus.FAILED
-        : RestartStatus.IN_PROGRESS;
   }
 }

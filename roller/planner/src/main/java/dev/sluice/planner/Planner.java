@@ -32,10 +32,11 @@ import java.util.TreeSet;
  *   <li>A node stops only if {@link SafetyChecks#checkStop} allows it: it is not in log recovery,
  *       every partition keeps min ISR or at least a leader, and the quorum keeps a majority, also
  *       under the configuration that the restart loads. A missing observation blocks.
- *   <li>The next node stops only after {@link RestartVerifier} has accepted the previous ones. A
- *       node that it rejects halts the roll, and is the first that a later run restarts.
+ *   <li>The next node stops only after {@link ChangeVerifier} has found the previous ones at least
+ *       as good as their baselines. A node that it rejects halts the roll, and is the first that a
+ *       later run restarts.
  *   <li>A change reaches one node of each combination of roles first. No other node is changed
- *       until {@link ClientVerifier} finds that clients can use that node as before.
+ *       until that node has been accepted.
  *   <li>Once {@link MaintenancePlanner} has begun a rollback, the roll only restores the cluster.
  *       It is never done, and rolls no node back twice.
  *   <li>A roll is done only if it has itself restarted every requested node, and {@link

@@ -1,8 +1,8 @@
 package dev.sluice.planner;
 
+import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
-import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
@@ -65,7 +65,7 @@ final class StageAssigner {
         .forNode(node.nodeId())
         .pendingRestart()
         .filter(_ -> node.needsRepair())
-        .map(NodeHistory.Restart::startedAt)
+        .map(Restart::startedAt)
         .orElse(Instant.MIN);
   }
 
@@ -140,11 +140,11 @@ final class StageAssigner {
     List<ConfigOperation> operations = node.operations().orElse(List.of());
     return !operations.isEmpty()
         && node.state().isServing()
-        && history.forNode(node.nodeId()).reconfigurations() < RollPolicy.MAX_ATTEMPTS;
+        && history.forNode(node.nodeId()).attempts().updates() < RollPolicy.MAX_ATTEMPTS;
   }
 
   private void assignReconfiguration(NodeAssessment node) {
-    Optional<Instant> reconfiguredAt = history.forNode(node.nodeId()).reconfiguredAt();
+    Optional<Instant> reconfiguredAt = history.forNode(node.nodeId()).attempts().updatedAt();
     Duration timeout = policy.timeouts().reconfigurationTimeout();
     if (!node.state().isServing()) {
       block(node, stateBlockReason(node));

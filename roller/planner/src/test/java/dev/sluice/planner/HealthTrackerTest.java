@@ -3,14 +3,17 @@ package dev.sluice.planner;
 import static dev.sluice.planner.MockCluster.replicas;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.planner.change.Check;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.Incident;
-import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.SafetyRule;
+import dev.sluice.planner.model.UnverifiedChecks;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.ShutdownReport;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -23,6 +26,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Tests that a roll succeeds only if it saw no unannounced harm and left the cluster healthy. */
 class HealthTrackerTest {
 
+  private static final Optional<ShutdownReport> KILLED =
+      Optional.of(new ShutdownReport(false, "it was killed by signal 9"));
+
   private final MockCluster cluster =
       MockCluster.create()
           .brokers(1, 2, 3, 4)
@@ -31,8 +37,23 @@ class HealthTrackerTest {
           .topic("b", 2, replicas(2, 3, 4), 2, 3, 4);
 
   @Test
-  void shouldHaltAfterBatchIfBrokerStillLedAfterItsExit() {
-    var roll = restartNode1(RollPolicy.DEFAULT, () -> cluster.exited(1));
+  void shouldNotInferShutdownFromObservationThatCombinesTwoProcesses() {
+    // The listener was probed before the new process listened, and the partitions after it led.
+    var roll =
+        restartNode1(
+            RollPolicy.DEFAULT,
+            () -> cluster.shutdown(1, Optional.empty()).unresponsive(1).fenced(true, 1));
+
+    assertThat(roll.isDone()).isTrue();
+    assertThat(UnverifiedChecks.describe(roll.lastDecision().nodes()))
+        .singleElement()
+        .asString()
+        .startsWith("the shutdown check of node 1");
+  }
+
+  @Test
+  void shouldHaltAfterBatchIfBrokerWasKilledAlthoughNoObservationSawItLead() {
+    var roll = restartNode1(RollPolicy.DEFAULT, () -> cluster.shutdown(1, KILLED));
 
     assertIncident(roll, Incident.Type.UNCLEAN_SHUTDOWN);
   }
@@ -42,7 +63,12 @@ class HealthTrackerTest {
     var roll =
         restartNode1(
             RollPolicy.DEFAULT,
-            () -> cluster.shrinkIsr("a", 1).unresponsive(1).recovering(1, 1, 5));
+            () ->
+                cluster
+                    .shutdown(1, Optional.empty())
+                    .shrinkIsr("a", 1)
+                    .unresponsive(1)
+                    .recovering(1, 1, 5));
 
     assertIncident(roll, Incident.Type.UNCLEAN_SHUTDOWN);
   }
@@ -64,7 +90,8 @@ class HealthTrackerTest {
   void shouldAcceptUncleanShutdownOfExemptBroker() {
     var roll =
         restartNode1(
-            TestPolicies.exempting(1, SafetyRule.CONTROLLED_SHUTDOWN), () -> cluster.exited(1));
+            TestPolicies.exempting(1, SafetyRule.CONTROLLED_SHUTDOWN),
+            () -> cluster.shutdown(1, KILLED));
 
     assertThat(roll.isDone()).isTrue();
   }
@@ -174,7 +201,13 @@ class HealthTrackerTest {
     var roll = RollTestDriver.begin(cluster.outdated(1, 2), policy);
     harm.run();
     roll.step();
-    cluster.started(1).isr("a", 1, 2, 3).isr("b", 2, 3, 4).activeController(7);
+    cluster
+        .readyAgain(1)
+        .responsive(1)
+        .fenced(false, 1)
+        .isr("a", 1, 2, 3)
+        .isr("b", 2, 3, 4)
+        .activeController(7);
     return roll.finish();
   }
 
@@ -186,7 +219,9 @@ class HealthTrackerTest {
                 assertThat(reason.incidents()).extracting(Incident::type).containsExactly(type));
     assertThat(roll.haltReason().nodeIds()).containsExactly(1);
     assertThat(roll.restartOrder()).containsExactly(1);
-    assertThat(roll.stateOf(1)).isInstanceOf(NodeState.Ready.class);
+    assertThat(roll.lastDecision().nodes().getFirst().awaits(Check.IMPACT))
+        .as("recovered, but not accepted")
+        .isTrue();
 
     RollTestDriver resumed = roll.resume().finish();
     assertThat(resumed.restartOrder()).containsExactly(2);

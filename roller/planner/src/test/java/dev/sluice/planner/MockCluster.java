@@ -1,21 +1,25 @@
 package dev.sluice.planner;
 
+import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.Progress;
+import dev.sluice.planner.change.Restart;
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.RequiredAction;
-import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.snapshot.CanaryStatus;
-import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.ListenerProperty;
 import dev.sluice.planner.snapshot.ListenerReport;
 import dev.sluice.planner.snapshot.LogRecoveryStatus;
+import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.Observed.Known;
 import dev.sluice.planner.snapshot.Obstacles;
 import dev.sluice.planner.snapshot.PartitionTable;
 import dev.sluice.planner.snapshot.PlatformStatus;
@@ -25,9 +29,12 @@ import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.QuorumStatus.Replica;
 import dev.sluice.planner.snapshot.Reassignments;
+import dev.sluice.planner.snapshot.ReplicaLag;
 import dev.sluice.planner.snapshot.ReplicationStatus;
 import dev.sluice.planner.snapshot.ServerInfo;
+import dev.sluice.planner.snapshot.ShutdownReport;
 import dev.sluice.planner.snapshot.StartupConfig;
+import dev.sluice.planner.snapshot.StorageReport;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -81,8 +88,16 @@ public final class MockCluster {
     boolean listenersUnavailable;
     Optional<Instant> checkedAt = Optional.empty();
     Optional<Instant> canaryFailingSince = Optional.empty();
-    boolean leadsCanary = true;
+    CanaryStatus.Route canaryRoute = CanaryStatus.Route.OWN_BROKER;
     Optional<String> hookFailure = Optional.empty();
+    int canaryErrorsPerSecond;
+    long canaryErrors;
+    boolean canaryNeedsKey;
+    Optional<String> replicationEndpoint = Optional.empty();
+    Observed<StorageReport> storage = Observed.known(storageReport("disk"), START);
+    Optional<ShutdownReport> shutdown = Optional.of(new ShutdownReport(true, "it handed over"));
+    Optional<ReplicaLag> lag = Optional.of(new ReplicaLag(1, 0, Optional.empty()));
+    boolean coordinatorsLoaded = true;
   }
 
   /**
@@ -307,6 +322,11 @@ public final class MockCluster {
     return this;
   }
 
+  MockCluster responsive(int id) {
+    node(id).responsive = true;
+    return this;
+  }
+
   MockCluster unresponsive(int... ids) {
     updateNodes(ids, node -> node.responsive = false);
     return this;
@@ -443,7 +463,11 @@ public final class MockCluster {
   }
 
   MockCluster leadsCanary(boolean leads, int id) {
-    node(id).leadsCanary = leads;
+    return canaryRoute(leads ? CanaryStatus.Route.OWN_BROKER : CanaryStatus.Route.OTHER_BROKER, id);
+  }
+
+  MockCluster canaryRoute(CanaryStatus.Route route, int id) {
+    node(id).canaryRoute = route;
     return this;
   }
 
@@ -454,6 +478,63 @@ public final class MockCluster {
 
   MockCluster hookFails(boolean fails, int id) {
     node(id).hookFailure = Optional.of("exited with status 1").filter(_ -> fails);
+    return this;
+  }
+
+  MockCluster withoutCanaryAndHook() {
+    hasCanary = false;
+    hasVerifyHook = false;
+    return this;
+  }
+
+  /** Sets how many of the four round trips in a second need a retry from now on. */
+  MockCluster canaryErrorsPerSecond(int errors, int id) {
+    node(id).canaryErrorsPerSecond = errors;
+    return this;
+  }
+
+  MockCluster canaryNeedsKey(int id) {
+    node(id).canaryNeedsKey = true;
+    return this;
+  }
+
+  MockCluster replicationEndpoint(int id, String endpoint) {
+    node(id).replicationEndpoint = Optional.of(endpoint);
+    return this;
+  }
+
+  /** Returns a report with the one directory {@code /data}. An empty ID stands for none. */
+  static StorageReport storageReport(String id, StorageReport.Log... logs) {
+    return new StorageReport(
+        List.of(
+            new StorageReport.Directory(
+                "/data", Optional.of(id).filter(text -> !text.isEmpty()), true)),
+        List.of(logs),
+        0);
+  }
+
+  MockCluster storage(int id, StorageReport report) {
+    node(id).storage = Observed.known(report, now);
+    return this;
+  }
+
+  MockCluster storageUnavailable(int id) {
+    node(id).storage = Observed.missing("ssh timed out");
+    return this;
+  }
+
+  MockCluster shutdown(int id, Optional<ShutdownReport> report) {
+    node(id).shutdown = report;
+    return this;
+  }
+
+  MockCluster lag(int id, Optional<ReplicaLag> lag) {
+    node(id).lag = lag;
+    return this;
+  }
+
+  MockCluster coordinatorsLoaded(boolean loaded, int id) {
+    node(id).coordinatorsLoaded = loaded;
     return this;
   }
 
@@ -469,18 +550,14 @@ public final class MockCluster {
   RollHistory passFirstBroker() {
     brokers(FIRST_BROKER_ID);
     var reason = new RestartReason.RevisionChanged("0", "1");
-    var restart = new NodeHistory.Restart(START, Optional.empty(), List.of(reason), true);
+    var restart = new Restart(START, Optional.empty(), List.of(reason), true);
     var passed =
         new NodeHistory(
-            Optional.empty(),
-            Optional.empty(),
-            new TreeMap<>(Map.of(reason.kind(), 1)),
+            new NodeChange.Accepted(new TreeMap<>()),
+            new NodeHistory.Attempts(new TreeMap<>(Map.of(reason.kind(), 1)), 0, Optional.empty()),
+            Progress.NONE,
             Optional.of(restart),
-            0,
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
+            false,
             List.of());
     return RollHistory.EMPTY.withNodes(Map.of(FIRST_BROKER_ID, passed), Optional.empty());
   }
@@ -493,6 +570,9 @@ public final class MockCluster {
 
   public MockCluster advanceTime(Duration duration) {
     now = now.plus(duration);
+    nodes
+        .values()
+        .forEach(node -> node.canaryErrors += node.canaryErrorsPerSecond * duration.toSeconds());
     return this;
   }
 
@@ -589,20 +669,30 @@ public final class MockCluster {
                         Optional.of("connection refused")
                             .filter(_ -> node.brokenListeners.contains(name))))
             .toList();
+    long roundTrips = 4 * Duration.between(START, now).toSeconds();
     var canary =
         new CanaryStatus(
             "client.properties",
-            node.canaryFailingSince.orElse(checkedAt),
-            node.leadsCanary && node.canaryFailingSince.isEmpty(),
-            true,
-            node.canaryFailingSince.map(_ -> "cannot produce: not authorized"));
+            checkedAt,
+            node.canaryFailingSince.isEmpty() ? node.canaryRoute : CanaryStatus.Route.OTHER_BROKER,
+            new CanaryStatus.Counts(
+                roundTrips - node.canaryErrors, node.canaryErrors, node.canaryNeedsKey),
+            node.canaryFailingSince.map(_ -> "cannot produce: not authorized"),
+            node.canaryFailingSince.orElse(checkedAt));
     return new NodeChecks(
         node.listenersUnavailable
             ? Observed.missing("DescribeConfigs timed out")
-            : Observed.known(new ListenerReport(checks, Optional.empty()), checkedAt),
+            : Observed.known(
+                new ListenerReport(checks, Optional.empty(), node.replicationEndpoint), checkedAt),
         hasCanary && node.roles.contains(NodeRole.BROKER) ? List.of(canary) : List.of(),
         Optional.of(Observed.known(new NodeChecks.HookResult(node.hookFailure), checkedAt))
-            .filter(_ -> hasVerifyHook));
+            .filter(_ -> hasVerifyHook),
+        node.storage instanceof Known<StorageReport>(var report, _)
+            ? Observed.known(report, now)
+            : node.storage,
+        node.shutdown,
+        node.lag,
+        Observed.known(node.coordinatorsLoaded, now));
   }
 
   private QuorumStatus quorumStatus() {

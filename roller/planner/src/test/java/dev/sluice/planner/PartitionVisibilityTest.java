@@ -23,9 +23,12 @@ class PartitionVisibilityTest {
   private static final PartitionVisibility DENIED =
       new PartitionVisibility(List.of("Describe on Topic payments"), Map.of());
   private static final RollPolicy EXEMPT =
-      TestPolicies.withExemptions(
-          RollPolicy.DEFAULT.withMaxParallel(2),
-          Set.of(new Exemption(0, SafetyRule.VISIBILITY), new Exemption(1, SafetyRule.VISIBILITY)));
+      RollPolicy.DEFAULT
+          .withMaxParallel(2)
+          .withExemptions(
+              Set.of(
+                  new Exemption(0, SafetyRule.VISIBILITY),
+                  new Exemption(1, SafetyRule.VISIBILITY)));
 
   private final MockCluster cluster = MockCluster.create().brokers(0, 1, 2).outdated(0, 1);
 

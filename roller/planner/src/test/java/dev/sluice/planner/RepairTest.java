@@ -3,11 +3,11 @@ package dev.sluice.planner;
 import static dev.sluice.planner.MockCluster.replicas;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.Outage;
 import dev.sluice.planner.model.RequiredAction;
-import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.SafetyRule;

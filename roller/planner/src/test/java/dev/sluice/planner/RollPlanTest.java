@@ -71,7 +71,8 @@ class RollPlanTest {
   void shouldPlanToStartVotersTogetherWhenQuorumIsUnknown() {
     MockCluster cluster = cluster().notRunning("bad option", 0, 1, 2).quorumUnavailable(true);
 
-    RollPlan plan = Planner.plan(cluster.snapshot(), RollHistory.EMPTY, PARALLEL);
+    RollPlan plan =
+        Planner.plan(cluster.snapshot(), RollHistory.EMPTY, TestPolicies.controllersIntact());
 
     assertThat(((RollDecision.Execute) plan.nextDecision()).targets()).containsOnlyKeys(0, 1, 2);
     assertThat(batches(plan).getFirst()).containsExactly(0, 1, 2);
@@ -87,10 +88,7 @@ class RollPlanTest {
             .collect(Collectors.toSet());
 
     RollPlan plan =
-        Planner.plan(
-            cluster.snapshot(),
-            RollHistory.EMPTY,
-            TestPolicies.withExemptions(PARALLEL, exemptions));
+        Planner.plan(cluster.snapshot(), RollHistory.EMPTY, PARALLEL.withExemptions(exemptions));
 
     assertThat(((RollDecision.Execute) plan.nextDecision()).targets()).containsOnlyKeys(0);
     assertThat(batches(plan)).containsExactly(List.of(0));

@@ -119,6 +119,31 @@ class RollbackTest {
   }
 
   @Test
+  void shouldNotRollBackNodeThatLostItsStorageWhateverElseFails() {
+    breakUntilRollback(
+        cluster ->
+            cluster.storage(1, MockCluster.storageReport("new")).brokenListeners(1, "CLIENT"));
+
+    assertThat(halt().message()).contains("node 1 lost its storage");
+    assertThat(commands).isEqualTo(FAILED_RESTART);
+  }
+
+  @Test
+  void shouldKeepBaselineIfRestartCommandFailsAfterItTookEffect() {
+    history =
+        RollHistory.EMPTY.withMaintenanceSteps(
+            List.of(MaintenanceStep.RESTART, MaintenanceStep.AWAIT_READY));
+    failingCommands.add("RESTART 1");
+    assertThat(halt()).isInstanceOf(HaltReason.StepsFailed.class);
+    cluster.restart(1).storage(1, MockCluster.storageReport("new"));
+    RollHistory halted = history;
+
+    assertThat(halt().message()).contains("node 1 lost its storage");
+    history = halted.forNextRoll();
+    assertThat(halt().message()).contains("node 1 lost its storage");
+  }
+
+  @Test
   void shouldNotRollBackIfAnotherStepFails() {
     failingCommands.add("WHILE_STOPPED 1");
 
@@ -221,7 +246,7 @@ class RollbackTest {
             ZoneOffset.UTC);
     policy =
         TestPolicies.withMaintenanceWindows(policy, List.of(window))
-            .withVerify(new VerifyPolicy(Duration.ofDays(1), Set.of()));
+            .withVerify(new VerifyPolicy(Duration.ofDays(1), Set.of(), false, Set.of()));
     breakUntilRollback(cluster -> cluster.brokenListeners(1, "CLIENT"));
 
     rolledBack();
@@ -231,7 +256,7 @@ class RollbackTest {
 
   @Test
   void shouldFinishSoakWhenAfterReadyHookIsRetried() {
-    policy = policy.withVerify(new VerifyPolicy(Duration.ofMinutes(1), Set.of()));
+    policy = policy.withVerify(new VerifyPolicy(Duration.ofMinutes(1), Set.of(), false, Set.of()));
     failingCommands.add("AFTER_READY 1");
     assertThat(halt()).isInstanceOf(HaltReason.StepsFailed.class);
     failingCommands.clear();

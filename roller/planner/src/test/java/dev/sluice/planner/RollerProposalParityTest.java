@@ -86,7 +86,7 @@ class RollerProposalParityTest {
     RollTestDriver roll =
         RollTestDriver.run(
             cluster.notRunning("bad option", 0, 2, 4),
-            RollPolicy.DEFAULT,
+            TestPolicies.controllersIntact(),
             RollHistory.EMPTY,
             (liveCluster, decision) -> {
               if (decision instanceof RollDecision.Execute) {
@@ -462,8 +462,7 @@ class RollerProposalParityTest {
     MockCluster cluster =
         MockCluster.create().brokers(0, 1).allOutdated().topic("a", 1, replicas(0, 1), 0);
     RollPolicy policy =
-        TestPolicies.withExemptions(
-            RollPolicy.DEFAULT, Set.of(new Exemption(0, SafetyRule.MIN_ISR)));
+        RollPolicy.DEFAULT.withExemptions(Set.of(new Exemption(0, SafetyRule.MIN_ISR)));
     RollDecision.Execute action =
         (RollDecision.Execute) Planner.decide(cluster.snapshot(), RollHistory.EMPTY, policy);
     assertThat(action.targets()).containsOnlyKeys(0);
@@ -585,7 +584,7 @@ class RollerProposalParityTest {
     cluster.expandIsr("a", 0).advanceTime(Duration.ofSeconds(6));
     RollDecision awaitingMinReadyTime =
         Planner.decide(cluster.snapshot(), history, RollPolicy.DEFAULT);
-    assertThat(awaitingMinReadyTime.message()).contains("healthy, but not yet for minReadyTime");
+    assertThat(awaitingMinReadyTime.message()).contains("healthy, and watched for another 10s");
     history = history.after(awaitingMinReadyTime);
     cluster.advanceTime(Duration.ofSeconds(10));
     assertThat(Planner.decide(cluster.snapshot(), history, RollPolicy.DEFAULT))
@@ -630,11 +629,13 @@ class RollerProposalParityTest {
     MockCluster cluster =
         MockCluster.create().controllers(0, 1, 2).notReady(0, 1, 2).quorumUnavailable(true);
     RollDecision decision =
-        Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT);
+        Planner.decide(cluster.snapshot(), RollHistory.EMPTY, TestPolicies.controllersIntact());
     assertThat(((RollDecision.Execute) decision).targets()).containsOnlyKeys(0);
     assertThat(
             Planner.decide(
-                cluster.agentUnavailable(2).snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT))
+                cluster.agentUnavailable(2).snapshot(),
+                RollHistory.EMPTY,
+                TestPolicies.controllersIntact()))
         .isInstanceOf(RollDecision.Wait.class);
   }
 

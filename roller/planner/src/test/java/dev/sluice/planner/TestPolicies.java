@@ -6,6 +6,8 @@ import dev.sluice.planner.policy.MaintenanceWindow;
 import dev.sluice.planner.policy.RollPolicy;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** Copies a roll policy with one setting changed. */
 final class TestPolicies {
@@ -42,19 +44,12 @@ final class TestPolicies {
         policy.verify());
   }
 
-  static RollPolicy withExemptions(RollPolicy policy, Set<Exemption> exemptions) {
-    return new RollPolicy(
-        policy.timeouts(),
-        policy.maxParallel(),
-        policy.minIsrMargin(),
-        policy.continueWithNodesDown(),
-        policy.forbidOutages(),
-        policy.skippedNodes(),
-        exemptions,
-        policy.maintenanceWindows(),
-        policy.configApprovals(),
-        policy.expectedVersion(),
-        policy.verify());
+  /** Returns the policy of an operator who has confirmed that no controller has lost its log. */
+  static RollPolicy controllersIntact() {
+    return RollPolicy.DEFAULT.withExemptions(
+        IntStream.range(0, 10)
+            .mapToObj(id -> new Exemption(id, SafetyRule.METADATA_LOG))
+            .collect(Collectors.toSet()));
   }
 
   static RollPolicy withMaintenanceWindows(
@@ -74,6 +69,6 @@ final class TestPolicies {
   }
 
   static RollPolicy exempting(int nodeId, SafetyRule rule) {
-    return withExemptions(RollPolicy.DEFAULT, Set.of(new Exemption(nodeId, rule)));
+    return RollPolicy.DEFAULT.withExemptions(Set.of(new Exemption(nodeId, rule)));
   }
 }

@@ -3,12 +3,12 @@ package dev.sluice.planner;
 import static dev.sluice.planner.MockCluster.replicas;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.planner.change.Check;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeState.CatchingUp;
-import dev.sluice.planner.model.NodeState.CatchingUp.Phase;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.VerifyPolicy;
@@ -39,7 +39,7 @@ class UpdateVerificationTest {
 
   @ParameterizedTest
   @EnumSource
-  void shouldUpdateNoOtherNodeIfCheckFails(ClientVerifierTest.Check check) {
+  void shouldUpdateNoOtherNodeIfCheckFails(ClientChecksTest.Fault check) {
     var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
     check.fail(true, cluster);
 
@@ -62,7 +62,8 @@ class UpdateVerificationTest {
 
     var roll =
         RollTestDriver.run(
-            cluster, RollPolicy.DEFAULT.withVerify(new VerifyPolicy(soak, Set.of())));
+            cluster,
+            RollPolicy.DEFAULT.withVerify(new VerifyPolicy(soak, Set.of(), false, Set.of())));
 
     assertThat(roll.isDone()).isTrue();
     assertThat(List.of(roll.actions.getLast().time(), cluster.now))
@@ -78,7 +79,7 @@ class UpdateVerificationTest {
         RollTestDriver.begin(cluster.leader("a", 2).leadsCanary(false, 1), RollPolicy.DEFAULT);
 
     assertThat(roll.runFor(Duration.ofMinutes(1)).stateOf(1))
-        .isEqualTo(new CatchingUp(Phase.LEADERSHIP, 1));
+        .isEqualTo(new CatchingUp(Check.LEADERSHIP, "not yet the leader of 1 partition", 1));
 
     cluster.leader("a", 1).leadsCanary(true, 1);
     assertThat(roll.finish().isDone()).isTrue();
@@ -168,6 +169,20 @@ class UpdateVerificationTest {
 
     assertThat(roll.isDone()).isTrue();
     assertThat(roll.reconfigurations).containsExactly(List.of(2));
+  }
+
+  @Test
+  void shouldUpdateNoOtherNodeWhileFailedOneIsExcluded() {
+    RollHistory halted = haltWith(() -> cluster.canaryErrorsPerSecond(2, 1));
+    cluster.pendingUpdates(1, CORRECTION);
+
+    var roll =
+        new RollTestDriver(
+                cluster, RollPolicy.DEFAULT.withSkippedNodes(Set.of(1)), halted.forNextRoll())
+            .finish();
+
+    assertThat(roll.haltReason().nodeIds()).containsExactly(1);
+    assertThat(roll.actions).isEmpty();
   }
 
   @Test

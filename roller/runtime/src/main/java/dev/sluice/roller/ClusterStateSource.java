@@ -1,6 +1,7 @@
 package dev.sluice.roller;
 
 import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
 
 /** Collects the cluster state that the planner needs. */
@@ -9,4 +10,8 @@ public interface ClusterStateSource {
 
   /** Polls the cluster and its partitions within a bounded time. */
   Observation observe(RollHistory history, RollPolicy policy) throws InterruptedException;
+
+  /** Makes the next observation include the baselines of a batch that is about to be executed. */
+  default void prepare(RollDecision.Execute batch, RollHistory history)
+      throws InterruptedException {}
 }

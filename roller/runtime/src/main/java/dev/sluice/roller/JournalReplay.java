@@ -4,19 +4,32 @@ import dev.sluice.planner.history.HealthHistory;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.roller.RollJournal.UnfinishedRoll;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /** Rebuilds the latest roll from journal entries, oldest first. Not thread-safe. */
 public final class JournalReplay implements Consumer<JournalEntry> {
   private Optional<UnfinishedRoll> roll = Optional.empty();
+  private Set<Integer> revertedNodes = Set.of();
 
   /** Returns the latest roll unless it finished or was rolled back. */
   public Optional<UnfinishedRoll> unfinishedRoll() {
     return roll;
   }
 
+  /** Returns the nodes that the latest roll rolled back, if it ended that way. */
+  public Set<Integer> revertedNodes() {
+    return revertedNodes;
+  }
+
   @Override
   public void accept(JournalEntry entry) {
+    revertedNodes =
+        entry instanceof JournalEntry.Outcome outcome
+                && outcome.result().equals(RollOutcome.Halted.ROLLED_BACK_LABEL)
+            ? roll.map(ended -> ended.history().maintenance().rollbackCauses().keySet())
+                .orElse(Set.of())
+            : Set.of();
     roll =
         switch (entry) {
           case JournalEntry.Request(var time, var reason, var nodeIds, var inherited) ->

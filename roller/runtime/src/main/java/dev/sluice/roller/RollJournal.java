@@ -5,6 +5,7 @@ import dev.sluice.planner.history.RollHistory;
 import java.io.Closeable;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * A write-ahead log that allows a roll to resume after the roller exits.
@@ -16,6 +17,11 @@ public interface RollJournal extends Closeable {
 
   /** Returns the latest roll unless it finished. */
   Optional<UnfinishedRoll> unfinishedRoll();
+
+  /** Returns the nodes that the latest roll rolled back, if it ended that way. */
+  default Set<Integer> revertedNodes() {
+    return Set.of();
+  }
 
   /** Returns the dynamic configs that Sluice set in any roll of this cluster. */
   ManagedConfigs managedConfigs();

@@ -2,18 +2,19 @@ package dev.sluice.roller;
 
 import dev.sluice.planner.MaintenancePlanner;
 import dev.sluice.planner.Planner;
+import dev.sluice.planner.change.Check;
 import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.NodeAssessment;
-import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.planner.policy.MaintenanceWindow;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.PartitionTable;
 import dev.sluice.roller.RollActionExecutor.ActionResult;
 import java.time.Duration;
 import java.time.Instant;
@@ -26,7 +27,10 @@ import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs a roll by repeatedly observing the cluster, planning, journaling and executing one batch.
@@ -39,6 +43,8 @@ public final class RollLoop {
 
   /** The remaining partitions follow after the next observation. */
   private static final int MAX_ELECTIONS = 10_000;
+
+  private static final Logger LOG = LoggerFactory.getLogger(RollLoop.class);
 
   private final ClusterStateSource observer;
   private final RollActionExecutor executor;
@@ -99,6 +105,7 @@ public final class RollLoop {
       history = recordLateFailures(history, observation.snapshot().now());
       RollDecision decision =
           haltIfActionWasDenied(Planner.decide(observation.snapshot(), history, policy), history);
+      LOG.debug("{}", decision.message());
       publishPlan(observation, history, policy);
       listener.onDecision(observation, decision);
       maybeElectPreferredLeaders(observation, decision);
@@ -127,10 +134,14 @@ public final class RollLoop {
           return complete(stopped(history), decision.time());
         }
         case RollDecision.Execute batch -> {
+          // A node that has been accepted stays so, even if this batch is dropped.
+          history = history.afterObservation(decision);
+          save(history, decision.time());
+          observer.prepare(batch, history);
           ClusterSnapshot fresh = observe(history, policy).snapshot();
           history = Planner.track(fresh, history, policy);
           if (recheck(batch, fresh, history, policy)) {
-            history = executeBatch(batch, history);
+            history = executeBatch(batch.withChecksFrom(fresh), history);
           } else {
             awaitNextPoll(startNanos);
           }
@@ -269,18 +280,16 @@ public final class RollLoop {
     journal.checkpoint(history, now);
   }
 
-  /** Moves leadership back to restarted brokers that are in sync, so that they can be verified. */
+  /**
+   * Moves leadership back to restarted brokers that are in sync, so that they can be verified.
+   * Kafka also leaves a partition with one replica offline if the ID of its directory changes, as
+   * it does when a missing volume comes back.
+   */
   private void maybeElectPreferredLeaders(Observation observation, RollDecision decision)
       throws InterruptedException {
-    Set<Integer> brokerIds =
-        decision.nodes().stream()
-            .filter(
-                node ->
-                    node.state() instanceof NodeState.CatchingUp(var phase, _, _)
-                        && phase == NodeState.CatchingUp.Phase.LEADERSHIP)
-            .map(NodeAssessment::nodeId)
-            .collect(Collectors.toSet());
-    if (brokerIds.isEmpty() || !(decision instanceof RollDecision.Wait)) {
+    Set<Integer> inSyncIds = nodesAwaiting(decision, Check.LEADERSHIP);
+    Set<Integer> offlineIds = nodesAwaiting(decision, Check.STORAGE, Check.OFFLINE_PARTITIONS);
+    if ((inSyncIds.isEmpty() && offlineIds.isEmpty()) || !(decision instanceof RollDecision.Wait)) {
       return;
     }
     List<TopicPartition> partitions = new ArrayList<>();
@@ -288,17 +297,26 @@ public final class RollLoop {
         .snapshot()
         .partitions()
         .toOptional()
-        .orElseThrow()
+        .orElse(PartitionTable.EMPTY)
         .forEach(
             partition -> {
               int preferred = partition.replica(0);
-              if (partition.awaitsPreferredLeader(preferred)
-                  && brokerIds.contains(preferred)
-                  && partitions.size() < MAX_ELECTIONS) {
+              boolean due =
+                  partition.isOffline()
+                      ? partition.replicaCount() == 1 && offlineIds.contains(preferred)
+                      : partition.awaitsPreferredLeader(preferred) && inSyncIds.contains(preferred);
+              if (due && partitions.size() < MAX_ELECTIONS) {
                 partitions.add(new TopicPartition(partition.topic(), partition.partition()));
               }
             });
     executor.electPreferredLeaders(partitions);
+  }
+
+  private static Set<Integer> nodesAwaiting(RollDecision decision, Check... checks) {
+    return decision.nodes().stream()
+        .filter(node -> Stream.of(checks).anyMatch(node::awaits))
+        .map(NodeAssessment::nodeId)
+        .collect(Collectors.toSet());
   }
 
   /**

@@ -11,11 +11,11 @@ import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.StepResult;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.ListenerProperty;
 import dev.sluice.planner.snapshot.ListenerReport;
 import dev.sluice.planner.snapshot.LogRecoveryStatus;
+import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
@@ -37,6 +37,7 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -433,6 +434,8 @@ final class MaintenanceSimulation
 
   private void endCommand(SimulatedNode node, MaintenanceStep step, StepResult result) {
     node.result = Optional.of(result);
+    // A hook that ends early does not reboot its host later.
+    node.reachableAt = Collections.min(List.of(node.reachableAt, now.plusSeconds(120)));
     boolean success = result instanceof StepResult.Succeeded;
     node.startFailed =
         result instanceof StepResult.Failed
@@ -598,9 +601,10 @@ final class MaintenanceSimulation
             "kafka-" + node.id + ":9092",
             Optional.of("connection refused")
                 .filter(_ -> node.has(Defect.BROKEN_LISTENER) || isBrokenByUpdate(node)));
-    return new NodeChecks(
+    return NodeChecks.NONE.withClients(
         isInSync(node)
-            ? Observed.known(new ListenerReport(List.of(check), Optional.empty()), now)
+            ? Observed.known(
+                new ListenerReport(List.of(check), Optional.empty(), Optional.empty()), now)
             : Observed.missing("the node is not serving"),
         List.of(),
         Optional.empty());

@@ -5,6 +5,7 @@ import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.roller.api.RollJson;
+import dev.sluice.planner.model.UnverifiedChecks;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.status.RollStatusTracker;
@@ -40,7 +41,7 @@ final class RollExecutionOptions {
   @Option(
       names = "--no-resume",
       description =
-          "Discard an unfinished roll, including its record of failed nodes, and start a new one.")
+          "Discard an unfinished roll and start a new one. Nodes that it changed must still pass their checks.")
   private boolean noResume;
 
   @Option(
@@ -103,6 +104,7 @@ final class RollExecutionOptions {
       lines.addAll(RollTable.formatCanary(status.report()));
     }
     status.planSupplier().get().ifPresent(plan -> lines.addAll(RollTable.formatWarnings(plan)));
+    lines.addAll(RollTable.formatUnverified(UnverifiedChecks.accepted(status.decision().nodes())));
     notice.ifPresent(lines::add);
     if (table) {
       lines.addAll(RollTable.formatSummary(outcome, status.report()));

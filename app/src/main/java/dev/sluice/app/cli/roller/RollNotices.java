@@ -56,16 +56,12 @@ final class RollNotices {
             .formatted(describe(nodeIds)));
   }
 
-  /** The checks are options of a run, so a later run may lack the one that a node failed. */
-  static Optional<String> failedEarlier(UnfinishedRoll roll) {
-    var nodeIds =
-        roll.history().nodes().keySet().stream()
-            .filter(id -> roll.history().forNode(id).hasFailed())
-            .toList();
+  static Optional<String> acceptingLoss(UnfinishedRoll roll) {
+    var nodeIds = roll.history().nodesWithLostStorage();
     return nodeIds.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            "Warning: %s failed in an earlier run, and will be checked again. A canary or verify hook applies only if this run has it too."
+            "Warning: %s lost storage in the earlier roll. This roll takes what is left as the baseline."
                 .formatted(describe(nodeIds)));
   }
 

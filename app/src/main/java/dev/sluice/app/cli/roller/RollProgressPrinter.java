@@ -1,14 +1,18 @@
 package dev.sluice.app.cli.roller;
 
 import dev.sluice.app.console.Terminal;
+import dev.sluice.planner.change.Baseline;
+import dev.sluice.planner.change.Change;
+import dev.sluice.planner.change.Check;
+import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.Restart;
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.NodeAssessment;
-import dev.sluice.planner.model.NodeAssessment.RestartStatus;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.RequiredAction;
-import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.model.WaitReason;
@@ -18,25 +22,31 @@ import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollOutcome;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 
 /**
- * Prints a line for each node that is done, with the time of each milestone since its restart
- * began. A terminal shows the current wait in a last line that is updated in place.
+ * Prints one line for each event of a roll, with the local time. A terminal shows the current wait
+ * in a last line that is updated in place.
  */
 public final class RollProgressPrinter implements RollListener {
+
   /** How often a log gets a line about a wait whose details keep changing. */
   private static final Duration STATUS_INTERVAL = Duration.ofSeconds(30);
+
+  /** A log shows at once that a wait of this many seconds has begun. */
+  private static final long LONG_WAIT_SECONDS = 20;
 
   /** Keeps the status on one line of a terminal, so that it can be erased. */
   private static final int STATUS_WIDTH = 79;
@@ -45,57 +55,57 @@ public final class RollProgressPrinter implements RollListener {
 
   private final Terminal terminal;
   private final boolean verbose;
-  private final Map<Integer, Restart> restarts = new TreeMap<>();
+  private final DateTimeFormatter timeFormat;
+  private final Map<Integer, Timing> timings = new TreeMap<>();
   private final Map<Integer, String> nodeStates = new HashMap<>();
   private final Set<Integer> begunIds = new HashSet<>();
-  private final Set<Integer> updatedIds = new HashSet<>();
   private final Set<String> printedWarnings = new HashSet<>();
+  private Instant now = Instant.EPOCH;
   private int totalNodes;
   private String statusKey = "";
   private String waitMessage = "";
   private Instant statusPrintedAt = Instant.MIN;
   private boolean statusShown;
-  private boolean listenersNamed;
 
-  /** A restart in progress, with the time from its start to each milestone that was seen. */
-  private record Restart(
-      Instant startedAt, Optional<Instant> oldProcess, Map<String, Duration> milestones) {}
+  /** A change in progress, with the end of each of its phases that was seen. */
+  private record Timing(Change change, Instant startedAt, Map<String, Instant> phaseEnds) {}
 
   public RollProgressPrinter(Terminal terminal, boolean verbose) {
+    this(terminal, verbose, ZoneId.systemDefault());
+  }
+
+  RollProgressPrinter(Terminal terminal, boolean verbose, ZoneId zone) {
     this.terminal = terminal;
     this.verbose = verbose;
+    this.timeFormat = DateTimeFormatter.ofPattern("HH:mm:ss ", Locale.ROOT).withZone(zone);
   }
 
   @Override
   public void onDecision(Observation observation, RollDecision decision) {
+    now = decision.time();
+    for (var node : decision.nodes()) {
+      // An earlier run may have begun the change.
+      if (node.isChanging() && !timings.containsKey(node.nodeId())) {
+        begin(node.nodeId(), node.change().pending().orElseThrow());
+      }
+    }
     long remaining =
         decision.nodes().stream()
-            .filter(
-                node ->
-                    !begunIds.contains(node.nodeId())
-                        && (isRestarting(node)
-                            || (node.selected()
-                                && node.requiredAction() instanceof RequiredAction.Restart)))
+            .filter(node -> node.selected() && !begunIds.contains(node.nodeId()))
+            .filter(node -> node.requiredAction() instanceof RequiredAction.Restart)
             .count();
     totalNodes = Math.max(totalNodes, begunIds.size() + (int) remaining);
     for (var node : decision.nodes()) {
-      var state = node.state().label();
-      if (verbose
-          && !state.equals(
-              Objects.requireNonNullElse(nodeStates.put(node.nodeId(), state), state))) {
-        onNodeEvent(decision.time(), "node " + node.nodeId() + " is " + node.stateMessage());
+      var state =
+          node.state() instanceof NodeState.CatchingUp waiting
+              ? waiting.check().label()
+              : node.state().label();
+      if (!state.equals(Objects.requireNonNullElse(nodeStates.put(node.nodeId(), state), state))) {
+        onNodeEvent(now, "node " + node.nodeId() + " is " + node.stateMessage());
       }
-      if (node.restartStatus() == RestartStatus.COMPLETED && updatedIds.remove(node.nodeId())) {
-        println("node " + node.nodeId() + "  reconfigured  OK");
-      }
-      if (node.restartStatus() == RestartStatus.IN_PROGRESS
-          && isRestarting(node)
-          && !restarts.containsKey(node.nodeId())) {
-        begin(node, decision.time());
-      }
-      var restart = restarts.get(node.nodeId());
-      if (restart != null) {
-        update(node, restart, decision.time());
+      var timing = timings.get(node.nodeId());
+      if (timing != null) {
+        update(node, timing, decision);
       }
     }
     if (decision instanceof RollDecision.Wait wait) {
@@ -103,73 +113,97 @@ public final class RollProgressPrinter implements RollListener {
     }
   }
 
-  private boolean isRestarting(NodeAssessment node) {
-    return node.restartStatus() != RestartStatus.NONE && !updatedIds.contains(node.nodeId());
+  private void begin(int nodeId, Change change) {
+    if (!change.isUpdate()) {
+      begunIds.add(nodeId);
+    }
+    timings.put(nodeId, new Timing(change, now, new LinkedHashMap<>()));
   }
 
-  private void begin(NodeAssessment node, Instant time) {
-    updatedIds.remove(node.nodeId());
-    begunIds.add(node.nodeId());
-    restarts.put(node.nodeId(), new Restart(time, node.processStartedAt(), new LinkedHashMap<>()));
-  }
-
-  private void update(NodeAssessment node, Restart restart, Instant now) {
-    boolean completed = node.restartStatus() == RestartStatus.COMPLETED;
-    boolean replaced =
-        node.processStartedAt().isPresent()
-            && !node.processStartedAt().equals(restart.oldProcess());
-    var milestones = new ArrayList<String>();
-    if (replaced) {
-      milestones.add("stopped");
+  private void update(NodeAssessment node, Timing timing, RollDecision decision) {
+    boolean accepted = node.change() instanceof NodeChange.Accepted;
+    if (!timing.change().isUpdate()) {
+      recordPhases(node, timing, accepted);
     }
-    if (replaced && node.state().isServing()) {
-      milestones.add("started");
-    }
-    if (replaced
-        && (completed
-            || (node.state() instanceof NodeState.CatchingUp(var phase, _, _)
-                && phase.compareTo(NodeState.CatchingUp.Phase.ISR) > 0))) {
-      milestones.add("in sync");
-    }
-    boolean soaking =
-        node.state() instanceof NodeState.CatchingUp(var phase, _, _)
-            && phase == NodeState.CatchingUp.Phase.SOAK;
-    if (replaced && (completed || soaking)) {
-      milestones.add(node.isBroker() ? "leading" : "ready");
-    }
-    milestones.forEach(
-        name -> restart.milestones().putIfAbsent(name, Duration.between(restart.startedAt(), now)));
-    if (completed
-        || node.restartStatus() == RestartStatus.FAILED
-        || node.restartStatus() == RestartStatus.NOT_STARTED) {
-      restarts.remove(node.nodeId());
-      var times =
-          restart.milestones().entrySet().stream()
-              .map(
-                  milestone ->
-                      milestone.getKey()
-                          + " "
-                          + PlannerMessageFormat.duration(milestone.getValue()))
-              .collect(Collectors.joining(", "));
+    boolean blamed =
+        decision instanceof RollDecision.Halt halt
+            && halt.reason().nodeIds().contains(node.nodeId());
+    var elapsed = PlannerMessageFormat.duration(Duration.between(timing.startedAt(), now));
+    if (node.change() instanceof NodeChange.Accepted(var unverified) && !blamed) {
       println(
           prefix(node.nodeId())
-              + (times.isEmpty() ? "" : times + "  ")
-              + (completed ? "OK" : "FAILED"));
-    } else if (node.restartStatus() != RestartStatus.IN_PROGRESS) {
-      restarts.remove(node.nodeId());
+              + (timing.change().isUpdate() ? "reconfigured, " : "")
+              + "OK in "
+              + elapsed
+              + phases(timing));
+      onNodeEvent(now, describeAcceptance(node, unverified));
+    } else if (blamed || node.change() instanceof NodeChange.Failed) {
+      println(prefix(node.nodeId()) + "FAILED after " + elapsed + phases(timing));
+    } else if (node.change() instanceof NodeChange.Untouched) {
+      println(prefix(node.nodeId()) + "did not restart");
     }
+    if (blamed
+        || !(node.change() instanceof NodeChange.Applying
+            || node.change() instanceof NodeChange.Verifying)) {
+      timings.remove(node.nodeId());
+    }
+  }
+
+  private void recordPhases(NodeAssessment node, Timing timing, boolean accepted) {
+    var ends = timing.phaseEnds();
+    if (node.processStartedAt().isEmpty()
+        || node.processStartedAt()
+            .equals(timing.change().restart().orElseThrow().processStartedAt())) {
+      return;
+    }
+    ends.putIfAbsent("stop", now);
+    if (node.state().isServing()) {
+      ends.putIfAbsent("start", now);
+    }
+    if (accepted || node.change().progress().hasReached(Check.OFFLINE_PARTITIONS)) {
+      ends.putIfAbsent("sync", now);
+    }
+    if (accepted || node.isSoaking()) {
+      ends.putIfAbsent(node.isBroker() ? "leadership" : "watch", now);
+    }
+    if (accepted) {
+      ends.put("soak", now);
+    }
+  }
+
+  /** Leaves out the phases that ended within one observation. */
+  private static String phases(Timing timing) {
+    var phases = new StringJoiner(", ", " (", ")").setEmptyValue("");
+    Instant start = timing.startedAt();
+    for (var phase : timing.phaseEnds().entrySet()) {
+      if (phase.getValue().isAfter(start)) {
+        phases.add(
+            phase.getKey()
+                + " "
+                + PlannerMessageFormat.duration(Duration.between(start, phase.getValue())));
+      }
+      start = phase.getValue();
+    }
+    return phases.toString();
+  }
+
+  private static String describeAcceptance(NodeAssessment node, Map<Check, String> unverified) {
+    var text =
+        new StringBuilder(
+            "node " + node.nodeId() + " is accepted, because no check finds it worse than before");
+    unverified.forEach(
+        (check, reason) ->
+            text.append("; not verified: ").append(check.label()).append(", ").append(reason));
+    return text.toString();
   }
 
   private void printWait(RollDecision.Wait wait) {
-    var restarting =
-        wait.nodes().stream().filter(node -> restarts.containsKey(node.nodeId())).toList();
-    boolean verifiesUpdate =
-        wait.reason() instanceof WaitReason.RestartInProgress(var nodes)
-            && nodes.stream().allMatch(node -> updatedIds.contains(node.nodeId()));
-    if (verifiesUpdate && wait.time().isBefore(statusPrintedAt.plus(STATUS_INTERVAL))) {
-      return; // Verifying a config update normally takes a moment.
-    }
-    if (restarting.isEmpty()) {
+    var changing =
+        wait.nodes().stream()
+            .filter(node -> node.isChanging() && timings.containsKey(node.nodeId()))
+            .findFirst();
+    boolean due = !now.isBefore(statusPrintedAt.plus(STATUS_INTERVAL));
+    if (changing.isEmpty()) {
       var key =
           wait.reason() instanceof WaitReason.AllBlocked(var blocked)
               ? blocked.stream()
@@ -177,40 +211,44 @@ public final class RollProgressPrinter implements RollListener {
                   .toList()
                   .toString()
               : wait.reason().getClass().getSimpleName();
-      if (!key.equals(statusKey)
-          || (!wait.message().equals(waitMessage)
-              && !wait.time().isBefore(statusPrintedAt.plus(STATUS_INTERVAL)))) {
-        statusKey = key;
-        statusPrintedAt = wait.time();
+      if (!key.equals(statusKey) || (due && !wait.message().equals(waitMessage))) {
         waitMessage = wait.message();
-        println(waitMessage);
+        printStatus(key, waitMessage);
       }
       return;
     }
-    var node = restarting.getFirst();
+    var node = changing.get();
     var step =
         wait.reason() instanceof WaitReason.MaintenanceInProgress(var steps)
             ? Optional.ofNullable(steps.get(node.nodeId()))
             : Optional.<MaintenanceStep>empty();
     boolean recovering = node.state() instanceof NodeState.Recovering;
-    // A log shows at once that one of these has begun.
-    var longWait = recovering ? "recovery" : node.isSoaking() ? "soak" : "";
     var status =
         prefix(node.nodeId())
             + step.filter(_ -> !recovering)
                 .map(current -> "running the " + current.description())
                 .orElse(node.isReady() ? "waiting for it to stop" : node.stateMessage());
+    var longWait = recovering ? "recovery" : "";
+    if (node.isSoaking()
+        || (node.state() instanceof NodeState.CatchingUp(var check, _, long seconds)
+            && check == Check.READY_TIME
+            && seconds >= LONG_WAIT_SECONDS)) {
+      longWait = node.isSoaking() ? "soak" : "watch";
+    }
     if (terminal.interactive()) {
       var line = RollTable.truncateTimestamps(status);
       terminal.err().print(ERASE_LINE + line.substring(0, Math.min(line.length(), STATUS_WIDTH)));
       terminal.err().flush();
       statusShown = true;
-    } else if ((!longWait.isEmpty() && !statusKey.equals(longWait))
-        || !wait.time().isBefore(statusPrintedAt.plus(STATUS_INTERVAL))) {
-      statusPrintedAt = wait.time();
-      statusKey = longWait;
-      println(status);
+    } else if (due || (!longWait.isEmpty() && !statusKey.equals(longWait))) {
+      printStatus(longWait, status);
     }
+  }
+
+  private void printStatus(String key, String status) {
+    statusKey = key;
+    statusPrintedAt = now;
+    println(status);
   }
 
   @Override
@@ -222,40 +260,38 @@ public final class RollProgressPrinter implements RollListener {
 
   @Override
   public void onBatchStarted(RollDecision.Execute batch) {
+    now = batch.time();
     statusKey = "";
-    statusPrintedAt = batch.time();
+    statusPrintedAt = now;
     if (verbose) {
-      RollTable.format(batch.nodes()).forEach(this::println);
-    }
-    if (!listenersNamed) {
-      listenersNamed = true;
-      RollTable.formatUnverified(batch.nodes()).forEach(this::println);
+      RollTable.format(batch.nodes()).forEach(this::printDetail);
     }
     RollNotices.configWarnings(batch.nodes()).stream()
         .filter(printedWarnings::add)
         .forEach(this::println);
-    onNodeEvent(batch.time(), batch.message());
+    onNodeEvent(now, batch.message());
     if (verbose) {
-      batch.blocked().forEach(node -> RollTable.format(node).forEach(this::println));
+      batch.blocked().forEach(node -> RollTable.format(node).forEach(this::printDetail));
     }
     for (var node : batch.nodes()) {
-      switch (batch.targets().get(node.nodeId())) {
-        case RequiredAction.Restart restart -> {
-          begin(node, batch.time());
-          // On a terminal, the status line already shows a restart that was simply requested.
-          if (!terminal.interactive()
-              || !restart.reasons().stream().allMatch(RestartReason.Requested.class::isInstance)) {
-            println(
-                prefix(node.nodeId())
-                    + (batch.stage() == RollStage.ACTIVE_CONTROLLER ? "(active controller)  " : "")
-                    + restart.message());
-          }
-        }
-        case RequiredAction.Reconfigure update -> {
-          updatedIds.add(node.nodeId());
-          println("node " + node.nodeId() + "  " + update.message());
-        }
-        case null, default -> {}
+      var action = batch.targets().get(node.nodeId());
+      if (action == null) {
+        continue;
+      }
+      var restart =
+          action instanceof RequiredAction.Restart(var reasons)
+              ? Optional.of(new Restart(now, node.processStartedAt(), reasons, node.isActive()))
+              : Optional.<Restart>empty();
+      begin(node.nodeId(), Change.of(restart, now, Baseline.NONE, false));
+      // On a terminal, the status line already shows a restart that was simply requested.
+      if (!terminal.interactive()
+          || restart.isEmpty()
+          || !restart.get().reasons().stream()
+              .allMatch(RestartReason.Requested.class::isInstance)) {
+        println(
+            prefix(node.nodeId())
+                + (batch.stage() == RollStage.ACTIVE_CONTROLLER ? "(active controller)  " : "")
+                + action.message());
       }
     }
     batch.warnings().forEach(warning -> println("  warning: " + warning.message()));
@@ -279,33 +315,39 @@ public final class RollProgressPrinter implements RollListener {
 
   @Override
   public void onRollbackStarted(int nodeId, String cause) {
-    restarts.remove(nodeId);
+    timings.remove(nodeId);
     println(cause + ". Rolling it back.");
   }
 
   @Override
   public void onNodeEvent(Instant time, String message) {
+    now = time.isAfter(now) ? time : now;
     if (verbose) {
-      println(time + " " + message);
+      println(message);
     }
   }
 
   @Override
   public void onRollEnded(RollOutcome outcome) {
     eraseStatus();
-    restarts.clear();
+    timings.clear();
     begunIds.clear();
-    updatedIds.clear();
-    listenersNamed = false;
     totalNodes = 0;
   }
 
   private String prefix(int nodeId) {
-    return "[%d/%d] node %d  "
-        .formatted(begunIds.size(), Math.max(totalNodes, begunIds.size()), nodeId);
+    var timing = timings.get(nodeId);
+    return timing != null && timing.change().isUpdate()
+        ? "node " + nodeId + "  "
+        : "[%d/%d] node %d  "
+            .formatted(begunIds.size(), Math.max(totalNodes, begunIds.size()), nodeId);
   }
 
   private void println(String line) {
+    printDetail(timeFormat.format(now) + line);
+  }
+
+  private void printDetail(String line) {
     eraseStatus();
     terminal.err().println(RollTable.truncateTimestamps(line));
   }

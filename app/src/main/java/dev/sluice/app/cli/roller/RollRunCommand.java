@@ -162,8 +162,8 @@ final class RollRunCommand implements Callable<Integer> {
         .flatMap(RollNotices::abandoning)
         .ifPresent(terminal.err()::println);
     earlier
-        .filter(_ -> !options.noResume())
-        .flatMap(RollNotices::failedEarlier)
+        .filter(_ -> options.noResume())
+        .flatMap(RollNotices::acceptingLoss)
         .ifPresent(terminal.err()::println);
     if (!yes && ConfirmationPrompt.isAvailable()) {
       confirm(runner, options, starter.hasStartedNodes());

@@ -30,14 +30,16 @@ final class RollRunHelp {
               "--verify-command",
               "--expect-version",
               "--ignore-listener",
+              "--ephemeral-storage",
               "--rollback-command"),
           Group.of(
               "Safety rules",
               "--forbid-outages",
               "--allow-destructive-config",
               "--overwrite-dynamic-config",
+              "--controllers-intact",
               "--no-lock"),
-          Group.of("Resuming", "--resume", "--no-resume", "--state-dir"),
+          Group.of("Resuming", "--resume", "--no-resume", "--waive", "--state-dir"),
           Group.of(
               "Output and monitoring",
               "--verbose",

@@ -12,7 +12,7 @@ import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.StopCheckResult;
-import dev.sluice.planner.model.UnverifiedListeners;
+import dev.sluice.planner.model.UnverifiedChecks;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.roller.CanaryStats;
 import dev.sluice.roller.RollNode;
@@ -250,7 +250,7 @@ public final class RollTable {
   }
 
   static List<String> formatUnverified(List<NodeAssessment> nodes) {
-    return UnverifiedListeners.describe(nodes).stream()
+    return UnverifiedChecks.describe(nodes).stream()
         .map(clause -> "Not verified: " + clause)
         .toList();
   }

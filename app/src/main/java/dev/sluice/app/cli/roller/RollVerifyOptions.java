@@ -56,6 +56,20 @@ final class RollVerifyOptions {
           "Do not require these listeners to work as before, because the change removes or restricts them.")
   private List<String> ignoredListeners = List.of();
 
+  @Option(
+      names = "--ephemeral-storage",
+      description =
+          "Let nodes come back with empty storage and copy their replicas again. A node that holds the only copy of a partition is not restarted.")
+  private boolean ephemeralStorage;
+
+  @Option(
+      names = "--waive",
+      split = ",",
+      paramLabel = "CHECK",
+      description =
+          "Accept a node that an earlier run changed without that run's canary, hook or version check.")
+  private List<String> waived = List.of();
+
   void override(ObjectNode root) {
     ObjectNode verify = root.objectNode();
     for (Path file : canaries) {
@@ -66,6 +80,10 @@ final class RollVerifyOptions {
       verify.withArrayProperty("canaries").add(file.toAbsolutePath().toString());
     }
     ignoredListeners.forEach(name -> verify.withArrayProperty("ignoredListeners").add(name));
+    waived.forEach(name -> verify.withArrayProperty("waive").add(name));
+    if (ephemeralStorage) {
+      verify.put("ephemeralStorage", true);
+    }
     if (canaryTopic != null) {
       verify.put("canaryTopic", canaryTopic);
     }

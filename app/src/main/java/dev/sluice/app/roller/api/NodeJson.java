@@ -107,9 +107,8 @@ public record NodeJson(
         node.server().version().orElse(null),
         node.server().knownOfflineLogDirs(),
         node.failedCheck().orElse(null),
-        node.state() instanceof NodeState.CatchingUp(var phase, int seconds, _)
-                && phase == NodeState.CatchingUp.Phase.SOAK
-            ? seconds
+        node.isSoaking() && node.state() instanceof NodeState.CatchingUp(_, _, long seconds)
+            ? Integer.valueOf((int) seconds)
             : null);
   }
 }

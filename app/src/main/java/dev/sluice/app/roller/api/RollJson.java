@@ -5,6 +5,7 @@ import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollState;
+import dev.sluice.planner.model.UnverifiedChecks;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.roller.CanaryStats;
 import dev.sluice.roller.RollOutcome;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * The status of a roll in the API and in {@code -o json} output.
  *
  * @param result absent while the roll is in progress
+ * @param unverified the checks that could not be made of the accepted nodes
  * @param currentBatch the position in {@code report.batches} of the running batch, starting at 1
  * @param waitingFor why no batch can start now; absent if the roll is not waiting
  * @param estimatedSecondsLeft see {@link RollForecast#timeLeft}
@@ -31,6 +33,7 @@ public record RollJson(
     String at,
     String message,
     @Nullable Result result,
+    List<String> unverified,
     List<NodeJson.Blocked> blocked,
     List<NodeJson> nodes,
     Report report,
@@ -150,6 +153,7 @@ public record RollJson(
         decision.time().toString(),
         decision.message(),
         status.outcome().map(Result::of).orElse(null),
+        UnverifiedChecks.describe(UnverifiedChecks.accepted(decision.nodes())),
         blocked.stream().map(NodeJson.Blocked::of).toList(),
         decision.nodes().stream().map(node -> NodeJson.of(node, status.nodes())).toList(),
         Report.of(status.report()),

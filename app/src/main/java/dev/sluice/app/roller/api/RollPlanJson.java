@@ -6,7 +6,7 @@ import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.model.RollState;
-import dev.sluice.planner.model.UnverifiedListeners;
+import dev.sluice.planner.model.UnverifiedChecks;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollRequest;
@@ -28,7 +28,7 @@ public record RollPlanJson(
     List<NodeJson> nodes,
     @JsonUnwrapped Schedule schedule,
     List<String> warnings,
-    List<String> unverifiedListeners,
+    List<String> unverified,
     @Nullable Unfinished unfinishedRoll) {
 
   /**
@@ -95,7 +95,7 @@ public record RollPlanJson(
                     .flatMap(change -> change.warning().stream())
                     .distinct())
             .toList(),
-        UnverifiedListeners.describe(decision.nodes()),
+        UnverifiedChecks.describe(decision.nodes()),
         unfinishedRoll.orElse(null));
   }
 

@@ -7,6 +7,7 @@ import dev.sluice.app.roller.config.RollConfig.ComparisonConfig;
 import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
 import dev.sluice.app.roller.config.RollConfig.RecoveryConfig;
 import dev.sluice.app.roller.config.RollConfig.VerifyConfig;
+import dev.sluice.planner.change.Check;
 import dev.sluice.planner.policy.RollTimeouts;
 import dev.sluice.planner.policy.VerifyPolicy;
 import dev.sluice.planner.snapshot.NodeRole;
@@ -26,6 +27,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The top level of a roll configuration file. */
 record RollFile(
@@ -65,7 +67,13 @@ record RollFile(
         configuration.toConfig(),
         verify.toConfig(),
         policy.toConfig(
-            timeouts, skipped, new VerifyPolicy(verify.soak(), verify.ignoredListeners())),
+            timeouts,
+            skipped,
+            new VerifyPolicy(
+                verify.soak(),
+                verify.ignoredListeners(),
+                verify.ephemeralStorage(),
+                verify.waivedChecks())),
         stateDir.orElse(defaultStateDir),
         Optional.empty());
   }
@@ -144,7 +152,15 @@ record RollFile(
       Optional<String> canaryTopic,
       Duration soak,
       Optional<PlatformSection.Hook> hook,
-      Set<String> ignoredListeners) {
+      Set<String> ignoredListeners,
+      boolean ephemeralStorage,
+      Set<String> waive) {
+    Set<Check> waivedChecks() {
+      return Stream.of(Check.values())
+          .filter(check -> waive.contains(check.label()))
+          .collect(Collectors.toSet());
+    }
+
     VerifyConfig toConfig() {
       canaries.stream()
           .filter(file -> !Files.isReadable(file) || Files.isDirectory(file))

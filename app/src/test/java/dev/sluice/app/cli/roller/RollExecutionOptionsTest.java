@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.app.console.Terminal;
+import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.NodeState;
@@ -40,7 +41,10 @@ class RollExecutionOptionsTest {
               NOW,
               List.of(),
               new HaltReason.RestartFailed(
-                  4, new NodeState.Faulty("its log directory /data is offline"), Duration.ZERO)),
+                  4,
+                  new NodeState.Faulty("its log directory /data is offline"),
+                  Failure.Type.DEFECT,
+                  "failed verification: its log directory /data is offline")),
           new TreeMap<>(Map.of(4, List.of("ERROR Disk error"))),
           List.of(new Incident(Incident.Type.OFFLINE, List.of(4), "orders-0 went offline")));
 

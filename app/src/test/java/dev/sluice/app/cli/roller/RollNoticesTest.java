@@ -2,6 +2,12 @@ package dev.sluice.app.cli.roller;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.planner.change.Baseline;
+import dev.sluice.planner.change.Change;
+import dev.sluice.planner.change.Check;
+import dev.sluice.planner.change.Failure;
+import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.Progress;
 import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RollHistory;
@@ -14,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class RollNoticesTest {
@@ -55,25 +60,18 @@ class RollNoticesTest {
   }
 
   @Test
-  void shouldWarnThatFailedNodeGetsOnlyChecksOfThisRun() {
-    var failed =
-        new NodeHistory(
-            Optional.empty(),
-            Optional.of(NOW),
-            new TreeMap<>(),
-            Optional.empty(),
-            0,
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            List.of());
-    var history = RollHistory.EMPTY.withNodes(Map.of(2, failed), Optional.empty());
+  void shouldWarnThatNewRollAcceptsLostStorage() {
+    var change =
+        Change.of(Optional.empty(), NOW, Baseline.NONE, false)
+            .withReported(
+                new Failure(Failure.Type.STORAGE_LOST, Check.STORAGE, "lost its storage", NOW));
+    var lost = NodeHistory.EMPTY.with(new NodeChange.Verifying(change, Progress.NONE));
+    var history = RollHistory.EMPTY.withNodes(Map.of(2, lost), Optional.empty());
 
-    assertThat(RollNotices.failedEarlier(new UnfinishedRoll(REQUEST, history, NOW)).orElseThrow())
-        .contains("node 2 failed in an earlier run");
+    assertThat(RollNotices.acceptingLoss(new UnfinishedRoll(REQUEST, history, NOW)).orElseThrow())
+        .contains("node 2 lost storage");
     assertThat(
-            RollNotices.failedEarlier(roll(NodeMaintenance.Status.PENDING, MaintenanceStep.START)))
+            RollNotices.acceptingLoss(roll(NodeMaintenance.Status.PENDING, MaintenanceStep.START)))
         .isEmpty();
   }
 

@@ -3,21 +3,25 @@ package dev.sluice.app.cli.roller;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.app.console.Terminal;
+import dev.sluice.planner.change.Baseline;
+import dev.sluice.planner.change.Change;
+import dev.sluice.planner.change.Check;
+import dev.sluice.planner.change.Failure;
+import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.Progress;
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
+import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeAssessment;
-import dev.sluice.planner.model.NodeAssessment.RestartStatus;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.NodeState.CatchingUp;
 import dev.sluice.planner.model.RequiredAction;
-import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.model.WaitReason;
-import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
-import dev.sluice.planner.snapshot.ListenerProperty;
-import dev.sluice.planner.snapshot.ListenerReport;
+import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.Obstacles;
@@ -29,6 +33,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.io.Writer;
 import java.time.Instant;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -55,10 +60,17 @@ class RollProgressPrinterTest {
   private final StringWriter err = new StringWriter();
   private final TreeMap<Integer, NodeAssessment> nodes = new TreeMap<>();
   private RollProgressPrinter printer = newPrinter(false);
-  private NodeChecks checks = NodeChecks.NONE;
+
+  private enum Status {
+    NONE,
+    IN_PROGRESS,
+    FAILED,
+    NEEDS_REPAIR,
+    COMPLETED
+  }
 
   RollProgressPrinterTest() {
-    List.of(1, 2, 3).forEach(id -> nodes.put(id, node(id, READY, RestartStatus.NONE)));
+    List.of(1, 2, 3).forEach(id -> nodes.put(id, node(id, READY, Status.NONE)));
   }
 
   @Test
@@ -67,8 +79,8 @@ class RollProgressPrinterTest {
 
     assertThat(err.toString().lines())
         .containsExactly(
-            "[1/3] node 1  " + RESTART.message(),
-            "[1/3] node 1  stopped 4s, started 9s, in sync 10s, leading 20s  OK");
+            "00:00:00 [1/3] node 1  " + RESTART.message(),
+            "00:00:20 [1/3] node 1  OK in 20s (stop 4s, start 5s, sync 1s, leadership 10s)");
   }
 
   @Test
@@ -77,7 +89,7 @@ class RollProgressPrinterTest {
 
     restartFirstNode();
     startBatch(20, 2);
-    observe(21, 2, new NodeState.Unknown("long ".repeat(30)), RestartStatus.IN_PROGRESS);
+    observe(21, 2, new NodeState.Unknown("long ".repeat(30)), Status.IN_PROGRESS);
     printer.onRollEnded(new RollOutcome.Stopped("received SIGINT"));
 
     assertThat(err.toString())
@@ -85,64 +97,64 @@ class RollProgressPrinterTest {
         .doesNotContainPattern("[^\r\n]{83}");
     assertThat(err.toString().replaceAll("[^\n]*\r\u001b\\[K", ""))
         .as("what remains on the screen")
-        .isEqualTo("[1/3] node 1  stopped 4s, started 9s, in sync 10s, leading 20s  OK\n");
+        .isEqualTo(
+            "00:00:20 [1/3] node 1  OK in 20s (stop 4s, start 5s, sync 1s, leadership 10s)\n");
   }
 
   @Test
   void shouldLogLongWaitPeriodicallyAndMarkFailure() {
     startBatch(0, 1);
     for (int second = 1; second < 60; second++) {
-      observe(
-          second, 1, new CatchingUp(CatchingUp.Phase.ISR, 100 - second), RestartStatus.IN_PROGRESS);
+      observe(second, 1, catchingUp(Check.ISR, 100 - second), Status.IN_PROGRESS);
     }
-    observe(60, 1, new NodeState.Faulty("its disk failed"), RestartStatus.FAILED);
+    observe(60, 1, new NodeState.Faulty("its disk failed"), Status.FAILED);
 
     assertThat(err.toString().lines().skip(1))
         .containsExactly(
-            "[1/3] node 1  catching up: not yet in the ISR of 70 partitions",
-            "[1/3] node 1  stopped 1s, started 1s  FAILED");
+            "00:00:30 [1/3] node 1  catching up: not yet in the ISR of 70 partitions",
+            "00:01:00 [1/3] node 1  FAILED after 1m (stop 1s)");
   }
 
   @Test
   void shouldNeverCountBackwards() {
     startBatch(0, 1, 2);
-    observe(1, 2, READY, RestartStatus.COMPLETED);
-    observe(2, 1, READY, RestartStatus.COMPLETED);
+    observe(1, 2, READY, Status.COMPLETED);
+    observe(2, 1, READY, Status.COMPLETED);
     startBatch(3, 3);
-    observe(4, 3, READY, RestartStatus.COMPLETED);
+    observe(4, 3, READY, Status.COMPLETED);
     startBatch(5, 1);
 
-    assertThat(err.toString().lines().map(line -> line.substring(0, line.indexOf(' '))))
+    assertThat(err.toString().lines().map(line -> line.split(" ", 3)[1]))
         .containsExactly("[1/3]", "[2/3]", "[2/3]", "[2/3]", "[3/3]", "[3/3]", "[3/3]");
   }
 
   @Test
   void shouldShowSoakWithoutCountingItAsTimeToLead() {
     startBatch(0, 1);
-    observe(30, 1, new CatchingUp(CatchingUp.Phase.SOAK, 600), RestartStatus.IN_PROGRESS);
-    observe(630, 1, READY, RestartStatus.COMPLETED);
+    observe(30, 1, catchingUp(Check.SOAK, 600), Status.IN_PROGRESS);
+    observe(630, 1, READY, Status.COMPLETED);
 
     assertThat(err.toString().lines().skip(1))
         .containsExactly(
-            "[1/3] node 1  soaking for another 10m",
-            "[1/3] node 1  stopped 30s, started 30s, in sync 30s, leading 30s  OK");
+            "00:00:30 [1/3] node 1  soaking for another 10m",
+            "00:10:30 [1/3] node 1  OK in 10m30s (stop 30s, soak 10m)");
   }
 
   @Test
   void shouldNameCauseOfRollbackAndTimeItsRestartSeparately() {
     startBatch(0, 1);
     printer.onRollbackStarted(1, "node 1 failed verification: it has exited");
-    observe(40, 1, new NodeState.NotRunning("exited", Instant.EPOCH), RestartStatus.NEEDS_REPAIR);
-    nodes.put(1, node(1, READY, RestartStatus.NONE));
+    observe(40, 1, new NodeState.NotRunning("exited", Instant.EPOCH), Status.NEEDS_REPAIR);
+    nodes.put(1, node(1, READY, Status.NONE));
     var rollback = new RequiredAction.Restart(List.of(new RestartReason.Rollback()));
     startBatch(50, RollStage.NOT_RUNNING, rollback, 1);
-    observe(55, 1, READY, RestartStatus.COMPLETED);
+    observe(55, 1, READY, Status.COMPLETED);
 
     assertThat(err.toString().lines().skip(1))
         .containsExactly(
-            "node 1 failed verification: it has exited. Rolling it back.",
-            "[1/3] node 1  " + rollback.message(),
-            "[1/3] node 1  stopped 5s, started 5s, in sync 5s, leading 5s  OK");
+            "00:00:00 node 1 failed verification: it has exited. Rolling it back.",
+            "00:00:50 [1/3] node 1  " + rollback.message(),
+            "00:00:55 [1/3] node 1  OK in 5s (stop 5s)");
   }
 
   @Test
@@ -153,44 +165,35 @@ class RollProgressPrinterTest {
                 new ConfigOperation.Set(
                     "num.io.threads", ConfigUpdateMode.PER_BROKER, "9", false)));
     startBatch(0, RollStage.RECONFIGURE, update, 1);
-    observe(1, 1, new CatchingUp(CatchingUp.Phase.LISTENERS, 0), RestartStatus.IN_PROGRESS);
-    observe(2, 1, READY, RestartStatus.COMPLETED);
+    observe(1, 1, catchingUp(Check.LISTENERS, 0), Status.IN_PROGRESS);
+    observe(2, 1, READY, Status.COMPLETED);
 
     assertThat(err.toString().lines())
-        .containsExactly("node 1  " + update.message(), "node 1  reconfigured  OK");
+        .containsExactly(
+            "00:00:00 node 1  " + update.message(), "00:00:02 node 1  reconfigured, OK in 2s");
   }
 
   @Test
-  void shouldNameUnverifiedListenersOncePerRoll() {
-    var check =
-        new ListenerReport.Check(
-            new ListenerProperty("EXTERNAL", ListenerProperty.Kind.CONNECTS, ""),
-            "kafka:9094",
-            Optional.of("Connection refused"));
-    checks =
-        new NodeChecks(
-            Observed.known(new ListenerReport(List.of(check), Optional.empty()), Instant.EPOCH),
-            List.of(),
-            Optional.empty());
-    nodes.replaceAll((id, _) -> node(id, READY, RestartStatus.NONE));
-
+  void shouldNotPrintOkAboveHaltThatBlamesNode() {
     startBatch(0, 1);
-    startBatch(1, 2);
-    printer.onRollEnded(new RollOutcome.Stopped("lost the lease"));
-    startBatch(2, 3);
+    nodes.put(1, node(1, READY, Status.COMPLETED));
 
-    assertThat(err.toString().lines().filter(line -> line.startsWith("Not verified")))
-        .hasSize(2)
-        .containsOnly(
-            "Not verified: listener EXTERNAL of nodes 1, 2, 3: cannot confirm that it accepts connections (kafka:9094: Connection refused)");
+    printer.onDecision(
+        UNUSED,
+        new RollDecision.Halt(
+            Instant.ofEpochSecond(5),
+            List.copyOf(nodes.values()),
+            new HaltReason.RestartLoop(1, new RestartReason.RevisionChanged("a", "b"))));
+
+    assertThat(err.toString()).contains("node 1  FAILED after 5s").doesNotContain("OK");
   }
 
   private void restartFirstNode() {
     startBatch(0, 1);
-    observe(4, 1, new NodeState.Starting(Instant.EPOCH), RestartStatus.IN_PROGRESS);
-    observe(9, 1, new CatchingUp(CatchingUp.Phase.ISR, 5), RestartStatus.IN_PROGRESS);
-    observe(10, 1, new CatchingUp(CatchingUp.Phase.LEADERSHIP, 2), RestartStatus.IN_PROGRESS);
-    observe(20, 1, READY, RestartStatus.COMPLETED);
+    observe(4, 1, new NodeState.Starting(Instant.EPOCH), Status.IN_PROGRESS);
+    observe(9, 1, catchingUp(Check.ISR, 5), Status.IN_PROGRESS);
+    observe(10, 1, catchingUp(Check.LEADERSHIP, 2), Status.IN_PROGRESS);
+    observe(20, 1, READY, Status.COMPLETED);
   }
 
   private void startBatch(int second, int... nodeIds) {
@@ -213,15 +216,14 @@ class RollProgressPrinterTest {
             List.of());
     printer.onDecision(UNUSED, batch);
     printer.onBatchStarted(batch);
-    targets.keySet().forEach(id -> nodes.put(id, node(id, READY, RestartStatus.IN_PROGRESS)));
+    targets.keySet().forEach(id -> nodes.put(id, node(id, READY, Status.IN_PROGRESS)));
   }
 
-  private void observe(int second, int nodeId, NodeState state, RestartStatus status) {
+  private void observe(int second, int nodeId, NodeState state, Status status) {
     nodes.put(nodeId, node(nodeId, state, status));
     var time = Instant.ofEpochSecond(second);
     var all = List.copyOf(nodes.values());
-    var restarting =
-        all.stream().filter(node -> node.restartStatus() == RestartStatus.IN_PROGRESS).toList();
+    var restarting = all.stream().filter(node -> node.isChanging()).toList();
     printer.onDecision(
         UNUSED,
         restarting.isEmpty()
@@ -230,8 +232,9 @@ class RollProgressPrinterTest {
   }
 
   /** A node without a pending restart needs one, and any other runs a new process. */
-  private NodeAssessment node(int id, NodeState state, RestartStatus status) {
-    boolean outdated = status == RestartStatus.NONE;
+  private NodeAssessment node(int id, NodeState state, Status status) {
+    var change = Change.of(Optional.empty(), Instant.EPOCH, Baseline.NONE, false);
+    boolean outdated = status == Status.NONE;
     return new NodeAssessment(
         id,
         Set.of(NodeRole.BROKER),
@@ -242,15 +245,35 @@ class RollProgressPrinterTest {
         Optional.of(Instant.ofEpochSecond(outdated ? 0 : 1)),
         0,
         false,
-        status,
+        switch (status) {
+          case NONE -> new NodeChange.Untouched();
+          case IN_PROGRESS ->
+              new NodeChange.Verifying(
+                  change, Progress.NONE.after(state.milestone(), 0, Instant.EPOCH));
+          case FAILED ->
+              new NodeChange.Failed(
+                  change, new Failure(Failure.Type.DEFECT, Check.STORAGE, "failed", Instant.EPOCH));
+          case NEEDS_REPAIR -> new NodeChange.AwaitingRepair(change, Progress.NONE);
+          case COMPLETED -> new NodeChange.Accepted(new TreeMap<>());
+        },
         ServerInfo.UNKNOWN,
-        checks,
+        NodeChecks.NONE,
         Optional.empty());
   }
 
   private RollProgressPrinter newPrinter(boolean interactive) {
     return new RollProgressPrinter(
         new Terminal(new PrintWriter(Writer.nullWriter()), new PrintWriter(err), interactive),
-        false);
+        false,
+        ZoneOffset.UTC);
+  }
+
+  private static NodeState catchingUp(Check check, int remaining) {
+    return new CatchingUp(
+        check,
+        check == Check.SOAK
+            ? "soaking for another 10m"
+            : "not yet in the ISR of " + remaining + " partitions",
+        remaining);
   }
 }

@@ -3,6 +3,8 @@ package dev.sluice.app.cli.roller;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.app.console.Terminal;
+import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.config.ConfigChange;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.CurrentConfigEntry.Source;
@@ -12,7 +14,6 @@ import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.PartitionIsrStatus;
 import dev.sluice.planner.model.RequiredAction;
-import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.RollStage;
@@ -111,7 +112,7 @@ class RollTableTest {
             Optional.empty(),
             0,
             false,
-            NodeAssessment.RestartStatus.NONE,
+            new NodeChange.Untouched(),
             ServerInfo.UNKNOWN,
             NodeChecks.NONE,
             Optional.empty());
@@ -215,7 +216,7 @@ class RollTableTest {
         Optional.empty(),
         0,
         false,
-        NodeAssessment.RestartStatus.NONE,
+        new NodeChange.Untouched(),
         new ServerInfo(Optional.of("4.4").filter(_ -> id == 1), Observed.missing("not observed")),
         NodeChecks.NONE,
         Optional.empty());

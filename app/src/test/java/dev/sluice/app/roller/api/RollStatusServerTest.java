@@ -252,12 +252,12 @@ class RollStatusServerTest {
 
   @Test
   void shouldClearHaltedOutcomeWhenClusterIsUpToDateOrRollContinues() {
-    endRoll(new HaltReason.CanaryFailed("denied"));
+    endRoll(new HaltReason.CheckFailsBeforeChange("denied"));
     metrics.onDecision(
         Observation.of(snapshot()), new RollDecision.Done(NOW, List.of(), List.of()));
     assertThat(registry.scrape()).contains("sluice_roll_outcome{outcome=\"halted\"} 0.0");
 
-    endRoll(new HaltReason.CanaryFailed("denied"));
+    endRoll(new HaltReason.CheckFailsBeforeChange("denied"));
     simulateFailedRestart();
     assertThat(registry.scrape()).contains("sluice_roll_outcome{outcome=\"halted\"} 0.0");
   }

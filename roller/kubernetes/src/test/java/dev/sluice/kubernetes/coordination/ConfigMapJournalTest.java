@@ -6,16 +6,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.sluice.kubernetes.SimApiServer;
 import dev.sluice.kubernetes.SimKubelet;
 import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.planner.change.Restart;
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.config.ManagedConfig;
 import dev.sluice.planner.config.NodeConfigFingerprint;
 import dev.sluice.planner.history.ClusterHealth;
 import dev.sluice.planner.history.HaltSnapshot;
 import dev.sluice.planner.history.HealthHistory;
 import dev.sluice.planner.history.ManagedConfigs;
-import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.PartitionSet;
-import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.roller.JournalEntry;
 import dev.sluice.roller.RollOutcome;
@@ -157,7 +157,7 @@ class ConfigMapJournalTest {
   /** Returns a history with a baseline, in which the nodes are restarting. */
   private static RollHistory history(int... nodeIds) {
     var restart =
-        new NodeHistory.Restart(
+        new Restart(
             NOW,
             Optional.of(Instant.EPOCH),
             List.of(new RestartReason.RevisionChanged("a", "b")),

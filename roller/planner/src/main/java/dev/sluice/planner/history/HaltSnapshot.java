@@ -1,11 +1,13 @@
 package dev.sluice.planner.history;
 
+import dev.sluice.planner.change.Check;
+import dev.sluice.planner.change.Failure;
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.RequiredAction;
-import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import java.time.Instant;
 import java.util.Collections;
@@ -45,18 +47,18 @@ public record HaltSnapshot(
     HaltReason reason = haltReason.condition();
     Optional<Integer> failedNodeId =
         switch (reason) {
-          case HaltReason.RestartFailed(int nodeId, _, _) -> Optional.of(nodeId);
+          case HaltReason.RestartFailed(int nodeId, _, _, _) -> Optional.of(nodeId);
           case HaltReason.UpToDateNodeDown(int nodeId, _) -> Optional.of(nodeId);
           default -> Optional.empty();
         };
     // Without the roll's history, a failed node looks ready if it is unfenced and in the ISR.
     boolean looksReady =
-        reason instanceof HaltReason.RestartFailed(_, NodeState state, _)
+        reason instanceof HaltReason.RestartFailed(_, NodeState state, var type, _)
             && (state instanceof NodeState.Faulty
-                || (state instanceof NodeState.CatchingUp(var phase, _, _)
-                    && phase != NodeState.CatchingUp.Phase.FENCED
-                    && phase != NodeState.CatchingUp.Phase.PARTITIONS_UNKNOWN
-                    && phase != NodeState.CatchingUp.Phase.ISR));
+                || (state instanceof NodeState.CatchingUp(Check check, _, _)
+                    && check != Check.REGISTRATION
+                    && check != Check.ISR
+                    && type != Failure.Type.UNCONFIRMED));
     Optional<Instant> failedProcess =
         decision.nodes().stream()
             .filter(node -> looksReady && failedNodeId.equals(Optional.of(node.nodeId())))
@@ -65,7 +67,7 @@ public record HaltSnapshot(
     boolean blocked =
         reason instanceof HaltReason.BlockedTimeout
             || reason instanceof HaltReason.ClusterDegraded
-            || reason instanceof HaltReason.CanaryFailed
+            || reason instanceof HaltReason.CheckFailsBeforeChange
             || endsWithItsCause(reason);
     return new HaltSnapshot(
         failedNodeId, failedProcess, blocked, requiredActions(decision, failedNodeId));

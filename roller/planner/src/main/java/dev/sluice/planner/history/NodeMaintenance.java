@@ -1,5 +1,6 @@
 package dev.sluice.planner.history;
 
+import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.model.MaintenanceStep;
 import java.time.Instant;
 import java.util.List;
@@ -21,7 +22,7 @@ public record NodeMaintenance(
     List<MaintenanceStep> remaining,
     Status status,
     Instant since,
-    Optional<NodeHistory.Restart> restart,
+    Optional<Restart> restart,
     String message,
     Optional<String> rollbackCause) {
 

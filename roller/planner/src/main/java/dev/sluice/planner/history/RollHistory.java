@@ -1,13 +1,21 @@
 package dev.sluice.planner.history;
 
+import dev.sluice.planner.change.Baseline;
+import dev.sluice.planner.change.Change;
+import dev.sluice.planner.change.Check;
+import dev.sluice.planner.change.Failure;
+import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.Progress;
+import dev.sluice.planner.change.Restart;
+import dev.sluice.planner.change.RestartReason;
+import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
-import dev.sluice.planner.config.OriginalConfig;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.NodeAssessment;
-import dev.sluice.planner.model.NodeAssessment.RestartStatus;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.snapshot.PlatformStatus;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.HashMap;
@@ -17,6 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
@@ -96,7 +105,7 @@ public record RollHistory(
    */
   public RollHistory afterHalt() {
     var next = new TreeMap<>(nodes);
-    next.replaceAll((_, node) -> node.withoutAttempts());
+    next.replaceAll((_, node) -> node.withoutProgress().with(NodeHistory.Attempts.NONE));
     return new RollHistory(
         next,
         lastActionAt,
@@ -109,12 +118,41 @@ public record RollHistory(
 
   /**
    * Returns the history that a different roll starts with. It inherits the changes that were never
-   * verified, so that it stops no other node while one of them is still broken.
+   * verified, so that it stops no other node while one of them is still broken, and the harm that
+   * no halt has reported.
    */
   public RollHistory forNextRoll() {
     var inherited = new TreeMap<>(nodes);
     inherited.replaceAll((_, node) -> node.forNextRoll());
-    return EMPTY.withManagedConfigs(managedConfigs).withNodes(inherited, Optional.empty());
+    return EMPTY
+        .withManagedConfigs(managedConfigs)
+        .withNodes(inherited, Optional.empty())
+        .withHealth(new HealthHistory(Optional.empty(), Optional.empty(), health.incidents()));
+  }
+
+  /** Returns a copy in which the nodes prove nothing for others, because they were rolled back. */
+  public RollHistory withReverted(Set<Integer> nodeIds) {
+    return withNodes(
+        nodeIds.stream().collect(Collectors.toMap(id -> id, id -> forNode(id).withReverted(true))),
+        lastActionAt);
+  }
+
+  /** Returns the nodes whose loss of storage a halt has reported. */
+  public Set<Integer> nodesWithLostStorage() {
+    Set<Integer> nodeIds = new TreeSet<>(nodes.keySet());
+    nodeIds.removeIf(id -> forNode(id).change().pending().filter(Change::hasLostStorage).isEmpty());
+    return nodeIds;
+  }
+
+  /** Returns a copy in which those nodes must still pass every other check. */
+  public RollHistory withLossesAccepted() {
+    Map<Integer, NodeHistory> changed = new TreeMap<>();
+    for (int id : nodesWithLostStorage()) {
+      Change change = forNode(id).change().pending().orElseThrow();
+      changed.put(
+          id, forNode(id).with(new NodeChange.Verifying(change.withLossAccepted(), Progress.NONE)));
+    }
+    return withNodes(changed, lastActionAt);
   }
 
   /** Returns a copy that no longer verifies the restarts of the given nodes. */
@@ -124,12 +162,14 @@ public record RollHistory(
   }
 
   /** Returns a copy that includes a restart which the planner did not decide on but must verify. */
-  public RollHistory withPendingRestart(int nodeId, NodeHistory.Restart restart) {
+  public RollHistory withPendingRestart(int nodeId, Restart restart) {
     return withNodes(
         Map.of(
             nodeId,
-            NodeHistory.EMPTY.withRestarts(
-                Optional.of(restart), Optional.empty(), Optional.empty())),
+            NodeHistory.EMPTY.with(
+                new NodeChange.Applying(
+                    Change.of(Optional.of(restart), restart.startedAt(), Baseline.NONE, false),
+                    Progress.NONE))),
         lastActionAt);
   }
 
@@ -141,7 +181,7 @@ public record RollHistory(
     }
     if (node.rollbackCause().isPresent() && !maintenance.isRollingBack()) {
       // Restoring a config gets as many attempts as changing it.
-      next.replaceAll((_, history) -> history.withReconfigurations(0, Optional.empty()));
+      next.replaceAll((_, history) -> history.withUpdates(0, Optional.empty()));
     }
     return new RollHistory(
         next,
@@ -157,6 +197,16 @@ public record RollHistory(
     return nodes.getOrDefault(nodeId, NodeHistory.EMPTY);
   }
 
+  /** Returns the history that includes what a decision has seen, but not what it does. */
+  public RollHistory afterObservation(RollDecision decision) {
+    Map<Integer, NodeHistory> next = new TreeMap<>();
+    decision
+        .nodes()
+        .forEach(
+            node -> next.put(node.nodeId(), forNode(node.nodeId()).after(node, decision.time())));
+    return withNodes(next, lastActionAt);
+  }
+
   /** Returns the history that includes the decision. Call this before executing the decision. */
   public RollHistory after(RollDecision decision) {
     SortedMap<Integer, NodeHistory> next = new TreeMap<>();
@@ -165,16 +215,13 @@ public record RollHistory(
     for (NodeAssessment node : decision.nodes()) {
       NodeHistory before = forNode(node.nodeId());
       NodeHistory after = before.after(node, decision.time());
-      progressed |=
-          after.hasProgressedSince(before) || node.restartStatus() == RestartStatus.COMPLETED;
-      if (decision instanceof RollDecision.Execute action
-          && action.targets().containsKey(node.nodeId())) {
-        after =
-            after.afterAction(
-                node, action.actionFor(node.nodeId()), decision.time(), clusterWideOriginals());
+      progressed |= hasProgressed(before, after);
+      if (decision instanceof RollDecision.Execute batch
+          && batch.targets().containsKey(node.nodeId())) {
+        after = afterAction(after, node, batch);
       }
-      if (decision instanceof RollDecision.Halt halt && mayHaveCaused(node, halt.reason())) {
-        after = after.afterHaltDecision(node);
+      if (decision instanceof RollDecision.Halt halt) {
+        after = findReported(node, halt.reason()).map(after::afterReport).orElse(after);
       }
       if (node.isReady() && node.requiredAction() instanceof RequiredAction.None) {
         failures.remove(node.nodeId());
@@ -207,19 +254,64 @@ public record RollHistory(
             : health);
   }
 
-  private List<OriginalConfig> clusterWideOriginals() {
-    return nodes.values().stream()
-        .flatMap(node -> node.originalConfigs().stream())
-        .filter(original -> original.scope() == ConfigUpdateMode.CLUSTER_WIDE)
-        .toList();
+  /** Progress resets the blocked timeout. */
+  private static boolean hasProgressed(NodeHistory before, NodeHistory after) {
+    return (after.change() instanceof NodeChange.Accepted && before.change().pending().isPresent())
+        || (!after.progress().equals(Progress.NONE)
+            && !after.progress().progressAt().equals(before.progress().progressAt()));
+  }
+
+  private NodeHistory afterAction(
+      NodeHistory before, NodeAssessment node, RollDecision.Execute batch) {
+    Baseline baseline = Baseline.of(node.checks());
+    return switch (batch.actionFor(node.nodeId())) {
+      case RequiredAction.Restart(List<RestartReason> reasons) ->
+          before.afterRestart(
+              new Restart(batch.time(), node.processStartedAt(), reasons, node.isActive()),
+              baseline,
+              !batch.outages().isEmpty());
+      case RequiredAction.Reconfigure(List<ConfigOperation> operations) ->
+          before.afterUpdate(
+              batch.time(),
+              baseline,
+              operations.stream()
+                  .filter(operation -> !hasOriginal(node.nodeId(), operation))
+                  .map(node.configDiff().orElseThrow()::originalOf)
+                  .toList());
+      case RequiredAction.None _, RequiredAction.Undetermined _ -> before;
+    };
+  }
+
+  /** Any node may hold the original of a cluster-wide config. */
+  private boolean hasOriginal(int nodeId, ConfigOperation operation) {
+    return (operation.scope() == ConfigUpdateMode.CLUSTER_WIDE
+            ? nodes.values()
+            : List.of(forNode(nodeId)))
+        .stream()
+            .flatMap(node -> node.originalConfigs().stream())
+            .anyMatch(original -> original.isChangedBy(operation));
   }
 
   /** A node that was merely catching up when something else failed needs no repair. */
-  private static boolean mayHaveCaused(NodeAssessment node, HaltReason reason) {
-    return node.restartStatus() == RestartStatus.FAILED
-        || node.needsRepair()
-        || reason.condition() instanceof HaltReason.PermanentErrors
-        || reason.condition() instanceof HaltReason.MissingAcls;
+  private static Optional<Failure> findReported(NodeAssessment node, HaltReason reason) {
+    if (node.change() instanceof NodeChange.Failed(_, Failure failure)) {
+      return Optional.of(failure);
+    }
+    if (!node.needsRepair()
+        && !(reason.condition() instanceof HaltReason.PermanentErrors)
+        && !(reason.condition() instanceof HaltReason.MissingAcls)) {
+      return Optional.empty();
+    }
+    Optional<Failure> earlier = node.change().pending().flatMap(Change::reported);
+    boolean defect =
+        node.needsRepair()
+            || earlier.filter(failure -> failure.type() == Failure.Type.DEFECT).isPresent();
+    return Optional.of(
+        new Failure(
+            defect ? Failure.Type.DEFECT : Failure.Type.UNCONFIRMED,
+            earlier.map(Failure::check).orElse(Check.REGISTRATION),
+            earlier.map(Failure::cause).orElse("is " + node.state().message()),
+            node.processStartedAt().orElse(PlatformStatus.UNKNOWN_SINCE)));
   }
 
   /**
@@ -228,14 +320,16 @@ public record RollHistory(
    */
   public boolean hasProvenRestart(int nodeId) {
     NodeHistory node = forNode(nodeId);
-    return !node.restarts().isEmpty()
+    return !node.reverted()
+        && !node.attempts().restarts().isEmpty()
         && node.pendingRestart().isEmpty()
-        && node.lastRestart().filter(NodeHistory.Restart::replacesHealthyProcess).isPresent();
+        && node.lastRestart().filter(Restart::replacesHealthyProcess).isPresent();
   }
 
   /** Like {@link #hasProvenRestart}, for a dynamic config update. */
   public boolean hasProvenUpdate(int nodeId) {
-    return forNode(nodeId).reconfigurations() > 0 && forNode(nodeId).verification().isEmpty();
+    return forNode(nodeId).attempts().updates() > 0
+        && forNode(nodeId).change() instanceof NodeChange.Accepted;
   }
 
   /** Returns when this roll restarted a node that now runs the given process. */
@@ -244,6 +338,6 @@ public record RollHistory(
     if (node.isReplacing(Optional.of(processStartedAt))) {
       return Optional.empty();
     }
-    return node.pendingRestart().or(node::lastRestart).map(NodeHistory.Restart::startedAt);
+    return node.pendingRestart().or(node::lastRestart).map(Restart::startedAt);
   }
 }

@@ -103,6 +103,19 @@ public sealed interface BlockReason {
     }
   }
 
+  /** Controllers with empty logs can elect one of them, and the others then truncate theirs. */
+  record MetadataLogUnknown() implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.METADATA_LOG;
+    }
+
+    @Override
+    public String message() {
+      return "is one of a majority of controllers that are down, and starting them erases the metadata if they have lost their logs. Check their volumes, and pass --controllers-intact to 'roll run'";
+    }
+  }
+
   /** Another roller could stop a node at the same time. */
   record LockNotHeld(String reason) implements BlockReason {
     @Override
@@ -284,6 +297,19 @@ public sealed interface BlockReason {
     @Override
     public String message() {
       return "is blocked until a change can be verified: " + reason;
+    }
+  }
+
+  /** A restart would lose records, because the node's storage is ephemeral. */
+  record OnlyCopy() implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.PLATFORM;
+    }
+
+    @Override
+    public String message() {
+      return "has ephemeral storage and holds the only copy of a partition or of the metadata; add replicas first";
     }
   }
 

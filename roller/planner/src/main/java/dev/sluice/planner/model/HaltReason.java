@@ -1,5 +1,6 @@
 package dev.sluice.planner.model;
 
+import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.change.RestartReason;
 import java.time.Duration;
 import java.util.Collections;
@@ -25,6 +26,7 @@ public sealed interface HaltReason {
       case RolledBack rolledBack -> List.copyOf(rolledBack.causes().keySet());
       case RollbackIncomplete incomplete -> List.copyOf(incomplete.causes().keySet());
       case RestartFailed failed -> List.of(failed.nodeId());
+      case NodeDownAfterRestart down -> List.of(down.nodeId());
       case RestartLoop loop -> List.of(loop.nodeId());
       case TooManyRestarts limit -> List.of(limit.nodeId());
       case TooManyReconfigurations limit -> List.of(limit.nodeId());
@@ -88,28 +90,50 @@ public sealed interface HaltReason {
     }
   }
 
-  /** A changed node is faulty, or stopped making progress before it became ready. */
-  record RestartFailed(int nodeId, NodeState state, Duration stalledFor) implements HaltReason {
+  /**
+   * A changed node is faulty, or stopped making progress before it became ready.
+   *
+   * @param cause see {@link Failure#cause}
+   */
+  record RestartFailed(int nodeId, NodeState state, Failure.Type type, String cause)
+      implements HaltReason {
     /** Describes the failure without a remedy. */
     public String problem() {
-      return state instanceof NodeState.Faulty(String defect)
-          ? "node %d failed verification: %s".formatted(nodeId, defect)
-          : "node %d did not become ready after its restart (no progress for %s); it is %s"
-              .formatted(nodeId, PlannerMessageFormat.duration(stalledFor), state.message());
+      return "node " + nodeId + " " + cause;
     }
 
     @Override
     public String message() {
       return problem()
-          + ". Fix the cause, and run a roll that includes the node to restart it again.";
+          + switch (type) {
+            case DEFECT ->
+                ". Fix the cause, and run a roll that includes the node to restart it again.";
+            case UNCONFIRMED ->
+                ". The node may be healthy. Run the same command again to check it again.";
+            case STORAGE_LOST ->
+                ". Stop the node, mount its volumes, and run the same command again."
+                    + " Records that only it has received since are in the new directories, so keep those."
+                    + " If the data is gone for good, --no-resume starts a new roll that accepts this loss."
+                    + " Find the cause first, or the next node loses its storage too.";
+            case CHECK_MISSING -> ".";
+          };
     }
   }
 
-  /** The canary does not work on a cluster that the roll has yet to change. */
-  record CanaryFailed(String problem) implements HaltReason {
+  /** A node that had passed its checks no longer runs. */
+  record NodeDownAfterRestart(int nodeId, NodeState state) implements HaltReason {
     @Override
     public String message() {
-      return problem + ". No healthy node is changed while the canary fails.";
+      return "node %d passed its checks, but has gone down since; it is %s"
+          .formatted(nodeId, state.message());
+    }
+  }
+
+  /** The canary or the verify hook fails on a node that the roll has yet to change. */
+  record CheckFailsBeforeChange(String problem) implements HaltReason {
+    @Override
+    public String message() {
+      return problem + ". No healthy node is changed while a check fails.";
     }
   }
 
@@ -161,7 +185,9 @@ public sealed interface HaltReason {
     }
 
     private String describeObstacle() {
-      if (!(obstacle instanceof RestartFailed failure) || !causes.containsKey(failure.nodeId())) {
+      if (!(obstacle instanceof RestartFailed failure)
+          || !causes.containsKey(failure.nodeId())
+          || failure.type() != Failure.Type.DEFECT) {
         return obstacle.message();
       }
       return "its command succeeded and will not run again, but %s. Fix the cause, and run the same command to restart the node."

@@ -1,5 +1,8 @@
 package dev.sluice.planner.model;
 
+import dev.sluice.planner.change.Change;
+import dev.sluice.planner.change.Check;
+import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.config.ConfigChange;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
@@ -22,7 +25,7 @@ import java.util.Set;
  *     restart to tell whether the restart has begun.
  * @param outOfSyncCount the number of the node's replicas that are not in the ISR
  * @param fenced whether the broker is known to be fenced
- * @param restartStatus the status of the roller's unverified restart or config update of this node
+ * @param change what the roll is doing to the node, after this observation
  * @param failedCheck why a check of the changed node fails now; only a lasting failure is a defect
  */
 public record NodeAssessment(
@@ -35,27 +38,41 @@ public record NodeAssessment(
     Optional<Instant> processStartedAt,
     int outOfSyncCount,
     boolean fenced,
-    RestartStatus restartStatus,
+    NodeChange change,
     ServerInfo server,
     NodeChecks checks,
     Optional<String> failedCheck) {
 
-  /** The status of a restart that the roller initiated, or of a config update that took effect. */
-  public enum RestartStatus {
-    /** No restart is pending. */
-    NONE,
-    /** The node is not ready yet. */
-    IN_PROGRESS,
-    /** The node is faulty, or made no progress within the timeout. */
-    FAILED,
-    /**
-     * The restart halted an earlier run and the node has not recovered, or it is being rolled back.
-     */
-    NEEDS_REPAIR,
-    /** The restart was recorded but never started, for example because the roller crashed. */
-    NOT_STARTED,
-    /** The node restarted and is ready. */
-    COMPLETED
+  /**
+   * Returns whether the roll must wait for the node. An update that is incomplete is retried
+   * instead.
+   */
+  public boolean isChanging() {
+    return change instanceof NodeChange.Verifying
+        || (change instanceof NodeChange.Applying(Change applied, _)
+            && !(applied.isUpdate() && !operations().orElse(List.of()).isEmpty()));
+  }
+
+  /** Returns whether the node is waiting for the given check. */
+  public boolean awaits(Check check) {
+    return state instanceof NodeState.CatchingUp waiting && waiting.check() == check;
+  }
+
+  public NodeAssessment withChecks(NodeChecks newChecks) {
+    return new NodeAssessment(
+        nodeId,
+        roles,
+        selected,
+        state,
+        requiredAction,
+        configDiff,
+        processStartedAt,
+        outOfSyncCount,
+        fenced,
+        change,
+        server,
+        newChecks,
+        failedCheck);
   }
 
   /** Returns the pending dynamic updates, or empty if the configuration is unknown. */
@@ -76,7 +93,7 @@ public record NodeAssessment(
   }
 
   public boolean needsRepair() {
-    return restartStatus == RestartStatus.NEEDS_REPAIR;
+    return change instanceof NodeChange.AwaitingRepair;
   }
 
   /** Returns whether the node serves clients or votes. */
@@ -90,8 +107,7 @@ public record NodeAssessment(
 
   /** Returns whether the changed node passes every check, and is only being watched for longer. */
   public boolean isSoaking() {
-    return state instanceof NodeState.CatchingUp(var phase, _, _)
-        && phase == NodeState.CatchingUp.Phase.SOAK;
+    return awaits(Check.SOAK);
   }
 
   /** Returns whether the node is known not to be serving. False if its state is unknown. */
@@ -101,10 +117,7 @@ public record NodeAssessment(
 
   /** Describes the state in a clause, with the check that keeps the node from being ready. */
   public String stateMessage() {
-    if (state instanceof NodeState.CatchingUp waiting
-        && (isSoaking() || waiting.healthySince().isPresent())) {
-      return isSoaking() ? waiting.condition() : "healthy, but not yet for minReadyTime";
-    }
+
     return failedCheck
         .filter(_ -> !(state instanceof NodeState.Faulty))
         .map("failing a check: %s"::formatted)

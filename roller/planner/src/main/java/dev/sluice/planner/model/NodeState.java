@@ -1,5 +1,7 @@
 package dev.sluice.planner.model;
 
+import dev.sluice.planner.change.Check;
+import dev.sluice.planner.change.Progress;
 import dev.sluice.planner.snapshot.PlatformStatus;
 import java.time.Duration;
 import java.time.Instant;
@@ -31,6 +33,17 @@ public sealed interface NodeState {
     return switch (this) {
       case Ready _, CatchingUp _, Faulty _ -> true;
       case Unknown _, NotRunning _, Stopping _, Starting _, Recovering _, NotReady _ -> false;
+    };
+  }
+
+  /** Returns how far the node is on its way to being ready. */
+  default Progress.Milestone milestone() {
+    return switch (this) {
+      case Unknown _, NotRunning _, Stopping _, NotReady _, Ready _ -> Progress.Milestone.NONE;
+      case Starting _ -> Progress.Milestone.STARTING;
+      case Recovering(int logs, int segments, _) -> Progress.Milestone.recovering(logs, segments);
+      case Faulty _ -> Progress.Milestone.of(Check.REGISTRATION, 0);
+      case CatchingUp(Check check, _, long remaining) -> Progress.Milestone.of(check, remaining);
     };
   }
 
@@ -122,68 +135,14 @@ public sealed interface NodeState {
   /**
    * The node responds to requests but has not fully rejoined the cluster.
    *
-   * @param phase the first condition that it does not meet
-   * @param remaining the number of partitions or replicas that do not meet the condition, or the
-   *     seconds that are left of the soak
-   * @param healthySince when the node became healthy, if only the minimum ready time or the soak
-   *     remains
+   * @param check the first check that it does not pass
+   * @param condition what it is waiting for, as a clause
+   * @param remaining the partitions, replicas or seconds that are left
    */
-  record CatchingUp(Phase phase, int remaining, Optional<Instant> healthySince)
-      implements NodeState {
-    /** The conditions for being ready, in the order in which a node meets them. */
-    public enum Phase {
-      FENCED,
-      LISTENERS,
-      QUORUM,
-      LOG_DIRECTORIES_UNKNOWN,
-      PARTITIONS_UNKNOWN,
-      ISR,
-      OFFLINE_PARTITIONS,
-      LEADERSHIP,
-      FOLLOWERS,
-      REPLICATION,
-      CANARY,
-      VERIFY_HOOK,
-      MIN_READY_TIME,
-      SOAK
-    }
-
-    public CatchingUp(Phase phase, int remaining) {
-      this(phase, remaining, Optional.empty());
-    }
-
-    public static CatchingUp healthySince(Instant since) {
-      return new CatchingUp(Phase.MIN_READY_TIME, 0, Optional.of(since));
-    }
-
-    /** Describes what the node is waiting for, in a clause. */
-    public String condition() {
-      String partitions = PlannerMessageFormat.count(remaining, "partition");
-      return switch (phase) {
-        case FENCED -> "still fenced";
-        case LISTENERS -> "its listeners are not verified yet";
-        case QUORUM -> "not yet caught up with the metadata quorum";
-        case LOG_DIRECTORIES_UNKNOWN -> "its log directories cannot be described";
-        case PARTITIONS_UNKNOWN -> "ISR membership unknown";
-        case ISR -> "not yet in the ISR of " + partitions;
-        case OFFLINE_PARTITIONS -> "no leader for " + partitions;
-        case LEADERSHIP -> "not yet the leader of " + partitions;
-        case FOLLOWERS ->
-            PlannerMessageFormat.count(remaining, "follower replica")
-                + " of its partitions out of sync";
-        case REPLICATION -> "its followers do not fetch new records";
-        case CANARY -> "it has not served the canary as a leader yet";
-        case VERIFY_HOOK -> "the verify hook has not passed yet";
-        case SOAK ->
-            "soaking for another " + PlannerMessageFormat.duration(Duration.ofSeconds(remaining));
-        case MIN_READY_TIME ->
-            "healthy since " + healthySince.orElseThrow() + ", waiting for minReadyTime";
-      };
-    }
-
+  record CatchingUp(Check check, String condition, long remaining) implements NodeState {
     @Override
     public String message() {
-      return "catching up: " + condition();
+      return check.compareTo(Check.READY_TIME) >= 0 ? condition : "catching up: " + condition;
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.sluice.planner.model;
 
 import dev.sluice.planner.config.ConfigChange;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
@@ -82,6 +83,20 @@ public sealed interface RollDecision {
       if (targets.isEmpty()) {
         throw new IllegalArgumentException("A batch requires at least one node");
       }
+    }
+
+    /** Returns a copy whose nodes get their baselines from a later observation. */
+    public Execute withChecksFrom(ClusterSnapshot snapshot) {
+      return new Execute(
+          time,
+          nodes.stream()
+              .map(node -> node.withChecks(snapshot.node(node.nodeId()).checks()))
+              .toList(),
+          stage,
+          targets,
+          warnings,
+          exempted,
+          blocked);
     }
 
     public List<Outage> outages() {

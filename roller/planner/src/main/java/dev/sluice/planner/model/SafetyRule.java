@@ -10,6 +10,8 @@ public enum SafetyRule {
   VISIBILITY,
   /** The metadata quorum would lose its majority, has no leader, or is unknown. */
   QUORUM,
+  /** The controllers that are down could outvote the others if they have lost their logs. */
+  METADATA_LOG,
   /** The policy forbids outages, and a partition or the quorum has no replica to spare. */
   OUTAGE,
   /** Partitions of the node are being reassigned. */

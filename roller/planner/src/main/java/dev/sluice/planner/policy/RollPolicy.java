@@ -95,6 +95,21 @@ public record RollPolicy(
         verify);
   }
 
+  public RollPolicy withExemptions(Set<Exemption> all) {
+    return new RollPolicy(
+        timeouts,
+        maxParallel,
+        minIsrMargin,
+        continueWithNodesDown,
+        forbidOutages,
+        skippedNodes,
+        all,
+        maintenanceWindows,
+        configApprovals,
+        expectedVersion,
+        verify);
+  }
+
   public RollPolicy withConfigApprovals(ConfigApprovals approvals) {
     return new RollPolicy(
         timeouts,

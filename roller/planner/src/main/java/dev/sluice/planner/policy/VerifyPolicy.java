@@ -1,5 +1,6 @@
 package dev.sluice.planner.policy;
 
+import dev.sluice.planner.change.Check;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Set;
@@ -10,10 +11,16 @@ import java.util.stream.Collectors;
  *
  * @param soak how long to keep watching the first changed node of each combination of roles
  * @param ignoredListeners the names, in upper case, of the listeners that need not keep working
+ * @param ephemeralStorage whether a node may come back with other storage, as long as no record is
+ *     lost
+ * @param waived the checks that a node need not pass if its change began with them and this run
+ *     lacks them
  */
-public record VerifyPolicy(Duration soak, Set<String> ignoredListeners) {
+public record VerifyPolicy(
+    Duration soak, Set<String> ignoredListeners, boolean ephemeralStorage, Set<Check> waived) {
 
-  public static final VerifyPolicy DEFAULT = new VerifyPolicy(Duration.ZERO, Set.of());
+  public static final VerifyPolicy DEFAULT =
+      new VerifyPolicy(Duration.ZERO, Set.of(), false, Set.of());
 
   public VerifyPolicy {
     ignoredListeners =

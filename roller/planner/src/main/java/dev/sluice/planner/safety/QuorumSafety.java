@@ -201,4 +201,23 @@ public final class QuorumSafety {
                         && !observer.directoryId().equals(QuorumStatus.NO_DIRECTORY_ID)
                         && !observer.directoryId().equals(voter.directoryId()));
   }
+
+  /** Returns whether the node holds the only copy of the cluster's metadata that counts. */
+  public boolean isOnlyVoter(int nodeId) {
+    return quorum instanceof Known<QuorumStatus>(QuorumStatus status, _)
+        && status.voters().stream().allMatch(voter -> voter.id() == nodeId);
+  }
+
+  /**
+   * Returns whether no leader is known, and the controllers that do not serve could elect one by
+   * themselves.
+   */
+  public boolean hasMajorityDown() {
+    List<NodeAssessment> voters =
+        nodes.values().stream()
+            .filter(node -> node.isController() && mayBeVoter(node.nodeId()))
+            .toList();
+    return (leader().isEmpty() || lacksMajority())
+        && voters.stream().filter(node -> !canVote(node.nodeId())).count() > voters.size() / 2;
+  }
 }

@@ -9,17 +9,21 @@ import java.util.Optional;
  * @param checks ordered by listener and then by kind. A property is absent if an earlier failure
  *     kept it from being tested.
  * @param obstacle why the listeners cannot be listed, if trying again will not help
+ * @param replicationEndpoint describes the inter-broker listener if Sluice reached the right node
+ *     through it, and followers need no certificate, login or ACL that Sluice could not test
  */
-public record ListenerReport(List<Check> checks, Optional<String> obstacle) {
+public record ListenerReport(
+    List<Check> checks, Optional<String> obstacle, Optional<String> replicationEndpoint) {
 
-  public static final ListenerReport EMPTY = new ListenerReport(List.of(), Optional.empty());
+  public static final ListenerReport EMPTY =
+      new ListenerReport(List.of(), Optional.empty(), Optional.empty());
 
   public ListenerReport {
     checks = List.copyOf(checks);
   }
 
   public static ListenerReport unlisted(String obstacle) {
-    return new ListenerReport(List.of(), Optional.of(obstacle));
+    return new ListenerReport(List.of(), Optional.of(obstacle), Optional.empty());
   }
 
   /**

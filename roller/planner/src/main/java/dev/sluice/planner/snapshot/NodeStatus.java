@@ -114,4 +114,9 @@ public record NodeStatus(
         startupConfig,
         checks);
   }
+
+  /** Returns whether the node is a broker that is known to be fenced. */
+  public boolean isFenced() {
+    return isBroker() && fenced.toOptional().orElse(false);
+  }
 }

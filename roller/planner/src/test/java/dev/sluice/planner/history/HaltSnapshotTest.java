@@ -4,10 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.planner.MockCluster;
 import dev.sluice.planner.Planner;
+import dev.sluice.planner.change.Check;
+import dev.sluice.planner.change.Failure;
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeState;
-import dev.sluice.planner.model.NodeState.CatchingUp.Phase;
-import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
 import java.time.Duration;
@@ -39,7 +40,8 @@ class HaltSnapshotTest {
   @Test
   void shouldResolveRestartTimeoutWhenNodeIsReady() {
     MockCluster healthy = MockCluster.create().brokers(0, 1).outdated(1);
-    var reason = new HaltReason.RestartFailed(0, new NodeState.Ready(), Duration.ofMinutes(1));
+    var reason =
+        new HaltReason.RestartFailed(0, new NodeState.Ready(), Failure.Type.DEFECT, "timed out");
     HaltSnapshot haltSnapshot = HaltSnapshot.of(reason, decide(healthy));
 
     assertThat(haltSnapshot.isResolved(decide(healthy))).as("the node is ready again").isTrue();
@@ -48,10 +50,8 @@ class HaltSnapshotTest {
   static Stream<NodeState> statesThatLookReadyWithoutHistory() {
     return Stream.concat(
         Stream.of(new NodeState.Faulty("its log directory is offline")),
-        EnumSet.complementOf(
-                EnumSet.of(Phase.FENCED, Phase.PARTITIONS_UNKNOWN, Phase.ISR, Phase.MIN_READY_TIME))
-            .stream()
-            .map(phase -> new NodeState.CatchingUp(phase, 1)));
+        EnumSet.complementOf(EnumSet.of(Check.REGISTRATION, Check.ISR, Check.READY_TIME)).stream()
+            .map(check -> new NodeState.CatchingUp(check, "waiting", 1)));
   }
 
   @ParameterizedTest
@@ -59,7 +59,9 @@ class HaltSnapshotTest {
   void shouldStayHaltedWhileFailedProcessRuns(NodeState state) {
     MockCluster cluster = MockCluster.create().brokers(0, 1).outdated(1);
     HaltSnapshot haltSnapshot =
-        HaltSnapshot.of(new HaltReason.RestartFailed(0, state, Duration.ZERO), decide(cluster));
+        HaltSnapshot.of(
+            new HaltReason.RestartFailed(0, state, Failure.Type.DEFECT, "timed out"),
+            decide(cluster));
 
     assertThat(haltSnapshot.isResolved(decide(cluster))).isFalse();
     cluster.started(0).advanceTime(Duration.ofMinutes(1));

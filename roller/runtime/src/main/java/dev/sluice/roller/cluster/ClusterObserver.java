@@ -95,6 +95,8 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
   private final Map<Map.Entry<Integer, Instant>, ReplicationProbe> replicationProbes =
       new HashMap<>();
 
+  private Map<Integer, Node> latestBrokers = Map.of();
+
   /**
    * The observer's dependencies and settings.
    *
@@ -180,6 +182,11 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
   @Override
   public Observation observe(RollHistory history, RollPolicy policy) throws InterruptedException {
     return toObservation(withPartitions(observeWithoutPartitions(history, policy), history));
+  }
+
+  /** Returns the brokers that were last found registered, by ID. */
+  Map<Integer, Node> brokers() {
+    return latestBrokers;
   }
 
   /** Describes the partitions, by far the most expensive step, only if a broker needs a restart. */
@@ -317,6 +324,7 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     Observed<Map<Integer, Node>> registeredBrokers = brokers.await();
     Observed<Map<Integer, Node>> registeredControllers = controllers.await();
     if (registeredBrokers instanceof Known<Map<Integer, Node>>(var brokersById, _)) {
+      latestBrokers = brokersById;
       nodesWithRacks.replaceAll(node -> withReportedRack(node, brokersById));
     }
     listenerProbe.addDiscoveredAddresses(registeredBrokers, registeredControllers);

@@ -1,6 +1,6 @@
 package dev.sluice.roller.cluster;
 
-import dev.sluice.planner.history.NodeHistory;
+import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.StepResult;
@@ -160,7 +160,7 @@ public final class ColdStart {
     List<NodeMaintenance> steps = new ArrayList<>();
     for (RollNode node : nodes) {
       Instant now = Instant.now();
-      var start = new NodeHistory.Restart(now, Optional.empty(), List.of(), false);
+      var start = new Restart(now, Optional.empty(), List.of(), false);
       steps.add(
           new NodeMaintenance(
                   node.id(),

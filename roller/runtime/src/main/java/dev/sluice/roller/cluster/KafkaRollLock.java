@@ -286,7 +286,7 @@ final class KafkaRollLock implements AutoCloseable {
   private void onRival(String rival) throws IOException, InterruptedException {
     breakSeries(new IOException("another roller also claims it (" + rival + ")"));
     if (hasHeld) {
-      long sinceNanos = rivalSinceNanos.orElseGet(nanoTime::getAsLong);
+      long sinceNanos = rivalSinceNanos.orElseGet(nanoTime);
       rivalSinceNanos = OptionalLong.of(sinceNanos);
       if (lapsed && hasElapsed(sinceNanos, MAX_CONTENTION)) {
         throw heldBy(rival);

@@ -9,12 +9,15 @@ import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
+import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.model.StopCheckResult;
+import dev.sluice.planner.policy.Exemption;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.ClusterStateSource;
 import dev.sluice.roller.CompositeRollListener;
 import dev.sluice.roller.JournalEntry;
+import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollCancellation;
 import dev.sluice.roller.RollJournal;
 import dev.sluice.roller.RollListener;
@@ -26,14 +29,14 @@ import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollRequest;
 import dev.sluice.roller.RollStore;
 import dev.sluice.roller.StepExecutor;
-import dev.sluice.roller.verify.ClientObserver;
-import dev.sluice.roller.verify.VerifySettings;
+import dev.sluice.roller.verify.CheckObserver;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -129,8 +132,7 @@ public final class RollRunner {
             .map(RollJournal.UnfinishedRoll::request)
             .orElseGet(() -> new RollRequest(clock.instant(), options.reason(), options.nodeIds()));
     try (var cluster = new ClusterObserver(context.withRequest(request), clock);
-        // A plan changes nothing, so it runs neither the canary nor the hook.
-        var observer = withClientChecks(cluster, VerifySettings.NONE)) {
+        var observer = withChecks(cluster, false)) {
       var policy = effectivePolicy(request, options);
       var history =
           initialHistory(unfinished, options, basePolicy)
@@ -267,7 +269,8 @@ public final class RollRunner {
     var unfinished = journal.unfinishedRoll();
     var resumable = unfinished.filter(roll -> options.resumes(roll.request()));
     var request = resumable.map(RollJournal.UnfinishedRoll::request).orElse(newRequest);
-    var history = initialHistory(unfinished, options, basePolicy);
+    var history =
+        initialHistory(unfinished, options, basePolicy).withReverted(journal.revertedNodes());
     var refusal = unfinished.flatMap(roll -> findRefusal(roll, options));
     if (refusal.isPresent()) {
       throw new IOException(refusal.get());
@@ -275,7 +278,7 @@ public final class RollRunner {
     var listeners = new ArrayList<>(platformListeners);
     listeners.add(listener);
     try (var cluster = new ClusterObserver(context.withRequest(request), clock);
-        var observer = withClientChecks(cluster, context.verify());
+        var observer = withChecks(cluster, true);
         var executor =
             new ClusterRollActionExecutor(
                 context.adminClients(),
@@ -293,56 +296,73 @@ public final class RollRunner {
       startCallback.onStart(request, resumable.isPresent(), loop);
       if (resumable.isEmpty()) {
         journal.append(JournalEntry.Request.of(request, history));
+        journal.checkpoint(history, request.requestedAt());
       }
       return loop.run(history, effectivePolicy(request, options));
     }
   }
 
-  private ClientObserver withClientChecks(ClusterObserver cluster, VerifySettings settings)
+  private CheckObserver withChecks(ClusterObserver cluster, boolean changesNodes)
       throws IOException {
-    return new ClientObserver(
-        cluster,
-        settings,
-        context.adminClients(),
-        context.clusterId(),
-        context.nodes(),
-        context.timeout(),
-        clock);
+    var target =
+        new CheckObserver.Target(
+            context.clusterId(),
+            context.adminClients(),
+            context.platform(),
+            context.nodes(),
+            cluster::brokers,
+            context.timeout());
+    return new CheckObserver(cluster, target, context.verify(), changesNodes, clock);
   }
 
-  /** Returns the history that a roll with these options continues or inherits. */
+  /**
+   * Returns the history that a roll with these options continues or inherits. A new roll still
+   * verifies the nodes that an earlier one has changed, but may accept a loss that was reported.
+   */
   public static RollHistory initialHistory(
       Optional<RollJournal.UnfinishedRoll> unfinished, RollOptions options, RollPolicy policy) {
-    return unfinished
-        .filter(_ -> !options.noResume())
-        .map(
-            roll -> options.resumes(roll.request()) ? roll.history() : roll.history().forNextRoll())
-        .orElse(RollHistory.EMPTY)
-        .withoutNodes(policy.skippedNodes());
+    if (unfinished.isEmpty()) {
+      return RollHistory.EMPTY;
+    }
+    RollHistory earlier = unfinished.get().history().withoutNodes(policy.skippedNodes());
+    if (options.resumes(unfinished.get().request())) {
+      return earlier;
+    }
+    return (options.noResume() ? earlier.withLossesAccepted() : earlier).forNextRoll();
   }
 
   /** An observation justifies an action only if no other roller could act while it was made. */
   private static ClusterStateSource withLock(
       ClusterStateSource observer, Supplier<Optional<IOException>> lockFailure) {
-    return (history, policy) -> {
-      var failureBefore = lockFailure.get();
-      var observation = observer.observe(history, policy);
-      var snapshot = observation.snapshot();
-      return lockFailure
-          .get()
-          .or(() -> failureBefore)
-          .map(
-              failure ->
-                  snapshot
-                      .obstacles()
-                      .withLockFailure(String.valueOf(failure.getMessage()))
-                      .plusErrors(
-                          failure.getCause() instanceof ClusterAuthorizationException
-                              ? List.of(QuotaLockEntries.ACLS)
-                              : List.of(),
-                          List.of()))
-          .map(obstacles -> observation.withSnapshot(snapshot.withObstacles(obstacles)))
-          .orElse(observation);
+    return new ClusterStateSource() {
+      @Override
+      public void prepare(RollDecision.Execute batch, RollHistory history)
+          throws InterruptedException {
+        observer.prepare(batch, history);
+      }
+
+      @Override
+      public Observation observe(RollHistory history, RollPolicy policy)
+          throws InterruptedException {
+        var failureBefore = lockFailure.get();
+        var observation = observer.observe(history, policy);
+        var snapshot = observation.snapshot();
+        return lockFailure
+            .get()
+            .or(() -> failureBefore)
+            .map(
+                failure ->
+                    snapshot
+                        .obstacles()
+                        .withLockFailure(String.valueOf(failure.getMessage()))
+                        .plusErrors(
+                            failure.getCause() instanceof ClusterAuthorizationException
+                                ? List.of(QuotaLockEntries.ACLS)
+                                : List.of(),
+                            List.of()))
+            .map(obstacles -> observation.withSnapshot(snapshot.withObstacles(obstacles)))
+            .orElse(observation);
+      }
     };
   }
 
@@ -443,6 +463,12 @@ public final class RollRunner {
     context.nodes().stream()
         .filter(node -> !request.includes(node.id()))
         .forEach(node -> skipped.add(node.id()));
-    return policy.withSkippedNodes(skipped);
+    var exemptions = new HashSet<>(policy.exemptions());
+    if (options.controllersIntact()) {
+      context
+          .nodes()
+          .forEach(node -> exemptions.add(new Exemption(node.id(), SafetyRule.METADATA_LOG)));
+    }
+    return policy.withSkippedNodes(skipped).withExemptions(exemptions);
   }
 }

@@ -1,6 +1,6 @@
 package dev.sluice.roller.session;
 
-import dev.sluice.planner.history.NodeHistory;
+import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.PlannerMessageFormat;
@@ -250,7 +250,7 @@ public final class ClusterStarter {
       history =
           history.withPendingRestart(
               node.getKey(),
-              new NodeHistory.Restart(startedAt, Optional.of(node.getValue()), List.of(), false));
+              new Restart(startedAt, Optional.of(node.getValue()), List.of(), false));
     }
     journal.checkpoint(history, Instant.now());
   }

@@ -1,8 +1,8 @@
 package dev.sluice.roller.status;
 
+import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.NodeAssessment;
-import dev.sluice.planner.model.NodeAssessment.RestartStatus;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.WaitReason;
@@ -149,7 +149,7 @@ public final class RollStatusTracker implements RollListener {
                       }
                     }));
     for (NodeAssessment node : decision.nodes()) {
-      if (node.restartStatus() == RestartStatus.COMPLETED) {
+      if (node.change() instanceof NodeChange.Accepted) {
         onNodeReturned(node.nodeId(), now);
       }
     }

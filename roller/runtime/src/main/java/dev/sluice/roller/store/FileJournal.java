@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
@@ -88,6 +89,11 @@ public final class FileJournal implements RollJournal {
   @Override
   public Optional<UnfinishedRoll> unfinishedRoll() {
     return replay.unfinishedRoll();
+  }
+
+  @Override
+  public Set<Integer> revertedNodes() {
+    return replay.revertedNodes();
   }
 
   /** Reads the managed configs that are stored next to a journal. Requires no lock. */

@@ -1,6 +1,7 @@
 package dev.sluice.roller.store;
 
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
@@ -15,8 +16,11 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
-import dev.sluice.planner.history.ManagedConfigs;
+import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.Progress;
 import dev.sluice.planner.change.RestartReason;
+import dev.sluice.planner.history.ManagedConfigs;
+import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.roller.JournalEntry;
 import java.io.IOException;
 import java.time.Instant;
@@ -33,8 +37,13 @@ public final class JournalCodec {
           .registerModule(
               new SimpleModule()
                   .addSerializer(Instant.class, ToStringSerializer.instance)
-                  .addDeserializer(Instant.class, new InstantDeserializer()))
+                  .addDeserializer(Instant.class, new InstantDeserializer())
+                  .addDeserializer(Progress.class, new NoProgress()))
+          .addMixIn(NodeHistory.class, OmitsProgress.class)
+          .addMixIn(NodeChange.Applying.class, OmitsProgress.class)
+          .addMixIn(NodeChange.Verifying.class, OmitsProgress.class)
           .addMixIn(RestartReason.class, RestartReasonTypes.class)
+          .addMixIn(NodeChange.class, NodeChangeTypes.class)
           .setVisibility(PropertyAccessor.IS_GETTER, Visibility.NONE)
           .setDefaultPropertyInclusion(Include.NON_ABSENT)
           .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
@@ -96,6 +105,38 @@ public final class JournalCodec {
     @JsonSubTypes.Type(value = RestartReason.Rollback.class, name = "rollback")
   })
   private interface RestartReasonTypes {}
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "state")
+  @JsonSubTypes({
+    @JsonSubTypes.Type(value = NodeChange.Untouched.class, name = "untouched"),
+    @JsonSubTypes.Type(value = NodeChange.Applying.class, name = "applying"),
+    @JsonSubTypes.Type(value = NodeChange.Suspended.class, name = "suspended"),
+    @JsonSubTypes.Type(value = NodeChange.Verifying.class, name = "verifying"),
+    @JsonSubTypes.Type(value = NodeChange.Failed.class, name = "failed"),
+    @JsonSubTypes.Type(value = NodeChange.AwaitingRepair.class, name = "awaiting_repair"),
+    @JsonSubTypes.Type(value = NodeChange.Accepted.class, name = "accepted")
+  })
+  private interface NodeChangeTypes {}
+
+  /** Timers mean nothing to a later run. */
+  @JsonIgnoreProperties(
+      value = {"progress", "startup"},
+      allowSetters = true)
+  private interface OmitsProgress {}
+
+  private static final class NoProgress extends JsonDeserializer<Progress> {
+    @Override
+    public Progress deserialize(JsonParser parser, DeserializationContext context)
+        throws IOException {
+      parser.skipChildren();
+      return Progress.NONE;
+    }
+
+    @Override
+    public Progress getNullValue(DeserializationContext context) {
+      return Progress.NONE;
+    }
+  }
 
   private static final class InstantDeserializer extends JsonDeserializer<Instant> {
     @Override

@@ -12,6 +12,7 @@ import dev.sluice.roller.verify.VerifySettings.CanaryClient;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -104,6 +105,13 @@ final class Canary implements AutoCloseable {
         .filter(worker -> worker.brokerId() == brokerId)
         .map(CanaryWorker::status)
         .toList();
+  }
+
+  /** Makes the broker's clients connect again, once for each change and process. */
+  void requireNewConnections(int brokerId, Instant changedAt, Instant process) {
+    allWorkers()
+        .filter(worker -> worker.brokerId() == brokerId)
+        .forEach(worker -> worker.requireNewConnections(List.of(changedAt, process)));
   }
 
   /** Returns the figures of all workers since the last call. */

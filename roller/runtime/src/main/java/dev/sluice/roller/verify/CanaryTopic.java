@@ -169,19 +169,14 @@ final class CanaryTopic {
     }
   }
 
-  /** Sets nothing that would hide a bad broker default, such as the maximum message size. */
+  /** Sets nothing that would hide a bad broker default, such as the cleanup policy or min ISR. */
   private NewTopic newTopic(List<List<Integer>> assignments) {
     return new NewTopic(
             name,
             IntStream.range(0, assignments.size())
                 .boxed()
                 .collect(Collectors.toMap(i -> i, assignments::get)))
-        .configs(
-            Map.of(
-                TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG,
-                    Integer.toString(Math.max(1, assignments.getFirst().size() - 1)),
-                TopicConfig.CLEANUP_POLICY_CONFIG, TopicConfig.CLEANUP_POLICY_DELETE,
-                TopicConfig.RETENTION_MS_CONFIG, Long.toString(RETENTION.toMillis())));
+        .configs(Map.of(TopicConfig.RETENTION_MS_CONFIG, Long.toString(RETENTION.toMillis())));
   }
 
   /** Spreads the replicas over racks, so that the topic does not split a batch of one rack. */

@@ -2,6 +2,7 @@ package dev.sluice.roller.verify;
 
 import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.snapshot.CanaryStatus;
+import dev.sluice.planner.snapshot.CanaryStatus.Counts;
 import dev.sluice.roller.CanaryStats;
 import dev.sluice.roller.cluster.client.AdminClients;
 import dev.sluice.roller.cluster.client.ClientSettings;
@@ -27,7 +28,10 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.Metric;
+import org.apache.kafka.common.MetricName;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InterruptException;
@@ -60,6 +64,10 @@ final class CanaryWorker {
   private CanaryStatus status;
   private CanaryStats stats = CanaryStats.ZERO;
   private long successes;
+  private Counts counts = Counts.ZERO;
+
+  /** Identifies the change that the clients must have connected after. */
+  private List<Instant> generation = List.of();
 
   /** When the first attempt since the last success began; empty between round trips. */
   private Optional<Instant> waitingSince = Optional.empty();
@@ -74,8 +82,7 @@ final class CanaryWorker {
     this.brokerId = brokerId;
     this.timeout = timeout;
     this.clock = clock;
-    this.status =
-        new CanaryStatus(name, clock.instant(), false, false, Optional.of("it is still starting"));
+    this.status = failure(clock.instant(), "it is still starting");
   }
 
   int brokerId() {
@@ -89,8 +96,7 @@ final class CanaryWorker {
             since ->
                 status.error().isEmpty()
                     && since.plus(timeout.dividedBy(2)).isBefore(clock.instant()))
-        .map(
-            since -> new CanaryStatus(name, since, false, true, Optional.of("it gets no response")))
+        .map(since -> failure(since, "it gets no response"))
         .orElse(status);
   }
 
@@ -108,67 +114,157 @@ final class CanaryWorker {
 
   /** Reports an error that keeps the worker from running. */
   synchronized void onSetupFailed(String error) {
-    status = new CanaryStatus(name, status.since(), false, false, asClause(error));
+    status = failure(status.failingSince(), error);
+  }
+
+  /**
+   * An open connection outlives a change of a keystore, truststore or password, and would hide it.
+   */
+  synchronized void requireNewConnections(List<Instant> newGeneration) {
+    generation = newGeneration;
+  }
+
+  private synchronized List<Instant> generation() {
+    return generation;
   }
 
   void run(Map<String, Object> config, TopicPartition partition, String group) {
     try {
-      var producer =
-          new KafkaProducer<>(
-              producerConfig(config), new ByteArraySerializer(), new ByteArraySerializer());
-      try {
-        var consumer = newConsumer(config, group, timeout);
+      boolean running = true;
+      while (running) {
+        List<Instant> current = generation();
+        Instant connectedAt = clock.instant();
+        var producer =
+            new KafkaProducer<>(
+                producerConfig(config), new ByteArraySerializer(), new ByteArraySerializer());
         try {
-          consumer.assign(List.of(partition));
-          repeatRoundTrips(producer, consumer, partition, config);
+          var consumer = newConsumer(config, group, timeout);
+          try {
+            consumer.assign(List.of(partition));
+            running =
+                new Clients(producer, consumer, partition, config, connectedAt)
+                    .repeatRoundTrips(current);
+          } finally {
+            consumer.close(CloseOptions.timeout(Duration.ZERO));
+          }
         } finally {
-          consumer.close(CloseOptions.timeout(Duration.ZERO));
+          producer.close(Duration.ZERO);
         }
-      } finally {
-        producer.close(Duration.ZERO);
       }
     } catch (KafkaException e) {
       onSetupFailed("cannot create the client: " + ClientSettings.describeFailure(e));
     }
   }
 
-  private void repeatRoundTrips(
-      Producer<byte[], byte[]> producer,
-      Consumer<byte[], byte[]> consumer,
-      TopicPartition partition,
-      Map<String, Object> config) {
-    try {
-      while (true) {
-        Instant startedAt = onAttempt();
-        Node leader = Node.noNode();
-        String step = "produce";
-        try {
-          leader = leaderOf(producer, partition);
-          long offset =
-              producer
-                  .send(
-                      new ProducerRecord<>(
-                          partition.topic(), partition.partition(), null, payload()))
-                  .get()
-                  .offset();
-          step = "consume";
-          consume(consumer, partition, offset);
-          step = "commit";
-          consumer.commitSync(Map.of(partition, new OffsetAndMetadata(offset + 1)), timeout);
-          onSuccess(
-              startedAt, leader.id() == brokerId && leaderOf(producer, partition).id() == brokerId);
-        } catch (InterruptException _) {
-          return;
-        } catch (KafkaException | ExecutionException e) {
-          onFailure(startedAt, "cannot " + step + ": " + explain(e, leader, config));
-        }
-        Thread.sleep(INTERVAL);
-      }
-    } catch (InterruptedException _) {
-      // The roll has ended.
-    } finally {
-      boolean _ = Thread.interrupted(); // The clients refuse to close on an interrupted thread.
+  /** The clients of one generation. */
+  private final class Clients {
+    private final Producer<byte[], byte[]> producer;
+    private final Consumer<byte[], byte[]> consumer;
+    private final TopicPartition partition;
+    private final Map<String, Object> config;
+    private final Instant connectedAt;
+
+    /** The leader that has rejected a record without a key, if one has. */
+    private Optional<Integer> keyedLeader = Optional.empty();
+
+    Clients(
+        Producer<byte[], byte[]> producer,
+        Consumer<byte[], byte[]> consumer,
+        TopicPartition partition,
+        Map<String, Object> config,
+        Instant connectedAt) {
+      this.producer = producer;
+      this.consumer = consumer;
+      this.partition = partition;
+      this.config = config;
+      this.connectedAt = connectedAt;
     }
+
+    /** Returns true if new clients are required, and false if the roll has ended. */
+    boolean repeatRoundTrips(List<Instant> current) {
+      try {
+        while (current.equals(generation())) {
+          roundTrip();
+          Thread.sleep(INTERVAL);
+        }
+        return true;
+      } catch (InterruptedException | InterruptException _) {
+        boolean _ = Thread.interrupted(); // The clients refuse to close on an interrupted thread.
+        return false;
+      }
+    }
+
+    private void roundTrip() throws InterruptedException {
+      Instant startedAt = onAttempt();
+      long requestsBefore = countRetriesAndCommits();
+      Node leader = Node.noNode();
+      String step = "produce";
+      try {
+        leader = leaderOf(producer, partition);
+        long offset = produce(leader.id());
+        step = "consume";
+        consume(consumer, partition, offset);
+        step = "commit";
+        consumer.commitSync(Map.of(partition, new OffsetAndMetadata(offset + 1)), timeout);
+        onSuccess(
+            connectedAt,
+            route(leader),
+            countRetriesAndCommits() - requestsBefore > 1,
+            keyedLeader.isPresent());
+      } catch (InterruptException e) {
+        throw e;
+      } catch (KafkaException | ExecutionException e) {
+        onFailure(startedAt, "cannot " + step + ": " + explain(e, leader, config));
+      }
+    }
+
+    private CanaryStatus.Route route(Node leader) {
+      boolean hasReplica =
+          producer.partitionsFor(partition.topic()).stream()
+              .filter(info -> info.partition() == partition.partition())
+              .anyMatch(
+                  info -> Stream.of(info.replicas()).anyMatch(replica -> replica.id() == brokerId));
+      if (!hasReplica) {
+        return CanaryStatus.Route.NO_PARTITION;
+      }
+      return leader.id() == brokerId && leaderOf(producer, partition).id() == brokerId
+          ? CanaryStatus.Route.OWN_BROKER
+          : CanaryStatus.Route.OTHER_BROKER;
+    }
+
+    /** Uses a key only where compaction demands it, because many applications send none. */
+    private long produce(int leaderId) throws ExecutionException, InterruptedException {
+      keyedLeader = keyedLeader.filter(id -> id == leaderId);
+      byte[] key = keyedLeader.isPresent() ? new byte[1] : null;
+      try {
+        return producer
+            .send(new ProducerRecord<>(partition.topic(), partition.partition(), key, payload()))
+            .get()
+            .offset();
+      } catch (ExecutionException e) {
+        if (key != null || !(e.getCause() instanceof InvalidRecordException)) {
+          throw e;
+        }
+        keyedLeader = Optional.of(leaderId);
+        return produce(leaderId);
+      }
+    }
+
+    /** Kafka's clients retry silently, so only their metrics show a request that failed. */
+    private long countRetriesAndCommits() {
+      return total(producer.metrics(), "producer-metrics", "record-retry-total")
+          + total(consumer.metrics(), "consumer-coordinator-metrics", "commit-total");
+    }
+  }
+
+  private static long total(Map<MetricName, ? extends Metric> metrics, String group, String name) {
+    return metrics.values().stream()
+        .filter(
+            metric ->
+                metric.metricName().name().equals(name)
+                    && metric.metricName().group().equals(group))
+        .mapToLong(metric -> ((Number) metric.metricValue()).longValue())
+        .sum();
   }
 
   private void consume(Consumer<byte[], byte[]> consumer, TopicPartition partition, long offset) {
@@ -219,23 +315,41 @@ final class CanaryWorker {
     return now;
   }
 
-  private synchronized void onSuccess(Instant startedAt, boolean ledByBroker) {
+  private synchronized void onSuccess(
+      Instant connectedAt, CanaryStatus.Route route, boolean retried, boolean needsKey) {
     measure(1, 0);
+    // Errors of clients that are still starting would make the baseline too lenient.
+    count(retried && successes >= WARM_UP_ROUND_TRIPS, needsKey);
     successes++;
     waitingSince = Optional.empty();
-    status = new CanaryStatus(name, startedAt, ledByBroker, true, Optional.empty());
+    status = new CanaryStatus(name, connectedAt, route, counts, Optional.empty(), connectedAt);
   }
 
   private synchronized void onFailure(Instant startedAt, String error) {
     measure(0, 1);
-    status =
-        new CanaryStatus(
-            name, waitingSince.orElse(startedAt), false, successes > 0, asClause(error));
+    if (successes > 0) {
+      count(true, counts.needsKey());
+    }
+    status = failure(waitingSince.orElse(startedAt), error);
+  }
+
+  private synchronized void count(boolean disturbed, boolean needsKey) {
+    counts =
+        new Counts(
+            counts.clean() + (disturbed ? 0 : 1),
+            counts.disturbed() + (disturbed ? 1 : 0),
+            needsKey);
   }
 
   /** Kafka's messages end with a period, but the error becomes part of a longer sentence. */
-  private static Optional<String> asClause(String error) {
-    return Optional.of(error.replaceFirst("\\.$", ""));
+  private synchronized CanaryStatus failure(Instant since, String error) {
+    return new CanaryStatus(
+        name,
+        Instant.EPOCH,
+        CanaryStatus.Route.OTHER_BROKER,
+        counts,
+        Optional.of(error.replaceFirst("\\.$", "")),
+        since);
   }
 
   private void measure(int roundTrips, int errors) {

@@ -1,7 +1,7 @@
 package dev.sluice.roller.verify;
 
+import dev.sluice.planner.change.Change;
 import dev.sluice.planner.history.RollHistory;
-import dev.sluice.planner.history.Verification;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.ListenerProperty;
@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -80,7 +81,7 @@ final class ListenerMonitor implements AutoCloseable {
     ClusterSnapshot snapshot = observation.snapshot();
     for (RollNode node : observation.nodes()) {
       NodeStatus status = snapshot.node(node.id());
-      Optional<Verification> verification = history.forNode(node.id()).activeVerification();
+      Optional<Change> change = history.forNode(node.id()).change().pending();
       if (status.platform() instanceof Known<PlatformStatus>(PlatformStatus process, _)) {
         entries.computeIfPresent(
             node.id(),
@@ -88,10 +89,10 @@ final class ListenerMonitor implements AutoCloseable {
         // A process that the roll is stopping has nothing more to show.
         if (status.servesRequests()
             && !history.forNode(node.id()).isReplacing(Optional.of(process.since()))
-            && isDue(node.id(), verification, snapshot.now())) {
+            && isDue(node.id(), change, snapshot.now())) {
           Optional<List<ListenerProperty>> expected =
-              verification
-                  .map(Verification::expected)
+              change
+                  .map(pending -> pending.baseline().listeners())
                   .or(
                       () ->
                           Optional.of(List.<ListenerProperty>of())
@@ -140,15 +141,15 @@ final class ListenerMonitor implements AutoCloseable {
         : entry.result().map(result -> withOwnAddressChecks(nodeId, result));
   }
 
-  private boolean isDue(int nodeId, Optional<Verification> verification, Instant now) {
+  private boolean isDue(int nodeId, Optional<Change> change, Instant now) {
     return !(report(nodeId)
             instanceof Known<ListenerReport>(ListenerReport report, Instant observedAt))
-        || verification
+        || change
             .filter(
-                checks ->
-                    observedAt.isBefore(checks.since())
+                pending ->
+                    observedAt.isBefore(pending.since())
                         || observedAt.plus(REPEAT_INTERVAL).isBefore(now)
-                        || report.findLost(checks.expected()).isPresent())
+                        || report.findLost(pending.baseline().listeners()).isPresent())
             .isPresent();
   }
 
@@ -180,7 +181,8 @@ final class ListenerMonitor implements AutoCloseable {
     checks.sort(
         Comparator.comparing((Check check) -> check.property().listener())
             .thenComparing(check -> check.property().kind()));
-    return new ListenerReport(checks, result.report().obstacle());
+    return new ListenerReport(
+        checks, result.report().obstacle(), result.report().replicationEndpoint());
   }
 
   private Result probe(AdvertisedListenerProbe.Target target, Set<String> ignored)
@@ -190,11 +192,9 @@ final class ListenerMonitor implements AutoCloseable {
     if (admin.isEmpty()) {
       return new Result(ListenerReport.unlisted(AdminClients.NO_CONTROLLER_CLIENT), Map.of());
     }
-    List<AdvertisedListener> listeners;
+    Map<String, String> config;
     try {
-      listeners =
-          AdvertisedListener.parse(
-              describeConfig(admin.get(), node.id()), node.id(), node.host().orElse(""));
+      config = describeConfig(admin.get(), node.id(), timeout);
     } catch (ExecutionException e) {
       if (!(e.getCause() instanceof AuthorizationException)) {
         throw e;
@@ -202,6 +202,8 @@ final class ListenerMonitor implements AutoCloseable {
       return new Result(
           ListenerReport.unlisted("Sluice is denied DescribeConfigs on the cluster"), Map.of());
     }
+    List<AdvertisedListener> listeners =
+        AdvertisedListener.parse(config, node.id(), node.host().orElse(""));
     var executor = Executors.newVirtualThreadPerTaskExecutor();
     try {
       var results =
@@ -213,7 +215,7 @@ final class ListenerMonitor implements AutoCloseable {
         checks.addAll(result.get());
       }
       return new Result(
-          new ListenerReport(checks, Optional.empty()),
+          new ListenerReport(checks, Optional.empty(), replicationEndpoint(config, checks)),
           listeners.stream()
               .collect(Collectors.toMap(AdvertisedListener::name, ListenerMonitor::endpoint)));
     } finally {
@@ -238,7 +240,30 @@ final class ListenerMonitor implements AutoCloseable {
         .run();
   }
 
-  private Map<String, String> describeConfig(Admin admin, int nodeId)
+  /**
+   * Sluice's connection stands for a follower's only on a plaintext listener without an authorizer.
+   * Elsewhere, a change can lock out the brokers' credentials and leave Sluice's working.
+   */
+  static Optional<String> replicationEndpoint(Map<String, String> config, List<Check> checks) {
+    String name =
+        config
+            .getOrDefault(
+                "inter.broker.listener.name",
+                config.getOrDefault("security.inter.broker.protocol", "PLAINTEXT"))
+            .toUpperCase(Locale.ROOT);
+    List<Check> passed = checks.stream().filter(check -> check.failure().isEmpty()).toList();
+    List<ListenerProperty> properties = passed.stream().map(Check::property).toList();
+    if (!config.getOrDefault("authorizer.class.name", "").isBlank()
+        || !properties.contains(new ListenerProperty(name, Kind.PROTOCOL, "PLAINTEXT"))) {
+      return Optional.empty();
+    }
+    return passed.stream()
+        .filter(check -> check.property().equals(new ListenerProperty(name, Kind.NODE, "")))
+        .findFirst()
+        .map(check -> name + "://" + check.address() + " of " + config.get("listeners"));
+  }
+
+  static Map<String, String> describeConfig(Admin admin, int nodeId, Duration timeout)
       throws ExecutionException, InterruptedException, TimeoutException {
     var resource = new ConfigResource(ConfigResource.Type.BROKER, Integer.toString(nodeId));
     var options = new DescribeConfigsOptions().timeoutMs((int) timeout.toMillis());

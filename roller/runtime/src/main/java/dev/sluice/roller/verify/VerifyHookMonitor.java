@@ -1,7 +1,7 @@
 package dev.sluice.roller.verify;
 
+import dev.sluice.planner.change.Check;
 import dev.sluice.planner.history.NodeHistory;
-import dev.sluice.planner.model.NodeState.CatchingUp.Phase;
 import dev.sluice.planner.snapshot.NodeChecks.HookResult;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.Observed.Known;
@@ -45,17 +45,21 @@ final class VerifyHookMonitor implements AutoCloseable {
       results.put(node.id(), run.resultNow());
     }
     Known<HookResult> result = results.get(node.id());
+    // A failure before the change blocks the roll until the hook passes again.
     boolean awaited =
-        history.activeVerification().isPresent()
-            && history
-                .progress()
-                .filter(progress -> progress.hasReached(Phase.VERIFY_HOOK))
-                .isPresent();
+        history.change().pending().isPresent()
+            ? history.progress().hasReached(Check.HOOK)
+            : result != null && result.value().failure().isPresent();
     if (awaited
         && (result == null || result.observedAt().plus(INTERVAL).isBefore(clock.instant()))) {
       running.computeIfAbsent(node.id(), _ -> executor.submit(() -> run(node)));
     }
     return result == null ? Observed.missing("the hook has not run") : result;
+  }
+
+  /** Runs the hook for a node that is about to be changed, and waits for the result. */
+  void runNow(RollNode node) throws InterruptedException {
+    results.put(node.id(), run(node));
   }
 
   private Known<HookResult> run(RollNode node) throws InterruptedException {

@@ -3,8 +3,8 @@ package dev.sluice.roller.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.change.RestartReason;
+import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.snapshot.NodeRole;

@@ -2,6 +2,8 @@ package dev.sluice.roller.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.config.ConfigApprovals;
 import dev.sluice.planner.config.ConfigChange;
 import dev.sluice.planner.config.ConfigChange.Action;
@@ -15,7 +17,6 @@ import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.RequiredAction;
-import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.snapshot.NodeChecks;
@@ -217,7 +218,7 @@ class NodeConfigComparerTest {
             Optional.of(startedAt),
             0,
             false,
-            NodeAssessment.RestartStatus.NONE,
+            new NodeChange.Untouched(),
             ServerInfo.UNKNOWN,
             NodeChecks.NONE,
             Optional.empty()));

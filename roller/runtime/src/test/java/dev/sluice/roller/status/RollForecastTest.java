@@ -2,6 +2,7 @@ package dev.sluice.roller.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
@@ -168,7 +169,7 @@ class RollForecastTest {
         Optional.empty(),
         0,
         false,
-        NodeAssessment.RestartStatus.NONE,
+        new NodeChange.Untouched(),
         ServerInfo.UNKNOWN,
         NodeChecks.NONE,
         Optional.empty());

@@ -3,6 +3,14 @@ package dev.sluice.roller.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.sluice.planner.change.Baseline;
+import dev.sluice.planner.change.Change;
+import dev.sluice.planner.change.Check;
+import dev.sluice.planner.change.Failure;
+import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.Progress;
+import dev.sluice.planner.change.Restart;
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.config.ManagedConfig;
 import dev.sluice.planner.config.NodeConfigFingerprint;
@@ -13,17 +21,17 @@ import dev.sluice.planner.history.HealthHistory;
 import dev.sluice.planner.history.ManagedConfigs;
 import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.NodeMaintenance;
-import dev.sluice.planner.history.RestartProgress;
 import dev.sluice.planner.history.RollHistory;
-import dev.sluice.planner.history.Verification;
 import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.PartitionSet;
-import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.CanaryStatus;
 import dev.sluice.planner.snapshot.ListenerProperty;
 import dev.sluice.planner.snapshot.PlatformStatus.RestartTrigger;
+import dev.sluice.planner.snapshot.ShutdownReport;
+import dev.sluice.planner.snapshot.StorageReport;
 import dev.sluice.roller.FakeRollCluster;
 import dev.sluice.roller.JournalEntry;
 import dev.sluice.roller.RollListener;
@@ -53,8 +61,8 @@ class FileJournalTest {
 
   private static final JournalEntry.Request REQUEST =
       new JournalEntry.Request(NOW, Optional.of("a test"), Set.of(3), Map.of());
-  private static final NodeHistory.Restart RESTART =
-      new NodeHistory.Restart(
+  private static final Restart RESTART =
+      new Restart(
           NOW,
           Optional.of(NOW.minusSeconds(1)),
           List.of(
@@ -66,25 +74,34 @@ class FileJournalTest {
               new RestartReason.Repair(),
               new RestartReason.Rollback()),
           true);
+  private static final Failure FAILURE =
+      new Failure(Failure.Type.STORAGE_LOST, Check.STORAGE, "lost its storage", NOW);
+  private static final Change CHANGE =
+      new Change(
+          Optional.of(RESTART),
+          NOW,
+          new Baseline(
+              List.of(
+                  new ListenerProperty("CLIENT", ListenerProperty.Kind.SASL_MECHANISM, "PLAIN")),
+              Optional.of("kafka:9091"),
+              new StorageReport(
+                  List.of(
+                      new StorageReport.Directory("/a", Optional.of("id"), true),
+                      new StorageReport.Directory("/b", Optional.empty(), false)),
+                  List.of(new StorageReport.Log("orders", "id", 1, 2, 3, true)),
+                  4),
+              new TreeMap<>(Map.of("app.properties", new CanaryStatus.Counts(5, 1, true))),
+              true),
+          true,
+          Optional.of(new ShutdownReport(false, "it was killed")),
+          Optional.of(FAILURE));
   private static final NodeHistory NODE =
       new NodeHistory(
+          new NodeChange.Verifying(CHANGE, Progress.NONE),
+          new NodeHistory.Attempts(new TreeMap<>(Map.of("repair", 2)), 3, Optional.of(NOW)),
+          Progress.NONE,
           Optional.of(RESTART),
-          Optional.of(NOW),
-          new TreeMap<>(Map.of("repair", 2)),
-          Optional.of(RESTART),
-          3,
-          Optional.of(NOW),
-          Optional.of(new RestartProgress(2, Long.MAX_VALUE, NOW)),
-          Optional.of(NOW),
-          Optional.of(
-              new Verification(
-                  List.of(
-                      new ListenerProperty(
-                          "CLIENT", ListenerProperty.Kind.SASL_MECHANISM, "PLAIN")),
-                  NOW,
-                  true,
-                  Optional.of(NOW),
-                  Optional.of(new Verification.Soak(NOW, Optional.of(NOW))))),
+          true,
           List.of(
               new OriginalConfig(
                   "num.io.threads", ConfigUpdateMode.PER_BROKER, Optional.of("8"), true),
@@ -208,24 +225,46 @@ class FileJournalTest {
   void shouldKeepBaselineAndOriginalConfigsButNoTimersAfterHalt() throws IOException {
     try (var journal = FileJournal.open(file())) {
       journal.append(REQUEST);
-      journal.checkpoint(RollHistory.EMPTY.withNodes(Map.of(1, NODE), Optional.of(NOW)), NOW);
+      var watched = NODE.with(new NodeChange.Verifying(CHANGE, Progress.since(NOW)));
+      journal.checkpoint(RollHistory.EMPTY.withNodes(Map.of(1, watched), Optional.of(NOW)), NOW);
       journal.append(new JournalEntry.Outcome(NOW, RollOutcome.Halted.LABEL, "a test"));
     }
 
     try (var journal = FileJournal.open(file())) {
       NodeHistory node = journal.unfinishedRoll().orElseThrow().history().forNode(1);
       assertThat(node.originalConfigs()).isEqualTo(NODE.originalConfigs());
-      assertThat(node.verification())
-          .contains(
-              new Verification(
-                  NODE.verification().orElseThrow().expected(),
-                  NOW,
-                  true,
-                  Optional.empty(),
-                  Optional.empty()));
+      assertThat(node.change()).isEqualTo(NODE.change());
 
+      journal.append(
+          JournalEntry.Step.of(
+              new NodeMaintenance(
+                  1,
+                  List.of(),
+                  NodeMaintenance.Status.PENDING,
+                  NOW,
+                  Optional.empty(),
+                  "",
+                  Optional.of("it failed"))));
       journal.append(new JournalEntry.Outcome(NOW, RollOutcome.Halted.ROLLED_BACK_LABEL, "a test"));
       assertThat(journal.unfinishedRoll()).isEmpty();
+      assertThat(journal.revertedNodes()).containsExactly(1);
+    }
+  }
+
+  @Test
+  void shouldReadEveryDurableStateOfChange() throws IOException {
+    for (NodeChange state :
+        List.of(
+            new NodeChange.Untouched(),
+            new NodeChange.Applying(CHANGE, Progress.NONE),
+            new NodeChange.Suspended(CHANGE),
+            new NodeChange.Failed(CHANGE, FAILURE),
+            new NodeChange.Accepted(new TreeMap<>(Map.of(Check.SHUTDOWN, "not seen"))))) {
+      var entry =
+          new JournalEntry.Request(NOW, Optional.empty(), Set.of(), Map.of(1, NODE.with(state)));
+
+      assertThat(JournalCodec.encode(entry)).doesNotContain("progress");
+      assertThat(JournalCodec.decode(JournalCodec.encode(entry))).isEqualTo(entry);
     }
   }
 

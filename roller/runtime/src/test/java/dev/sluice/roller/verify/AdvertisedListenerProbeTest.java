@@ -99,7 +99,8 @@ class AdvertisedListenerProbeTest {
       expected = Optional.of(confirmed(probe(before.port(), SecurityProtocol.SASL_SSL)));
 
       var report =
-          new ListenerReport(probe(after.port(), SecurityProtocol.SASL_SSL), Optional.empty());
+          new ListenerReport(
+              probe(after.port(), SecurityProtocol.SASL_SSL), Optional.empty(), Optional.empty());
 
       assertThat(report.findLost(expected.get()).orElseThrow())
           .contains("no longer completes a TLS handshake");
@@ -188,7 +189,7 @@ class AdvertisedListenerProbeTest {
   }
 
   private static List<ListenerProperty> confirmed(List<Check> checks) {
-    return new ListenerReport(checks, Optional.empty()).confirmed();
+    return new ListenerReport(checks, Optional.empty(), Optional.empty()).confirmed();
   }
 
   private static Map<Kind, String> failures(List<Check> checks) {

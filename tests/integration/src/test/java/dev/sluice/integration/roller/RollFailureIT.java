@@ -59,7 +59,7 @@ class RollFailureIT {
   private static final Pattern RECOVERY_PROGRESS =
       Pattern.compile("node 1 is recovering: (\\d+) logs? and \\d+ segments? left");
   private static final String BLOCKED_AFTER_CONTROLLER =
-      "(?s)] node 10\\d  [^\\n]*  OK.*waiting: all remaining actions are blocked";
+      "(?s)] node 10\\d  OK.*waiting: all remaining actions are blocked";
 
   @TempDir private Path dir;
   private RollTestHarness harness;

@@ -37,7 +37,7 @@ class RollSmokeIT {
         assertThat(result.required("report").required("underMinIsr")).isEmpty();
         assertThat(roll.output())
             .containsPattern(
-                "\\[3/3] node \\d  stopped \\w+, started \\w+, in sync \\w+, leading \\w+  OK")
+                "\\d\\d:\\d\\d:\\d\\d \\[3/3] node \\d  OK in \\w+ \\(stop \\w+, .*leadership \\w+\\)")
             .doesNotContain("NODE ");
       }
 

@@ -72,7 +72,7 @@ final class EvictionSimulation implements Simulation {
   EvictionSimulation(long seed, Mutation mutation) {
     this.mutation = mutation;
     this.random = new SeededRandom(seed);
-    this.cluster = new SimKafkaCluster(FaultSelection.random(random), random, time, trace);
+    this.cluster = new SimKafkaCluster(FaultSelection.random(random, false), random, time, trace);
     this.policy = cluster.faults.policy();
     this.podGenerations = new int[cluster.nodes.size()];
   }

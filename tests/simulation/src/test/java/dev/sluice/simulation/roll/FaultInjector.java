@@ -29,6 +29,10 @@ final class FaultInjector {
     if (!faults.restartRequests()) {
       deployRevision();
     }
+    if (faults.calm()) {
+      cluster.nodes.forEach(node -> node.pendingConfigUpdate = random.oneIn(4));
+      return;
+    }
     if (random.oneIn(2)) {
       maybeShrinkIsr();
       maybeBreakNextRestart(random.oneOf(cluster.nodes));
@@ -105,6 +109,7 @@ final class FaultInjector {
     for (SimNode node : cluster.nodes) {
       if (node.broker && (all || node.id == target.id)) {
         node.defectAtNextStart = broken ? faults.defect() : Defect.NONE;
+        node.storageFault = broken ? faults.storageFault() : SimNode.StorageFault.NONE;
         node.stopCommandKills = broken && faults.killingStopCommands();
       }
     }
@@ -195,7 +200,7 @@ final class FaultInjector {
     SimPartition partition = random.oneOf(cluster.partitions);
     SimNode node = random.oneOf(cluster.nodes);
     if (partition.isInSync(node.id) && partition.leader != node.id && node.isServing()) {
-      partition.leaveIsr(node.id);
+      partition.leaveIsr(node.id, time.now());
       partition.changedAt = time.now();
       int epoch = node.epoch;
       time.schedule(
@@ -235,6 +240,7 @@ final class FaultInjector {
     for (SimNode node : cluster.nodes) {
       node.defectAtNextStart = Defect.NONE;
       node.stopCommandKills = false;
+      node.storageFault = SimNode.StorageFault.NONE;
       node.agentDownUntil = now;
       node.platformDownUntil = now;
       node.stuckRevision = false;

@@ -6,10 +6,12 @@ import dev.sluice.planner.policy.RollTimeouts;
 import dev.sluice.planner.policy.VerifyPolicy;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.roll.SimNode.Defect;
+import dev.sluice.simulation.roll.SimNode.StorageFault;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.IntPredicate;
 
 /**
  * The topology and fault types of one run. Each run enables a random subset (swarm testing), so
@@ -43,6 +45,11 @@ record FaultSelection(
     boolean restartRequests,
     boolean restartsByHand,
     boolean lockOutages,
+    boolean calm,
+    StorageFault storageFault,
+    boolean identifiesStorage,
+    boolean slowCatchUps,
+    boolean tornObservations,
     RollPolicy policy) {
 
   static final RollTimeouts TIMEOUTS =
@@ -53,31 +60,33 @@ record FaultSelection(
           Duration.ofSeconds(180),
           Duration.ofSeconds(600));
 
-  static FaultSelection random(SeededRandom random) {
+  /** Selects faults. A calm run has none, although its nodes and observations may be slow. */
+  static FaultSelection random(SeededRandom random, boolean calm) {
+    IntPredicate oneIn = n -> random.oneIn(n) && !calm;
     boolean dedicatedControllers = random.oneIn(2);
     return new FaultSelection(
         dedicatedControllers ? random.oneOf(List.of(1, 2, 3, 3, 3, 5)) : 0,
         dedicatedControllers ? 0 : random.oneOf(List.of(1, 2, 3, 3, 3, 4)),
         dedicatedControllers ? random.between(2, 6) : random.between(0, 3),
-        random.oneIn(4),
+        oneIn.test(4),
+        oneIn.test(2),
+        oneIn.test(3),
+        oneIn.test(3),
+        oneIn.test(2),
+        oneIn.test(3),
+        oneIn.test(3),
+        oneIn.test(2),
+        oneIn.test(3),
+        oneIn.test(4),
+        oneIn.test(12),
+        oneIn.test(8),
+        oneIn.test(2),
+        oneIn.test(2),
+        oneIn.test(4),
+        oneIn.test(2),
+        oneIn.test(4),
         random.oneIn(2),
-        random.oneIn(3),
-        random.oneIn(3),
-        random.oneIn(2),
-        random.oneIn(3),
-        random.oneIn(3),
-        random.oneIn(2),
-        random.oneIn(3),
-        random.oneIn(4),
-        random.oneIn(12),
-        random.oneIn(8),
-        random.oneIn(2),
-        random.oneIn(2),
-        random.oneIn(4),
-        random.oneIn(2),
-        random.oneIn(4),
-        random.oneIn(2),
-        random.oneIn(3)
+        oneIn.test(3)
             ? random.oneOf(
                 List.of(
                     Defect.UNREACHABLE,
@@ -85,11 +94,19 @@ record FaultSelection(
                     Defect.OFFLINE_LOG_DIR,
                     Defect.OLD_VERSION))
             : Defect.NONE,
-        random.oneIn(8),
-        random.oneIn(10),
+        oneIn.test(8),
+        oneIn.test(10),
         random.oneIn(3),
-        random.oneIn(4),
-        random.oneIn(4),
+        oneIn.test(4),
+        oneIn.test(4),
+        calm,
+        oneIn.test(4)
+            ? random.oneOf(
+                List.of(StorageFault.ONE_EMPTY, StorageFault.BOTH_EMPTY, StorageFault.ONE_MISSING))
+            : StorageFault.NONE,
+        random.oneIn(2),
+        random.oneIn(calm ? 2 : 8),
+        random.oneIn(2),
         new RollPolicy(
             TIMEOUTS,
             random.between(1, 4),

@@ -1,5 +1,8 @@
 package dev.sluice.simulation.roll;
 
+import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.Progress;
+import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.config.ConfigChange;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
@@ -7,13 +10,15 @@ import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.history.HealthHistory;
 import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.PartitionSet;
 import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.policy.Exemption;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.VerifyPolicy;
-import dev.sluice.planner.snapshot.NodeChecks;
+import dev.sluice.planner.snapshot.CanaryStatus;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.LogRecoveryStatus;
+import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.Observed.Known;
@@ -26,8 +31,11 @@ import dev.sluice.planner.snapshot.PlatformStatus.RestartRequest;
 import dev.sluice.planner.snapshot.PlatformStatus.RestartTrigger;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.QuorumStatus.Replica;
+import dev.sluice.planner.snapshot.ReplicaLag;
 import dev.sluice.planner.snapshot.ReplicationStatus;
+import dev.sluice.planner.snapshot.ShutdownReport;
 import dev.sluice.planner.snapshot.StartupConfig;
+import dev.sluice.planner.snapshot.StorageReport;
 import dev.sluice.simulation.Mutant;
 import dev.sluice.simulation.roll.PlannerUnderTest.Input;
 import java.time.Duration;
@@ -131,6 +139,55 @@ final class PlannerMutants {
             Set.of(RollInvariant.RESTARTED_NODES_ARE_VERIFIED),
             () -> exemptAll(SafetyRule.LOG_DIRECTORY)),
         new Mutant<>(
+            "ignores end offsets",
+            Set.of(RollInvariant.SUCCESS_MEANS_NO_LOST_RECORDS),
+            () -> mutateStorage(report -> new StorageReport(report.directories(), List.of(), 0))),
+        new Mutant<>(
+            "ignores directory IDs",
+            Set.of(RollInvariant.RESTARTED_NODES_ARE_VERIFIED),
+            () ->
+                mutateStorage(
+                    report ->
+                        new StorageReport(
+                            report.directories().stream()
+                                .map(
+                                    dir ->
+                                        new StorageReport.Directory(
+                                            dir.path(), Optional.empty(), true))
+                                .toList(),
+                            report.logs(),
+                            0))),
+        new Mutant<>(
+            "counts only partitions as progress",
+            Set.of(RollInvariant.HEALTHY_ROLL_NEVER_HALTS),
+            () ->
+                mutateChecks(
+                    checks ->
+                        new NodeChecks(
+                            checks.listeners(),
+                            checks.canaries(),
+                            checks.hook(),
+                            checks.storage(),
+                            checks.shutdown(),
+                            checks.lag().map(_ -> new ReplicaLag(0, 0, Optional.empty())),
+                            checks.coordinatorsLoaded()))),
+        new Mutant<>(
+            "infers a kill from one observation",
+            Set.of(RollInvariant.HEALTHY_ROLL_NEVER_HALTS),
+            () ->
+                mutateSnapshot(
+                    snapshot -> mapNodes(snapshot, node -> withInferredKill(node, snapshot)))),
+        new Mutant<>(
+            "judges only the canary's latest result",
+            Set.of(RollInvariant.BAD_CHANGE_REACHES_ONE_NODE),
+            () ->
+                mutateChecks(
+                    checks ->
+                        checks.withClients(
+                            checks.listeners(),
+                            checks.canaries().stream().map(PlannerMutants::withoutRetries).toList(),
+                            checks.hook()))),
+        new Mutant<>(
             "ignores the version",
             Set.of(RollInvariant.RESTARTED_NODES_ARE_VERIFIED),
             () -> mutatePolicy(policy -> policy.withExpectedVersion(Optional.empty()))),
@@ -154,7 +211,10 @@ final class PlannerMutants {
                     policy ->
                         policy.withVerify(
                             new VerifyPolicy(
-                                policy.verify().soak(), Set.of(SimClients.LISTENER))))),
+                                policy.verify().soak(),
+                                Set.of(SimClients.LISTENER),
+                                false,
+                                Set.of())))),
         new Mutant<>(
             "ignores the canary",
             Set.of(RollInvariant.BAD_CHANGE_REACHES_ONE_NODE),
@@ -162,13 +222,16 @@ final class PlannerMutants {
                 mutateNodes(
                     node ->
                         node.withChecks(
-                            new NodeChecks(
-                                node.checks().listeners(), List.of(), Optional.empty())))),
+                            node.checks()
+                                .withClients(
+                                    node.checks().listeners(), List.of(), Optional.empty())))),
         new Mutant<>(
             "does not verify dynamic updates",
             Set.of(RollInvariant.BAD_CHANGE_REACHES_ONE_NODE),
             () ->
-                mutateHistory(node -> node.hasPendingUpdate() ? withoutVerification(node) : node)),
+                mutateHistory(
+                    node ->
+                        node.hasPendingUpdate() ? node.with(new NodeChange.Untouched()) : node)),
         new Mutant<>(
             "takes any up-to-date broker for one that has passed",
             Set.of(RollInvariant.FIRST_BROKER_GOES_ALONE),
@@ -218,15 +281,32 @@ final class PlannerMutants {
         new Mutant<>(
             "loops",
             Set.of(RollInvariant.NO_RESTART_LOOPS),
-            () -> mutateHistory(PlannerMutants::withoutPastRestarts)),
+            () ->
+                mutateHistory(
+                    node ->
+                        node.with(
+                            new NodeHistory.Attempts(
+                                new TreeMap<>(),
+                                node.attempts().updates(),
+                                node.attempts().updatedAt())))),
         new Mutant<>(
             "continues before a restarted node is ready",
             Set.of(RollInvariant.ONE_BATCH_AT_A_TIME),
-            () -> mutateHistory(PlannerMutants::withoutPendingRestart)),
+            () ->
+                mutateHistory(
+                    node ->
+                        node.pendingRestart().isPresent()
+                            ? node.with(new NodeChange.Untouched())
+                            : node)),
         new Mutant<>(
             "does not wait for a controller",
             Set.of(RollInvariant.ONE_CONTROLLER_AT_A_TIME),
-            () -> mutateHistory(PlannerMutants::withoutPendingRestart)),
+            () ->
+                mutateHistory(
+                    node ->
+                        node.pendingRestart().isPresent()
+                            ? node.with(new NodeChange.Untouched())
+                            : node)),
         new Mutant<>(
             "restarts without a reason",
             Set.of(RollInvariant.RESTART_REASONS_ARE_VALID),
@@ -254,7 +334,12 @@ final class PlannerMutants {
         new Mutant<>(
             "does not count reconfigurations",
             Set.of(RollInvariant.RETRIES_ARE_LIMITED),
-            () -> mutateHistory(PlannerMutants::withoutReconfigurations)),
+            () ->
+                mutateHistory(
+                    node ->
+                        node.with(
+                            new NodeHistory.Attempts(
+                                node.attempts().restarts(), 0, node.attempts().updatedAt())))),
         new Mutant<>(
             "sees no reason to restart",
             Set.of(RollInvariant.ROLL_CONVERGES),
@@ -303,33 +388,15 @@ final class PlannerMutants {
         List.of());
   }
 
-  private static NodeHistory withoutVerification(NodeHistory nodeHistory) {
-    return new NodeHistory(
-        nodeHistory.pendingRestart(),
-        Optional.empty(),
-        nodeHistory.restarts(),
-        nodeHistory.lastRestart(),
-        nodeHistory.reconfigurations(),
-        nodeHistory.reconfiguredAt(),
-        nodeHistory.progress(),
-        nodeHistory.healthySince(),
-        Optional.empty(),
-        nodeHistory.originalConfigs());
-  }
-
   private static Input withUntouchedNodesPassed(Input input) {
-    var restart = new NodeHistory.Restart(Instant.EPOCH, Optional.empty(), List.of(), true);
+    var restart = new Restart(Instant.EPOCH, Optional.empty(), List.of(), true);
     var passed =
         new NodeHistory(
-            Optional.empty(),
-            Optional.empty(),
-            new TreeMap<>(Map.of("imagined", 1)),
+            new NodeChange.Accepted(new TreeMap<>()),
+            new NodeHistory.Attempts(new TreeMap<>(Map.of("imagined", 1)), 0, Optional.empty()),
+            Progress.NONE,
             Optional.of(restart),
-            0,
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
+            false,
             List.of());
     RollHistory history = input.history();
     SortedMap<Integer, NodeHistory> nodes = new TreeMap<>(history.nodes());
@@ -338,26 +405,59 @@ final class PlannerMutants {
         input.snapshot(), history.withNodes(nodes, history.lastActionAt()), input.policy());
   }
 
-  private static NodeHistory withoutReconfigurations(NodeHistory nodeHistory) {
-    return new NodeHistory(
-        nodeHistory.pendingRestart(),
-        nodeHistory.failedProcess(),
-        nodeHistory.restarts(),
-        nodeHistory.lastRestart(),
-        0,
-        nodeHistory.reconfiguredAt(),
-        nodeHistory.progress(),
-        nodeHistory.healthySince(),
-        nodeHistory.verification(),
-        nodeHistory.originalConfigs());
-  }
-
   private static PlannerUnderTest mutateSnapshot(UnaryOperator<ClusterSnapshot> mutation) {
     return input -> new Input(mutation.apply(input.snapshot()), input.history(), input.policy());
   }
 
   private static PlannerUnderTest mutateNodes(UnaryOperator<NodeStatus> mutation) {
     return mutateSnapshot(snapshot -> mapNodes(snapshot, mutation));
+  }
+
+  private static PlannerUnderTest mutateChecks(UnaryOperator<NodeChecks> mutation) {
+    return mutateNodes(node -> node.withChecks(mutation.apply(node.checks())));
+  }
+
+  private static PlannerUnderTest mutateStorage(UnaryOperator<StorageReport> mutation) {
+    return mutateChecks(
+        checks ->
+            new NodeChecks(
+                checks.listeners(),
+                checks.canaries(),
+                checks.hook(),
+                checks.storage().map(mutation),
+                checks.shutdown(),
+                checks.lag(),
+                checks.coordinatorsLoaded()));
+  }
+
+  private static CanaryStatus withoutRetries(CanaryStatus canary) {
+    return new CanaryStatus(
+        canary.name(),
+        canary.connectedAt(),
+        canary.route(),
+        new CanaryStatus.Counts(canary.counts().total(), 0, false),
+        canary.error(),
+        canary.failingSince());
+  }
+
+  /**
+   * Takes a node that does not respond, but leads, for one that was killed. Ignores other evidence.
+   */
+  private static NodeStatus withInferredKill(NodeStatus node, ClusterSnapshot snapshot) {
+    PartitionTable table = snapshot.partitions().toOptional().orElse(PartitionTable.EMPTY);
+    boolean killed =
+        !node.responds()
+            && !PartitionSet.of(table, partition -> partition.isLedBy(node.id())).isEmpty();
+    NodeChecks checks = node.checks();
+    return node.withChecks(
+        new NodeChecks(
+            checks.listeners(),
+            checks.canaries(),
+            checks.hook(),
+            checks.storage(),
+            killed ? Optional.of(new ShutdownReport(false, "it still leads")) : Optional.empty(),
+            checks.lag(),
+            checks.coordinatorsLoaded()));
   }
 
   private static PlannerUnderTest mutateObstacles(UnaryOperator<Obstacles> mutation) {
@@ -618,34 +718,6 @@ final class PlannerMutants {
         node.server(),
         StartupConfig.UNCHANGED,
         node.checks());
-  }
-
-  private static NodeHistory withoutPastRestarts(NodeHistory nodeHistory) {
-    return new NodeHistory(
-        nodeHistory.pendingRestart(),
-        nodeHistory.failedProcess(),
-        new TreeMap<>(),
-        nodeHistory.lastRestart(),
-        nodeHistory.reconfigurations(),
-        nodeHistory.reconfiguredAt(),
-        nodeHistory.progress(),
-        nodeHistory.healthySince(),
-        nodeHistory.verification(),
-        nodeHistory.originalConfigs());
-  }
-
-  private static NodeHistory withoutPendingRestart(NodeHistory nodeHistory) {
-    return new NodeHistory(
-        Optional.empty(),
-        Optional.empty(),
-        nodeHistory.restarts(),
-        nodeHistory.lastRestart(),
-        nodeHistory.reconfigurations(),
-        nodeHistory.reconfiguredAt(),
-        nodeHistory.progress(),
-        nodeHistory.healthySince(),
-        nodeHistory.verification(),
-        nodeHistory.originalConfigs());
   }
 
   private static ClusterSnapshot withQuorum(

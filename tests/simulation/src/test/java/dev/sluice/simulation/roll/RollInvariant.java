@@ -46,8 +46,19 @@ public enum RollInvariant {
    * Serving brokers stop together only after one has passed, since the request and the last halt.
    */
   FIRST_BROKER_GOES_ALONE,
-  /** A roll does not continue after the stop command has visibly killed a broker. */
+  /**
+   * A roll does not continue after the stop command has killed a broker that it watched, or that
+   * then recovers.
+   */
   UNCONTROLLED_SHUTDOWN_HALTS,
+  /**
+   * No roll completes after one of its restarts has lost records, until the operator accepts that.
+   */
+  SUCCESS_MEANS_NO_LOST_RECORDS,
+
+  /** A roll without faults never halts, and so never rolls back, however slow its nodes are. */
+  HEALTHY_ROLL_NEVER_HALTS,
+
   /** A roll that completes has itself restarted every requested node. */
   SUCCESS_MEANS_RESTARTED,
   /** A roll that completes leaves the cluster at least as healthy as before its first action. */

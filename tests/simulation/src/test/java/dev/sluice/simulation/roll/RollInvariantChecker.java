@@ -1,8 +1,8 @@
 package dev.sluice.simulation.roll;
 
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.Outage;
 import dev.sluice.planner.model.RequiredAction;
-import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.planner.policy.RollPolicy;
@@ -53,6 +53,8 @@ final class RollInvariantChecker {
   }
 
   void afterDecision(RollDecision decision) {
+    RollInvariant.HEALTHY_ROLL_NEVER_HALTS.require(
+        !(cluster.faults.calm() && decision instanceof RollDecision.Halt), decision::message);
     RollInvariant.UNMANAGED_NODES_ARE_REPORTED.require(
         !(cluster.hasUnmanagedNode && decision instanceof RollDecision.Done), decision::message);
     // The pause after a restart outside the roll ends by itself.

@@ -3,10 +3,10 @@ package dev.sluice.simulation.roll;
 import static dev.sluice.simulation.roll.RollInvariant.RESTARTED_NODES_ARE_VERIFIED;
 import static dev.sluice.simulation.roll.RollInvariantChecker.RACE_WINDOW;
 
-import dev.sluice.planner.model.NodeAssessment;
-import dev.sluice.planner.model.NodeAssessment.RestartStatus;
-import dev.sluice.planner.model.RequiredAction;
+import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.RestartReason;
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.policy.RollPolicy;
@@ -82,6 +82,7 @@ final class RollOutcomeChecker {
   private Harm harm = Harm.NONE;
   private Harm journaledHarm = Harm.NONE;
   private int servingAtDecision;
+  private Instant runStartedAt = Instant.MIN;
 
   RollOutcomeChecker(SimKafkaCluster cluster) {
     this.cluster = cluster;
@@ -97,6 +98,7 @@ final class RollOutcomeChecker {
   }
 
   void onRunStarted() {
+    runStartedAt = cluster.time.now();
     before = acted ? before : SimHealth.UNKNOWN;
     sawLeader = false;
     previous = Optional.empty();
@@ -134,7 +136,7 @@ final class RollOutcomeChecker {
     cluster.nodes.forEach(node -> servingAtDecision |= node.isServing() ? node.bit() : 0);
     for (NodeAssessment node : decision.nodes()) {
       Restart restart = unverified.get(node.nodeId());
-      if (node.restartStatus() == RestartStatus.COMPLETED && restart != null) {
+      if (node.change() instanceof NodeChange.Accepted && restart != null) {
         checkVerified(cluster.nodes.get(node.nodeId()), restart, policy);
       }
     }
@@ -144,12 +146,17 @@ final class RollOutcomeChecker {
     }
   }
 
-  void afterJournaled(RollDecision decision, RollPolicy policy) {
+  void onLossAccepted(int nodeId) {
+    cluster.partitions.forEach(partition -> partition.unreportedLosses &= ~(1 << nodeId));
+    cluster.nodes.get(nodeId).storageLostAt = Instant.MIN;
+  }
+
+  void afterObservationJournaled(RollDecision decision) {
     journaledHarm = harm;
     for (NodeAssessment node : decision.nodes()) {
-      if (node.restartStatus() == RestartStatus.NOT_STARTED) {
+      if (node.change() instanceof NodeChange.Untouched) {
         unverified.remove(node.nodeId());
-      } else if (node.restartStatus() == RestartStatus.COMPLETED) {
+      } else if (node.change() instanceof NodeChange.Accepted) {
         unverifiedUpdates.remove(node.nodeId());
         haltedUpdates.remove(node.nodeId());
         Restart restart = unverified.remove(node.nodeId());
@@ -162,6 +169,10 @@ final class RollOutcomeChecker {
         }
       }
     }
+  }
+
+  void afterJournaled(RollDecision decision, RollPolicy policy) {
+    afterObservationJournaled(decision);
     switch (decision) {
       case RollDecision.Execute batch -> onBatch(batch);
       case RollDecision.Halt _ -> {
@@ -231,6 +242,10 @@ final class RollOutcomeChecker {
           policy.skippedNodes().contains(node.id) || !awaitsRequestedRestart(node.id),
           () -> "the roll did not restart " + node);
     }
+    for (SimPartition partition : cluster.partitions) {
+      RollInvariant.SUCCESS_MEANS_NO_LOST_RECORDS.require(
+          partition.unreportedLosses == 0, () -> "the roll lost the records of " + partition);
+    }
     Optional<String> regression = acted ? before.findRegression(cluster) : Optional.empty();
     RollInvariant.SUCCESS_MEANS_HEALTHY.require(regression.isEmpty(), regression::orElseThrow);
     RollInvariant.SUCCESS_MEANS_NO_OUTAGE.require(
@@ -246,6 +261,9 @@ final class RollOutcomeChecker {
         node.isServing()
             && node.processStartedAt.isAfter(restart.decidedAt)
             && (node.defect == Defect.NONE || node.defect == Defect.UNREACHABLE)
+            && !(cluster.faults.identifiesStorage()
+                && restart.wasServing
+                && node.storageLostAt.isAfter(restart.decidedAt))
             && !(node.controller && restart.wasServing && !cluster.isCaughtUp(node)),
         () -> "accepted " + node);
     for (SimPartition partition : restart.preferred) {
@@ -311,25 +329,26 @@ final class RollOutcomeChecker {
                     || policy.isExempt(entry.getKey(), SafetyRule.MIN_ISR));
   }
 
-  /** A killed broker shows only while it still leads partitions, or recovers its logs. */
+  /** A later run than the one that killed a broker can only see it recover its logs. */
   private Optional<String> findUncontrolledShutdown(SimObserver.Observation observation) {
     Instant start = observation.startedAt();
     for (var entry : unverified.entrySet()) {
       SimNode node = cluster.nodes.get(entry.getKey());
-      if (!node.killed
-          || !entry.getValue().wasServing
-          || entry.getValue().halted
-          || !node.stateChangedAt.isBefore(start)
-          || node.isPlatformDown(start)) {
-        continue;
-      }
-      boolean leads =
-          observation.readsPartitions()
-              && cluster.partitions.stream()
-                  .filter(partition -> !partition.isHidden(cluster.time.now()))
-                  .anyMatch(
-                      partition -> partition.leader == node.id && partition.isr != node.bit());
-      if (leads || (node.state == State.RECOVERING && !node.isAgentDown(start))) {
+      Restart restart = entry.getValue();
+      boolean killed =
+          node.stopWasKill
+              && node.stoppedAt.isAfter(restart.decidedAt)
+              && node.stoppedProcess.isBefore(restart.decidedAt.minus(RACE_WINDOW));
+      boolean recovers =
+          node.killed
+              && node.state == State.RECOVERING
+              && node.stateChangedAt.isBefore(start)
+              && !node.isAgentDown(start)
+              && !node.isPlatformDown(start);
+      if (restart.wasServing
+          && !restart.halted
+          && killed
+          && (node.stoppedAt.isAfter(runStartedAt) || recovers)) {
         return Optional.of("node " + node + " had visibly been killed at " + start);
       }
     }

@@ -29,6 +29,9 @@ public final class RollSimulation implements Simulation {
   /** One in this many seeds has client checks, and changes that break clients. */
   private static final int CLIENT_SEED_INTERVAL = 5;
 
+  /** One in this many seeds has no faults. */
+  private static final int CALM_SEED_INTERVAL = 10;
+
   /** Each condition that needs an operator occurs in one of this many seeds. */
   private static final int HALT_SEED_INTERVAL = 50;
 
@@ -46,7 +49,7 @@ public final class RollSimulation implements Simulation {
 
   public RollSimulation(long seed, PlannerUnderTest planner, Consumer<RollDecision> onDecision) {
     SeededRandom random = new SeededRandom(seed);
-    FaultSelection faults = FaultSelection.random(random);
+    FaultSelection faults = FaultSelection.random(random, seed % CALM_SEED_INTERVAL == 3);
     cluster = new SimKafkaCluster(faults, random, time, trace);
     if (seed % CONFIG_SEED_INTERVAL == 0) {
       cluster.configs = Optional.of(new SimConfigs(cluster));
@@ -54,7 +57,7 @@ public final class RollSimulation implements Simulation {
     var outcomeChecker = new RollOutcomeChecker(cluster);
     checker = new RollInvariantChecker(cluster, outcomeChecker);
     roller = new SimRoller(cluster, planner, checker, outcomeChecker, onDecision);
-    if (seed % CLIENT_SEED_INTERVAL == 2) {
+    if (seed % CLIENT_SEED_INTERVAL == 2 || (faults.calm() && random.oneIn(2))) {
       cluster.clients = Optional.of(new SimClients(cluster));
       roller.soakFor(Duration.ofSeconds(random.oneIn(3) ? 30 : 0));
     }

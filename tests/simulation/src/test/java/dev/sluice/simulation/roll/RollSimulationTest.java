@@ -2,6 +2,9 @@ package dev.sluice.simulation.roll;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.planner.change.Failure;
+import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.config.DesiredConfig;
 import dev.sluice.planner.model.AvailabilityWarning;
 import dev.sluice.planner.model.BlockReason;
@@ -9,11 +12,9 @@ import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.NodeAssessment;
-import dev.sluice.planner.model.NodeAssessment.RestartStatus;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.Outage;
 import dev.sluice.planner.model.RequiredAction;
-import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.model.WaitReason;
@@ -35,11 +36,13 @@ class RollSimulationTest {
   private static final long ACCEPTANCE_SEED_COUNT = 20_000;
 
   /**
-   * Reasons that never block a simulated decision. Failed rechecks are counted as dropped decisions
-   * instead.
+   * States and reasons that need commands or options which this simulation lacks. Failed rechecks
+   * are counted as dropped decisions instead.
    */
   private static final Set<Class<?>> EXCLUDED_FROM_COVERAGE =
       Set.of(
+          NodeChange.Suspended.class,
+          BlockReason.OnlyCopy.class,
           BlockReason.Skipped.class,
           BlockReason.StaleDecision.class,
           BlockReason.UnsafeBatch.class);
@@ -87,7 +90,7 @@ class RollSimulationTest {
     for (NodeAssessment node : decision.nodes()) {
       covered.add(node.state().getClass().getSimpleName());
       covered.add(node.requiredAction().getClass().getSimpleName());
-      covered.add(node.restartStatus().name());
+      covered.add(node.change().getClass().getSimpleName());
       if (node.isSoaking()) {
         covered.add("soaking");
       }
@@ -122,6 +125,9 @@ class RollSimulationTest {
           // The planner halts for this reason instead of reporting the node as blocked.
           covered.add(BlockReason.UnsafeVoterChange.class.getSimpleName());
         }
+        if (halt.reason() instanceof HaltReason.RestartFailed failed) {
+          covered.add(failed.type().name());
+        }
         if (halt.reason() instanceof HaltReason.Incidents(List<Incident> incidents)) {
           incidents.forEach(incident -> covered.add("incident " + incident.type()));
         }
@@ -143,19 +149,24 @@ class RollSimulationTest {
   /** Returns every outcome that the simulation must reach. */
   private static List<String> expectedCoverage() {
     List<String> expected = new ArrayList<>();
-    Stream.of(NodeState.class, RequiredAction.class, AvailabilityWarning.class, BlockReason.class)
+    Stream.of(
+            NodeState.class,
+            NodeChange.class,
+            RequiredAction.class,
+            AvailabilityWarning.class,
+            BlockReason.class)
         .flatMap(type -> Stream.of(type.getPermittedSubclasses()))
         .filter(type -> !EXCLUDED_FROM_COVERAGE.contains(type))
         .forEach(type -> expected.add(type.getSimpleName()));
     Stream.of(Outage.Type.values()).forEach(type -> expected.add(type.name()));
     Stream.of(Incident.Type.values()).forEach(type -> expected.add("incident " + type));
     Stream.of(RollStage.values()).forEach(stage -> expected.add(stage.name()));
-    Stream.of(RestartStatus.values()).forEach(status -> expected.add(status.name()));
+    expected.add(Failure.Type.STORAGE_LOST.name());
     expected.addAll(
         List.of(
             HaltReason.RestartFailed.class.getSimpleName(),
             HaltReason.Incidents.class.getSimpleName(),
-            HaltReason.CanaryFailed.class.getSimpleName(),
+            HaltReason.CheckFailsBeforeChange.class.getSimpleName(),
             HaltReason.MissingAcls.class.getSimpleName(),
             HaltReason.PermanentErrors.class.getSimpleName(),
             HaltReason.UnmanagedNodes.class.getSimpleName(),

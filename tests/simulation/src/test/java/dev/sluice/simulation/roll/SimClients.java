@@ -3,9 +3,9 @@ package dev.sluice.simulation.roll;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.snapshot.CanaryStatus;
-import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.ListenerProperty;
 import dev.sluice.planner.snapshot.ListenerReport;
+import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.simulation.SeededRandom;
 import java.time.Duration;
@@ -35,7 +35,8 @@ final class SimClients {
 
   private enum Symptom {
     LISTENER_REFUSES,
-    CANARY_FAILS
+    CANARY_FAILS,
+    CANARY_RETRIES
   }
 
   private final SimKafkaCluster cluster;
@@ -75,9 +76,12 @@ final class SimClients {
   }
 
   private void maybeMakeBad(String change) {
-    if (random.oneIn(2)) {
+    if (!cluster.faults.calm() && random.oneIn(2)) {
       badChanges.put(
-          change, hasCanary && random.oneIn(2) ? Symptom.CANARY_FAILS : Symptom.LISTENER_REFUSES);
+          change,
+          hasCanary && random.oneIn(2)
+              ? random.oneOf(List.of(Symptom.CANARY_FAILS, Symptom.CANARY_RETRIES))
+              : Symptom.LISTENER_REFUSES);
     }
   }
 
@@ -112,7 +116,9 @@ final class SimClients {
   }
 
   boolean isBroken(SimNode node) {
-    return has(node, Symptom.LISTENER_REFUSES) || has(node, Symptom.CANARY_FAILS);
+    return has(node, Symptom.LISTENER_REFUSES)
+        || has(node, Symptom.CANARY_FAILS)
+        || has(node, Symptom.CANARY_RETRIES);
   }
 
   private boolean has(SimNode node, Symptom symptom) {
@@ -167,11 +173,11 @@ final class SimClients {
     return node.runningRevision.equals(change) || appliedUpdate(node).equals(change);
   }
 
-  /** Observes the clients for one run, as {@code ClientObserver} does. */
+  /** Observes the clients for one run, as {@code CheckObserver} does. */
   final class Observer {
 
     private final Map<Integer, Instant> failingSince = new HashMap<>();
-    private final Set<Integer> succeeded = new TreeSet<>();
+    private final Map<Integer, CanaryStatus.Counts> counts = new HashMap<>();
 
     NodeChecks observe(SimNode node) {
       var check =
@@ -179,10 +185,11 @@ final class SimClients {
               CONNECTS,
               "kafka-" + node.id + ":9092",
               Optional.of("connection refused").filter(_ -> has(node, Symptom.LISTENER_REFUSES)));
-      return new NodeChecks(
+      return NodeChecks.NONE.withClients(
           node.isServing()
               ? Observed.known(
-                  new ListenerReport(List.of(check), Optional.empty()), cluster.time.now())
+                  new ListenerReport(List.of(check), Optional.empty(), Optional.empty()),
+                  cluster.time.now())
               : Observed.missing("the node is not serving"),
           hasCanary && node.broker ? List.of(canary(node)) : List.of(),
           Optional.empty());
@@ -195,11 +202,29 @@ final class SimClients {
           || now.isBefore(canaryOutageEnds.getOrDefault(node.id, now))) {
         Instant since = failingSince.computeIfAbsent(node.id, _ -> now);
         return new CanaryStatus(
-            "client", since, false, succeeded.contains(node.id), Optional.of("cannot produce"));
+            "client",
+            now,
+            CanaryStatus.Route.OTHER_BROKER,
+            counts.getOrDefault(node.id, CanaryStatus.Counts.ZERO),
+            Optional.of("cannot produce"),
+            since);
       }
       failingSince.remove(node.id);
-      succeeded.add(node.id);
-      return new CanaryStatus("client", now, node.isServing(), true, Optional.empty());
+      int retried = node.isServing() && has(node, Symptom.CANARY_RETRIES) ? 10 : 0;
+      var total =
+          counts.merge(
+              node.id,
+              new CanaryStatus.Counts(20 - retried, retried, false),
+              (a, b) ->
+                  new CanaryStatus.Counts(
+                      a.clean() + b.clean(), a.disturbed() + b.disturbed(), false));
+      return new CanaryStatus(
+          "client",
+          now,
+          node.isServing() ? CanaryStatus.Route.OWN_BROKER : CanaryStatus.Route.OTHER_BROKER,
+          total,
+          Optional.empty(),
+          now);
     }
   }
 }

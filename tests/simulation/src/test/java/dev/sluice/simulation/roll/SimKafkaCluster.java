@@ -157,7 +157,7 @@ final class SimKafkaCluster {
   private void dropFollowers(SimPartition partition) {
     for (SimNode node : nodes) {
       if (node.id != partition.leader && partition.isInSync(node.id)) {
-        partition.leaveIsr(node.id);
+        partition.leaveIsr(node.id, time.now());
         partition.isolatedAt = time.now();
         scheduleReplicaCatchUp(node, node.epoch);
       }
@@ -173,6 +173,10 @@ final class SimKafkaCluster {
     int epoch = ++node.epoch;
     node.cannotStart = false;
     node.defect = node.defectAtNextStart;
+    if (node.losesStorageAtStart && node.storageFault != SimNode.StorageFault.NONE) {
+      loseStorage(node);
+    }
+    node.losesStorageAtStart = false;
     configs.ifPresent(model -> model.onStart(node));
     node.processStartedAt = time.now();
     node.runningRevision = node.stuckRevision ? node.runningRevision : desiredRevision;
@@ -181,6 +185,58 @@ final class SimKafkaCluster {
     boolean slow = faults.slowStarts() && random.oneIn(6);
     Duration delay = slow ? random.durationMs(40_000, 100_000) : random.durationMs(1_000, 20_000);
     time.schedule(delay, () -> onStarted(node, epoch));
+  }
+
+  /**
+   * Without directory IDs, only a log that was the only copy at the baseline reveals its loss, so
+   * one that became so later is not held against the roller.
+   */
+  private void loseStorage(SimNode node) {
+    boolean both = node.storageFault == SimNode.StorageFault.BOTH_EMPTY;
+    for (SimPartition partition : partitions) {
+      if (partition.hasReplica(node.id) && (both || node.directoryOf(partition) == 1)) {
+        node.storageLostAt = time.now();
+        boolean onlyCopy = partition.isr == node.bit();
+        partition.emptyReplicas |= onlyCopy ? 0 : node.bit();
+        partition.losses += onlyCopy ? 1 : 0;
+        if (onlyCopy
+            && (node.onlyCopies.contains(partition) || (both && faults.identifiesStorage()))) {
+          partition.unreportedLosses |= node.bit();
+        }
+      }
+    }
+    node.directoryIds[0] += both ? 1 : 0;
+    node.directoryIds[1]++;
+    node.lacksSecondDirectory |= node.storageFault == SimNode.StorageFault.ONE_MISSING;
+    trace.append(time.now() + " storage fault " + node.storageFault + ": " + node);
+  }
+
+  /** Restarts a node for the roller, which could take a baseline if the node was active. */
+  void restartForRoll(SimNode node, boolean wasActive) {
+    Instant cutoff = time.now().minus(RollInvariantChecker.RACE_WINDOW);
+    if (node.state != State.DOWN) {
+      node.stoppedAt = time.now();
+      node.stoppedProcess = node.processStartedAt;
+      node.stopWasKill = node.stopCommandKills;
+      node.losesStorageAtStart = wasActive;
+      node.onlyCopies =
+          partitions.stream()
+              .filter(
+                  partition ->
+                      partition.isr == node.bit()
+                          && !partition.isOffline()
+                          && !node.hasLost(partition))
+              .filter(
+                  partition ->
+                      partition.shrunkAt.isBefore(cutoff)
+                          && partition.changedAt.isBefore(cutoff)
+                          && partition.leaderSince.isBefore(cutoff))
+              .toList();
+    }
+    if (faults.slowCatchUps() && random.oneIn(2)) {
+      node.catchesUpAt = time.now().plus(random.durationMs(60_000, 400_000));
+    }
+    restart(node);
   }
 
   private void onStarted(SimNode node, int epoch) {
@@ -277,6 +333,7 @@ final class SimKafkaCluster {
       return true;
     }
     if (partition.isOffline()
+        || time.now().isBefore(node.catchesUpAt)
         || !nodes.get(partition.leader).isServing()
         || nodes.get(partition.leader).defect == Defect.UNREACHABLE) {
       return false;
@@ -359,7 +416,7 @@ final class SimKafkaCluster {
 
   private void leaveIsrs(SimNode node) {
     for (SimPartition partition : partitions) {
-      partition.leaveIsr(node.id);
+      partition.leaveIsr(node.id, time.now());
       if (partition.leader == node.id) {
         int others = partition.isr & ~node.bit();
         setLeader(partition, others == 0 ? -1 : Integer.numberOfTrailingZeros(others));

@@ -4,6 +4,7 @@ import dev.sluice.planner.snapshot.NodeRole;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 
 /** The actual state of a simulated node. */
@@ -24,6 +25,14 @@ final class SimNode {
     UNREACHABLE,
     OFFLINE_LOG_DIR,
     OLD_VERSION
+  }
+
+  /** What becomes of a broker's two log directories when the roll restarts it. */
+  enum StorageFault {
+    NONE,
+    ONE_EMPTY,
+    BOTH_EMPTY,
+    ONE_MISSING
   }
 
   final int id;
@@ -64,6 +73,27 @@ final class SimNode {
   Duration recoveryDuration = Duration.ZERO;
   int segments;
 
+  StorageFault storageFault = StorageFault.NONE;
+
+  /** Whether the next start finds the storage as {@link #storageFault} says. */
+  boolean losesStorageAtStart;
+
+  /** The partitions whose only in-sync replica it had visibly been when the roll stopped it. */
+  List<SimPartition> onlyCopies = List.of();
+
+  final int[] directoryIds = new int[2];
+  boolean lacksSecondDirectory;
+  Instant storageLostAt = Instant.MIN;
+
+  /** When the roll last stopped a process, and which one. */
+  Instant stoppedAt = Instant.MIN;
+
+  Instant stoppedProcess = Instant.MIN;
+  boolean stopWasKill;
+
+  /** Its replicas fetch slowly, and cannot join the ISR, until this time. */
+  Instant catchesUpAt = Instant.MIN;
+
   SimNode(int id, boolean broker, boolean controller, Instant now) {
     this.id = id;
     this.broker = broker;
@@ -86,6 +116,10 @@ final class SimNode {
   /** Every other partition is in the log directory that can fail. */
   boolean hasLost(SimPartition partition) {
     return defect == Defect.OFFLINE_LOG_DIR && (partition.id + id) % 2 == 0;
+  }
+
+  int directoryOf(SimPartition partition) {
+    return lacksSecondDirectory ? 0 : (partition.id + id) % 2;
   }
 
   Set<NodeRole> roles() {

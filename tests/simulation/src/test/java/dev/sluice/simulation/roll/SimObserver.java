@@ -1,13 +1,15 @@
 package dev.sluice.simulation.roll;
 
+import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
+import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.LogRecoveryStatus;
+import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.NodeStatus;
 import dev.sluice.planner.snapshot.Observed;
 import dev.sluice.planner.snapshot.Obstacles;
@@ -19,15 +21,19 @@ import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.planner.snapshot.QuorumStatus;
 import dev.sluice.planner.snapshot.QuorumStatus.Replica;
 import dev.sluice.planner.snapshot.Reassignments;
+import dev.sluice.planner.snapshot.ReplicaLag;
 import dev.sluice.planner.snapshot.ReplicationStatus;
 import dev.sluice.planner.snapshot.ServerInfo;
+import dev.sluice.planner.snapshot.ShutdownReport;
 import dev.sluice.planner.snapshot.StartupConfig;
+import dev.sluice.planner.snapshot.StorageReport;
 import dev.sluice.simulation.roll.SimNode.Defect;
 import dev.sluice.simulation.roll.SimNode.State;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -52,8 +58,12 @@ final class SimObserver {
   /** As in {@code QuorumLossDetector}, a shorter time without a leader passes for an election. */
   private static final Duration ELECTION_GRACE_PERIOD = Duration.ofSeconds(5);
 
+  private static final long RECORDS = 100;
+
   private record ProbeResults(
-      Observed<PlatformStatus> platform, Observed<LogRecoveryStatus> recovery) {}
+      Observed<PlatformStatus> platform,
+      Observed<LogRecoveryStatus> recovery,
+      boolean responsive) {}
 
   /** The written partitions whose high watermarks were last read from one broker process. */
   private record ReplicationSample(
@@ -62,11 +72,13 @@ final class SimObserver {
   private final SimKafkaCluster cluster;
   private final List<RestartRequest> requests;
   private final Optional<SimClients.Observer> clients;
+  private final Instant runStartedAt;
   private final Map<Integer, ReplicationSample> replicationSamples = new HashMap<>();
 
   SimObserver(SimKafkaCluster cluster, List<RestartRequest> requests) {
     this.cluster = cluster;
     this.requests = requests;
+    this.runStartedAt = cluster.time.now();
     this.clients = cluster.clients.map(model -> model.new Observer());
   }
 
@@ -80,16 +92,40 @@ final class SimObserver {
     private final RollPolicy policy;
     private final Instant startedAt = cluster.time.now();
     private final List<ProbeResults> probeResults = new ArrayList<>();
+    private final boolean torn;
     private boolean readsPartitions;
     private boolean readsQuorum;
 
     private Observation(RollHistory history, RollPolicy policy) {
       this.history = history;
       this.policy = policy;
+      List<SimNode> changing =
+          cluster.nodes.stream()
+              .filter(node -> history.forNode(node.id).change().pending().isPresent())
+              .toList();
+      this.torn =
+          cluster.faults.tornObservations()
+              && !changing.isEmpty()
+              && changing.stream()
+                  .allMatch(
+                      node ->
+                          node.state != State.UP
+                              && history.forNode(node.id).pendingRestart().isPresent()
+                              && !history.forNode(node.id).hasFailed());
       for (SimNode node : cluster.nodes) {
         probeResults.add(
-            new ProbeResults(platform(node, policy, startedAt), recovery(node, startedAt)));
+            new ProbeResults(
+                platform(node, policy, startedAt),
+                recovery(node, startedAt),
+                node.state == State.UP));
       }
+    }
+
+    /**
+     * Returns whether a slow call lets the listeners and the partitions show different processes.
+     */
+    boolean isTorn() {
+      return torn;
     }
 
     Instant startedAt() {
@@ -114,7 +150,15 @@ final class SimObserver {
               && requestSucceeds();
       SortedMap<Integer, NodeStatus> nodes = new TreeMap<>();
       for (SimNode node : cluster.nodes) {
-        nodes.put(node.id, nodeStatus(node, probeResults.get(node.id), now, history, policy));
+        nodes.put(
+            node.id,
+            nodeStatus(
+                node,
+                probeResults.get(node.id),
+                torn && history.forNode(node.id).pendingRestart().isPresent(),
+                now,
+                history,
+                policy));
       }
       return new ClusterSnapshot(
           now,
@@ -176,15 +220,23 @@ final class SimObserver {
   }
 
   private NodeStatus nodeStatus(
-      SimNode node, ProbeResults probes, Instant now, RollHistory history, RollPolicy policy) {
-    boolean responsive = node.state == State.UP;
+      SimNode node,
+      ProbeResults probes,
+      boolean torn,
+      Instant now,
+      RollHistory history,
+      RollPolicy policy) {
+    boolean responsive = torn ? probes.responsive() : node.state == State.UP;
+    NodeChecks clientChecks =
+        clients.map(observer -> observer.observe(node)).orElse(NodeChecks.NONE);
+    NodeHistory nodeHistory = history.forNode(node.id);
     return new NodeStatus(
         node.id,
         node.roles(),
         probes.platform(),
         probes.recovery(),
         responsive ? Observed.known(true, now) : Observed.missing("no response"),
-        Observed.known(node.broker && !node.isServing(), now),
+        Observed.known(node.broker && !(responsive && node.isServing()), now),
         responsive
             ? Observed.known(
                 cluster
@@ -197,7 +249,69 @@ final class SimObserver {
         cluster.faults.missingVoters()
             ? new StartupConfig(Optional.of(desiredVoters()), List.of())
             : StartupConfig.UNCHANGED,
-        clients.map(observer -> observer.observe(node)).orElse(NodeChecks.NONE));
+        new NodeChecks(
+            clientChecks.listeners(),
+            clientChecks.canaries(),
+            clientChecks.hook(),
+            node.isServing()
+                ? Observed.known(storage(node, nodeHistory), now)
+                : Observed.missing("the node is not serving"),
+            nodeHistory.pendingRestart().flatMap(restart -> shutdown(node, restart)),
+            nodeHistory.change().pending().map(_ -> lag(node, now)),
+            Observed.known(true, now)));
+  }
+
+  /**
+   * Every log has the same end offset, so that only the leader epoch reveals one that was refilled.
+   */
+  private StorageReport storage(SimNode node, NodeHistory history) {
+    List<StorageReport.Directory> directories = new ArrayList<>();
+    for (int index = 0; index < (node.lacksSecondDirectory ? 1 : 2); index++) {
+      var id = Optional.of(index + "-" + node.directoryIds[index]);
+      directories.add(
+          new StorageReport.Directory(
+              "/data" + index, id.filter(_ -> cluster.faults.identifiesStorage()), true));
+    }
+    List<StorageReport.Log> baseline =
+        history
+            .change()
+            .pending()
+            .map(change -> change.baseline().storage().logs())
+            .orElse(List.of());
+    List<StorageReport.Log> logs = new ArrayList<>();
+    for (SimPartition partition : cluster.partitions) {
+      long end = (partition.emptyReplicas & node.bit()) == 0 ? RECORDS : 0;
+      for (StorageReport.Log log : baseline) {
+        if (log.topic().equals(partition.topic)) {
+          logs.add(
+              log.withEndOffset(log.onlyCopy() && log.leaderEpoch() != partition.losses ? 0 : end));
+        }
+      }
+      if (partition.isInSync(node.id) && !partition.isOffline()) {
+        logs.add(
+            new StorageReport.Log(
+                partition.topic, "id", 0, partition.losses, end, partition.isr == node.bit()));
+      }
+    }
+    return new StorageReport(directories, logs, 0);
+  }
+
+  /** Like {@code ShutdownMonitor}, sees only the end of a broker that this run has stopped. */
+  private Optional<ShutdownReport> shutdown(SimNode node, Restart restart) {
+    return node.broker
+            && node.stoppedAt.isAfter(runStartedAt)
+            && restart.processStartedAt().equals(Optional.of(node.stoppedProcess))
+        ? Optional.of(new ShutdownReport(!node.stopWasKill, "it was watched"))
+        : Optional.empty();
+  }
+
+  /** A slow replica fetches one record a second, and any other that is out of sync is stuck. */
+  private ReplicaLag lag(SimNode node, Instant now) {
+    long fetched =
+        node.catchesUpAt.equals(Instant.MIN)
+            ? 0
+            : Collections.min(List.of(now, node.catchesUpAt)).getEpochSecond();
+    return new ReplicaLag(RECORDS, fetched, Optional.empty());
   }
 
   private static ServerInfo serverInfo(SimNode node, Instant now) {

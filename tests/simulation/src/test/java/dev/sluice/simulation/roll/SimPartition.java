@@ -38,6 +38,17 @@ final class SimPartition {
   /** When a replica last joined the ISR. */
   Instant expandedAt = Instant.MIN;
 
+  Instant shrunkAt = Instant.MIN;
+
+  /** The replicas that came back empty, and have not caught up since. */
+  int emptyReplicas;
+
+  /** How often its only copy was lost. Producers refill the log, but in a later leader epoch. */
+  int losses;
+
+  /** The nodes that lost its records in a restart, as long as no halt has reported that. */
+  int unreportedLosses;
+
   private final int strictBrokers;
 
   /**
@@ -106,12 +117,13 @@ final class SimPartition {
    * ISR, so a replica that leaves then remains an eligible leader (KIP-966). Kafka does not combine
    * that feature with per-broker defaults.
    */
-  void leaveIsr(int nodeId) {
+  void leaveIsr(int nodeId, Instant now) {
     int bit = 1 << nodeId;
     if ((isr & bit) == 0 || isr == bit) {
       return;
     }
     isr &= ~bit;
+    shrunkAt = now;
     if (Integer.bitCount(isr) < topicMinIsr) {
       elr |= bit;
     }
@@ -119,6 +131,7 @@ final class SimPartition {
 
   void joinIsr(int nodeId, Instant now) {
     isr |= 1 << nodeId;
+    emptyReplicas &= ~isr;
     elr = Integer.bitCount(isr) >= topicMinIsr ? 0 : elr & ~isr;
     expandedAt = now;
   }

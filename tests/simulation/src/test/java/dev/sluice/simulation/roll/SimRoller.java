@@ -1,5 +1,7 @@
 package dev.sluice.simulation.roll;
 
+import dev.sluice.planner.change.Check;
+import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.history.HealthHistory;
 import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.RollHistory;
@@ -7,7 +9,6 @@ import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeAssessment;
-import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.SafetyRule;
@@ -82,7 +83,7 @@ final class SimRoller {
   }
 
   void soakFor(Duration duration) {
-    policy = policy.withVerify(new VerifyPolicy(duration, Set.of()));
+    policy = policy.withVerify(new VerifyPolicy(duration, Set.of(), false, Set.of()));
   }
 
   void start() {
@@ -117,9 +118,7 @@ final class SimRoller {
   /** Moves leadership back to the restarted brokers that wait for it. */
   static void electPreferredLeaders(SimKafkaCluster cluster, RollDecision decision) {
     for (NodeAssessment node : decision.nodes()) {
-      if (decision instanceof RollDecision.Wait
-          && node.state() instanceof NodeState.CatchingUp(var phase, _, _)
-          && phase == NodeState.CatchingUp.Phase.LEADERSHIP) {
+      if (decision instanceof RollDecision.Wait && node.awaits(Check.LEADERSHIP)) {
         cluster.electPreferredLeader(cluster.nodes.get(node.nodeId()));
       }
     }
@@ -157,7 +156,7 @@ final class SimRoller {
           && journal.forNode(node.id).pendingRestart().isEmpty()) {
         cluster.restartByHand(node);
       }
-      if (journal.forNode(node.id).activeVerification().isEmpty()) {
+      if (journal.forNode(node.id).change().pending().isEmpty()) {
         cluster.clients.ifPresent(model -> model.repairByHand(node));
       }
     }
@@ -217,7 +216,7 @@ final class SimRoller {
       SimObserver.Observation observation = observer.start(history, policy);
       schedule(
           50,
-          maxDurationMs,
+          observation.isTorn() ? 10_000 : maxDurationMs,
           () -> {
             ClusterSnapshot snapshot = observation.complete();
             Obstacles obstacles =
@@ -257,6 +256,9 @@ final class SimRoller {
       outcomeChecker.afterDecision(decision, policy);
       electPreferredLeaders(cluster, decision);
       if (decision instanceof RollDecision.Execute batch) {
+        history = history.afterObservation(decision);
+        journal = history;
+        outcomeChecker.afterObservationJournaled(decision);
         observe(1_000, fresh -> recheck(batch, fresh));
       } else {
         apply(decision);
@@ -267,7 +269,7 @@ final class SimRoller {
     private void recheck(RollDecision.Execute batch, Input fresh) {
       if (fresh.snapshot().obstacles().concurrentRoll().isEmpty()
           && planner.recheck(batch, fresh)) {
-        apply(batch);
+        apply(batch.withChecksFrom(fresh.snapshot()));
       } else {
         cluster.trace.append(time.now() + " dropped: " + batch.message());
         droppedDecisions++;
@@ -303,18 +305,22 @@ final class SimRoller {
     private void execute(RollDecision.Execute batch) {
       checker.beforeAction(batch, policy.forbidOutages());
       cluster.configs.ifPresent(model -> model.onAction(batch, policy));
-      batch.targets().forEach((id, action) -> executeOnNode(cluster.nodes.get(id), action));
+      batch
+          .targets()
+          .forEach(
+              (id, action) ->
+                  executeOnNode(cluster.nodes.get(id), action, batch.nodes().get(id).isActive()));
       schedule(500, 3_000, this::poll);
     }
   }
 
-  private void executeOnNode(SimNode node, RequiredAction requiredAction) {
+  private void executeOnNode(SimNode node, RequiredAction requiredAction, boolean wasActive) {
     if (node.pendingConfigUpdate && !node.rejectsConfigUpdates) {
       node.pendingConfigUpdate = false;
       cluster.clients.ifPresent(model -> model.onUpdateApplied(node));
     }
     switch (requiredAction) {
-      case RequiredAction.Restart _ -> cluster.restart(node);
+      case RequiredAction.Restart _ -> cluster.restartForRoll(node, wasActive);
       case RequiredAction.Reconfigure _ -> {}
       case RequiredAction.None _, RequiredAction.Undetermined _ ->
           throw new IllegalStateException("Action is not executable: " + requiredAction);
@@ -349,7 +355,15 @@ final class SimRoller {
     policy = withRules(policy, policy.forbidOutages(), exemptions);
     cluster.hasUnmanagedNode &= !(reason instanceof HaltReason.UnmanagedNodes);
     cluster.rejectsCredentials &= !(reason instanceof HaltReason.PermanentErrors);
-    if (random.oneIn(3) || (!finalRoll && reason instanceof HaltReason.ConfigRejected)) {
+    if (reason instanceof HaltReason.RestartFailed(int nodeId, _, var type, _)
+        && type == Failure.Type.STORAGE_LOST
+        && random.oneIn(2)) {
+      // The operator accepts the loss with --no-resume.
+      journal.nodesWithLostStorage().forEach(outcomeChecker::onLossAccepted);
+      journal = journal.withLossesAccepted();
+      cluster.trace.append(time.now() + " accepted the loss of node " + nodeId);
+      startNextRoll();
+    } else if (random.oneIn(3) || (!finalRoll && reason instanceof HaltReason.ConfigRejected)) {
       startNextRoll();
     } else {
       startRun();
@@ -372,6 +386,7 @@ final class SimRoller {
 
   private boolean requiresExemption(BlockReason reason) {
     return reason instanceof BlockReason.EligibleLeaderReplica
+        || reason instanceof BlockReason.MetadataLogUnknown
         || (cluster.servingMask() == 0
             && (reason instanceof BlockReason.PartitionsUnknown
                 || reason instanceof BlockReason.ReassignmentInProgress));

@@ -1,9 +1,12 @@
 package dev.sluice.bench.micro;
 
+import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.Progress;
+import dev.sluice.planner.change.Restart;
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.planner.history.RollHistory;
-import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.planner.snapshot.NodeRole;
@@ -66,18 +69,14 @@ record SyntheticCluster(int brokers, int partitions, long seed) {
   /** Returns a history in which the first broker has passed, so that the others are batched. */
   RollHistory history() {
     var reason = new RestartReason.RevisionChanged("running-revision", "desired-revision");
-    var restart = new NodeHistory.Restart(NOW, Optional.empty(), List.of(reason), true);
+    var restart = new Restart(NOW, Optional.empty(), List.of(reason), true);
     var passed =
         new NodeHistory(
-            Optional.empty(),
-            Optional.empty(),
-            new TreeMap<>(Map.of(reason.kind(), 1)),
+            new NodeChange.Accepted(new TreeMap<>()),
+            new NodeHistory.Attempts(new TreeMap<>(Map.of(reason.kind(), 1)), 0, Optional.empty()),
+            Progress.NONE,
             Optional.of(restart),
-            0,
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
+            false,
             List.of());
     return RollHistory.EMPTY.withNodes(Map.of(0, passed), Optional.empty());
   }

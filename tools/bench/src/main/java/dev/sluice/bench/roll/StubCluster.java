@@ -43,11 +43,13 @@ import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.DescribeTopicPartitionsResponsePartition;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.DescribeTopicPartitionsResponseTopic;
 import org.apache.kafka.common.message.ListConfigResourcesResponseData;
+import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
 import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsTopicResponse;
 import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
+import org.apache.kafka.common.message.ListTransactionsResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
@@ -106,7 +108,8 @@ final class StubCluster implements AutoCloseable {
         case METADATA -> 12;
         case LIST_OFFSETS -> this == KAFKA_3_9 ? 9 : 8;
         case DESCRIBE_CONFIGS, DESCRIBE_LOG_DIRS -> 4;
-        case LIST_PARTITION_REASSIGNMENTS -> 0;
+        case LIST_PARTITION_REASSIGNMENTS, LIST_TRANSACTIONS -> 0;
+        case LIST_GROUPS -> 4;
         case DESCRIBE_CLUSTER -> this == KAFKA_3_9 ? 1 : 0;
         case DESCRIBE_QUORUM -> this == KAFKA_3_9 ? 2 : 1;
         case LIST_CONFIG_RESOURCES, DESCRIBE_TOPIC_PARTITIONS ->
@@ -208,6 +211,8 @@ final class StubCluster implements AutoCloseable {
           case DESCRIBE_TOPIC_PARTITIONS ->
               describePartitions((DescribeTopicPartitionsRequestData) request);
           case LIST_CONFIG_RESOURCES -> listConfigResources();
+          case LIST_GROUPS -> new ListGroupsResponseData();
+          case LIST_TRANSACTIONS -> new ListTransactionsResponseData();
           case LIST_PARTITION_REASSIGNMENTS -> new ListPartitionReassignmentsResponseData();
           default ->
               throw new IllegalStateException("The stub does not implement " + header.apiKey());

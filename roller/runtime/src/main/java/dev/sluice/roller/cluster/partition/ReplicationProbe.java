@@ -2,21 +2,16 @@ package dev.sluice.roller.cluster.partition;
 
 import dev.sluice.planner.snapshot.PartitionTable;
 import dev.sluice.planner.snapshot.ReplicationStatus;
+import dev.sluice.roller.cluster.client.EndOffsets;
 import dev.sluice.roller.cluster.client.NodeConnection;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
-import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.requests.ListOffsetsRequest;
-import org.apache.kafka.common.requests.ListOffsetsResponse;
 
 /**
  * Watches whether the followers of one broker process fetch from it, by comparing its high
@@ -26,9 +21,6 @@ import org.apache.kafka.common.requests.ListOffsetsResponse;
  */
 public final class ReplicationProbe {
   private static final int MAX_PARTITIONS = 1_000;
-
-  /** A new leader withholds its high watermark until that has reached its own epoch (KIP-207). */
-  private static final long WITHHELD = -1;
 
   private Map<TopicPartition, Offsets> previous = Map.of();
   private boolean advanced;
@@ -81,55 +73,14 @@ public final class ReplicationProbe {
 
   private static Map<TopicPartition, Offsets> fetchOffsets(
       NodeConnection connection, List<TopicPartition> partitions) throws IOException {
-    var logEnds =
-        fetchLatest(
-            connection,
-            ListOffsetsRequest.Builder.forReplica(
-                ApiKeys.LIST_OFFSETS.latestVersion(false), ListOffsetsRequest.DEBUGGING_REPLICA_ID),
-            partitions);
-    var highWatermarks =
-        fetchLatest(
-            connection,
-            ListOffsetsRequest.Builder.forConsumer(false, IsolationLevel.READ_UNCOMMITTED),
-            partitions);
+    var logEnds = EndOffsets.logEnds(connection, partitions);
+    var highWatermarks = EndOffsets.highWatermarks(connection, partitions);
     Map<TopicPartition, Offsets> offsets = new HashMap<>();
     highWatermarks.forEach(
         (partition, highWatermark) ->
             offsets.put(
                 partition,
                 new Offsets(highWatermark, logEnds.getOrDefault(partition, highWatermark))));
-    return offsets;
-  }
-
-  private static Map<TopicPartition, Long> fetchLatest(
-      NodeConnection connection,
-      ListOffsetsRequest.Builder request,
-      List<TopicPartition> partitions)
-      throws IOException {
-    Map<TopicPartition, ListOffsetsPartition> targets = new HashMap<>();
-    partitions.forEach(
-        partition ->
-            targets.put(
-                partition,
-                new ListOffsetsPartition()
-                    .setPartitionIndex(partition.partition())
-                    .setTimestamp(ListOffsetsRequest.LATEST_TIMESTAMP)));
-    Map<TopicPartition, Long> offsets = new HashMap<>();
-    for (var topic :
-        connection
-            .send(
-                request.setTargetTimes(ListOffsetsRequest.toListOffsetsTopics(targets)),
-                ListOffsetsResponse.class)
-            .topics()) {
-      for (var partition : topic.partitions()) {
-        Errors error = Errors.forCode(partition.errorCode());
-        if (error == Errors.NONE || error == Errors.OFFSET_NOT_AVAILABLE) {
-          offsets.put(
-              new TopicPartition(topic.name(), partition.partitionIndex()),
-              error == Errors.NONE ? partition.offset() : WITHHELD);
-        }
-      }
-    }
     return offsets;
   }
 }

@@ -2,11 +2,12 @@ package dev.sluice.roller.cluster.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.RequiredAction;
-import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.snapshot.NodeChecks;
@@ -74,7 +75,7 @@ class PermanentErrorDetectorTest {
             Optional.empty(),
             0,
             false,
-            NodeAssessment.RestartStatus.NONE,
+            new NodeChange.Untouched(),
             ServerInfo.UNKNOWN,
             NodeChecks.NONE,
             Optional.empty());

@@ -3,14 +3,18 @@ package dev.sluice.planner;
 import static dev.sluice.planner.MockCluster.replicas;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.planner.change.Check;
+import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.NodeState.CatchingUp;
-import dev.sluice.planner.model.NodeState.CatchingUp.Phase;
+import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.RollTimeouts;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.snapshot.ReplicaLag;
 import dev.sluice.planner.snapshot.ReplicationStatus;
 import java.time.Duration;
 import java.time.Instant;
@@ -19,12 +23,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.NullSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the conditions that restarted node 1 must meet before node 2 may stop. */
-class RestartVerifierTest {
+class ChangeVerifierTest {
 
   private static final RollTimeouts TIMEOUTS = RollTimeouts.DEFAULT;
 
@@ -38,12 +43,11 @@ class RestartVerifierTest {
 
   @ParameterizedTest
   @EnumSource(
-      value = Phase.class,
       mode = EnumSource.Mode.EXCLUDE,
-      names = {"VERIFY_HOOK", "MIN_READY_TIME", "SOAK"})
-  void shouldWaitAndThenHaltWhileConditionIsNotMet(Phase phase) {
+      names = {"VERSION", "HOOK", "READY_TIME", "SHUTDOWN", "IMPACT", "SOAK"})
+  void shouldWaitAndThenHaltWhileConditionIsNotMet(Check check) {
     var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
-    violate(phase);
+    violate(check);
 
     roll.step();
     assertThat(roll.waitReason()).isInstanceOf(WaitReason.RestartInProgress.class);
@@ -51,15 +55,15 @@ class RestartVerifierTest {
     assertHaltedByNode1(roll.finish());
     assertThat(roll.stateOf(1))
         .isInstanceOfSatisfying(
-            CatchingUp.class, state -> assertThat(state.phase()).isEqualTo(phase));
+            CatchingUp.class, state -> assertThat(state.check()).isEqualTo(check));
   }
 
-  private MockCluster violate(Phase phase) {
-    return switch (phase) {
-      case FENCED -> cluster.fenced(true, 1);
+  private MockCluster violate(Check check) {
+    return switch (check) {
+      case REGISTRATION -> cluster.fenced(true, 1);
       case QUORUM -> cluster.voterLag(1, 60_000);
-      case LOG_DIRECTORIES_UNKNOWN -> cluster.logDirsUnavailable(1);
-      case PARTITIONS_UNKNOWN -> cluster.partitionsUnavailable(true);
+      case STORAGE -> cluster.logDirsUnavailable(1);
+      case COORDINATORS -> cluster.coordinatorsLoaded(false, 1);
       case ISR -> cluster.shrinkIsr("a", 1);
       case OFFLINE_PARTITIONS -> cluster.leader("single", -1);
       case LEADERSHIP -> cluster.leader("a", 2);
@@ -67,8 +71,8 @@ class RestartVerifierTest {
       case REPLICATION -> cluster.replication(1, ReplicationStatus.STALLED);
       case LISTENERS -> cluster.checkedAt(MockCluster.START, 1);
       case CANARY -> cluster.withCanary().leadsCanary(false, 1);
-      case VERIFY_HOOK -> throw new IllegalArgumentException("A failed hook halts sooner");
-      case MIN_READY_TIME, SOAK -> throw new IllegalArgumentException("Time cannot be stopped");
+      case VERSION, HOOK, READY_TIME, SHUTDOWN, IMPACT, SOAK ->
+          throw new IllegalArgumentException("Never times out");
     };
   }
 
@@ -170,6 +174,78 @@ class RestartVerifierTest {
 
     assertThat(roll.finish().haltReason()).isInstanceOf(HaltReason.ClusterDegraded.class);
     assertThat(roll.stateOf(1)).isInstanceOf(NodeState.Ready.class);
+  }
+
+  @Test
+  void shouldWaitForReplicaThatKeepsFetchingEvenIfItsLagGrows() {
+    var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
+    cluster.shrinkIsr("a", 1);
+    for (int minute = 1; minute <= 60; minute++) {
+      cluster.lag(1, Optional.of(new ReplicaLag(1_000L * minute, minute, Optional.empty())));
+      roll.runFor(Duration.ofMinutes(1));
+    }
+    cluster.lag(1, Optional.of(new ReplicaLag(500, 61, Optional.of(Duration.ofMinutes(2)))));
+
+    assertThat(roll.step().message()).contains("1 partition, 500 records behind, about 2m left");
+    cluster.expandIsr("a", 1);
+    assertThat(roll.finish().isDone()).isTrue();
+  }
+
+  @Test
+  void shouldNotRepairReplicaThatFetchesAgainInNextRun() {
+    var halted = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
+    cluster.shrinkIsr("a", 1);
+    var roll = halted.finish().resume();
+
+    for (int fetched = 1; fetched <= 100; fetched++) {
+      cluster.lag(1, Optional.of(new ReplicaLag(1_000, fetched, Optional.empty())));
+      assertThat(roll.step()).isInstanceOf(RollDecision.Wait.class);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void shouldNotBlameNodeWhoseProgressCannotBeObserved(boolean partitionsKnown) {
+    var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
+    cluster.shrinkIsr("a", 1).lag(1, Optional.empty()).partitionsUnavailable(!partitionsKnown);
+
+    assertThat(roll.finish().haltReason())
+        .isInstanceOfSatisfying(
+            HaltReason.RestartFailed.class,
+            halt -> assertThat(halt.type()).isEqualTo(Failure.Type.UNCONFIRMED));
+    assertThat(roll.resume().finish().restartOrder()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"kafka-1:9091, false", "localhost:9091, true"})
+  void shouldSkipIdleWaitOnlyIfFollowersUseSameOpenListener(String endpoint, boolean waits) {
+    cluster.replication(1, ReplicationStatus.IDLE).replicationEndpoint(1, "kafka-1:9091");
+    var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
+    cluster.replicationEndpoint(1, endpoint);
+
+    assertNextStopAfter(roll, waits ? TIMEOUTS.idleReadyTime() : TIMEOUTS.minReadyTime());
+  }
+
+  @Test
+  void shouldFailNodeThatRestartsWhileItIsVerified() {
+    var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
+    roll.step();
+    cluster.started(1);
+
+    assertFaulty(roll);
+  }
+
+  @Test
+  void shouldSayThatNodeWentDownAfterItHadPassed() {
+    cluster.upToDate(1, 2).requestRestart(PlatformStatus.RestartTrigger.ROLL, "patch", 1, 2);
+    var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
+    while (roll.batches.size() < 2) {
+      roll.step();
+    }
+    cluster.notRunning("crashed", 1);
+
+    assertThat(roll.finish().lastMessage())
+        .contains("node 1 passed its checks, but has gone down since");
   }
 
   private static RollPolicy expecting(String version) {

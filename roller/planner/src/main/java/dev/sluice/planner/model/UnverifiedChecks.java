@@ -1,7 +1,10 @@
 package dev.sluice.planner.model;
 
+import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.snapshot.ListenerReport;
+import dev.sluice.planner.snapshot.NodeChecks;
 import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.snapshot.StorageReport;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -10,20 +13,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Names the listeners that a roll cannot verify, or can verify only in part. */
-public final class UnverifiedListeners {
+/** Names what a roll cannot verify, or could not verify of the nodes that it has accepted. */
+public final class UnverifiedChecks {
 
   /** What the same finding on several nodes has in common. */
   private record Finding(String subject, String problem) {}
 
-  private UnverifiedListeners() {}
+  private UnverifiedChecks() {}
+
+  /** Returns the nodes that a summary reports on. */
+  public static List<NodeAssessment> accepted(List<NodeAssessment> nodes) {
+    return nodes.stream().filter(node -> node.change() instanceof NodeChange.Accepted).toList();
+  }
 
   /** Returns one clause for each finding about the selected nodes. Nodes share equal findings. */
   public static List<String> describe(List<NodeAssessment> nodes) {
     Map<Finding, List<Integer>> nodeIds = new LinkedHashMap<>();
     Map<Finding, String> examples = new HashMap<>();
     for (NodeAssessment node : nodes.stream().filter(NodeAssessment::selected).toList()) {
-      findings(node.checks().listeners())
+      findings(node)
           .forEach(
               (finding, detail) -> {
                 nodeIds.computeIfAbsent(finding, _ -> new ArrayList<>()).add(node.nodeId());
@@ -41,6 +49,19 @@ public final class UnverifiedListeners {
                         finding.problem(),
                         examples.get(finding))));
     return clauses;
+  }
+
+  private static Map<Finding, String> findings(NodeAssessment node) {
+    Map<Finding, String> findings = findings(node.checks().listeners());
+    if (node.change() instanceof NodeChange.Accepted(var unverified)) {
+      unverified.forEach(
+          (check, reason) ->
+              findings.put(new Finding("the " + check.label() + " check", reason), ""));
+    } else if (node.checks().storage() instanceof Observed.Known<StorageReport>(var storage, _)
+        && !node.checks().equals(NodeChecks.NONE)) {
+      storage.findGap().ifPresent(gap -> findings.put(new Finding("the storage check", gap), ""));
+    }
+    return findings;
   }
 
   /** Returns the first failure of each listener, with the details that differ between nodes. */

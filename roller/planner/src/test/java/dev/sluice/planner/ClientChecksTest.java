@@ -3,6 +3,7 @@ package dev.sluice.planner;
 import static dev.sluice.planner.MockCluster.replicas;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.planner.change.Check;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
@@ -10,18 +11,18 @@ import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
-import dev.sluice.planner.model.NodeState.CatchingUp;
-import dev.sluice.planner.model.NodeState.CatchingUp.Phase;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.SafetyRule;
-import dev.sluice.planner.model.UnverifiedListeners;
+import dev.sluice.planner.model.UnverifiedChecks;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.RollTimeouts;
 import dev.sluice.planner.policy.VerifyPolicy;
-import dev.sluice.planner.snapshot.NodeChecks;
+import dev.sluice.planner.snapshot.CanaryStatus;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.NodeChecks;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -30,13 +31,13 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what clients must see of restarted node 1 before node 2 may stop. */
-class ClientVerifierTest {
+class ClientChecksTest {
 
   private static final Duration CHECK_TIMEOUT = RollTimeouts.DEFAULT.checkTimeout();
   private static final Duration BLIP = CHECK_TIMEOUT.minus(RollTestDriver.POLL_INTERVAL);
   private static final Duration SOAK = Duration.ofMinutes(30);
   private static final RollPolicy SOAKING =
-      RollPolicy.DEFAULT.withVerify(new VerifyPolicy(SOAK, Set.of()));
+      RollPolicy.DEFAULT.withVerify(new VerifyPolicy(SOAK, Set.of(), false, Set.of()));
 
   private final MockCluster cluster =
       MockCluster.create()
@@ -46,7 +47,7 @@ class ClientVerifierTest {
           .withCanary()
           .withVerifyHook();
 
-  enum Check {
+  enum Fault {
     LISTENER(
         "its listener CLIENT at kafka-1:9092 no longer accepts connections (connection refused)"),
     LISTING("its listeners cannot be listed: DescribeConfigs timed out"),
@@ -55,7 +56,7 @@ class ClientVerifierTest {
 
     final String defect;
 
-    Check(String defect) {
+    Fault(String defect) {
       this.defect = defect;
     }
 
@@ -71,24 +72,24 @@ class ClientVerifierTest {
 
   @ParameterizedTest
   @EnumSource
-  void shouldHaltWithCauseOnceCheckHasFailedForCheckTimeout(Check check) {
+  void shouldHaltWithCauseOnceCheckHasFailedForCheckTimeout(Fault fault) {
     var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
-    check.fail(true, cluster);
+    fault.fail(true, cluster);
 
     roll.runFor(CHECK_TIMEOUT).step();
 
-    assertHaltedByNode1(roll, check.defect);
+    assertHaltedByNode1(roll, fault.defect);
     assertThat(roll.history.health().incidents()).isEmpty();
   }
 
   @ParameterizedTest
   @EnumSource
-  void shouldTolerateRepeatedShortFailures(Check check) {
+  void shouldTolerateRepeatedShortFailures(Fault fault) {
     var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
     for (int i = 0; i < 3; i++) {
-      check.fail(true, cluster);
-      assertThat(roll.runFor(BLIP).lastMessage()).contains(check.defect);
-      check.fail(false, cluster);
+      fault.fail(true, cluster);
+      assertThat(roll.runFor(BLIP).lastMessage()).contains(fault.defect);
+      fault.fail(false, cluster);
       roll.step();
     }
 
@@ -103,7 +104,7 @@ class ClientVerifierTest {
 
     roll.step();
 
-    assertThat(roll.stateOf(1)).isEqualTo(new CatchingUp(Phase.LISTENERS, 0));
+    assertThat(roll.lastDecision().nodes().getFirst().awaits(Check.LISTENERS)).isTrue();
   }
 
   @Test
@@ -111,7 +112,7 @@ class ClientVerifierTest {
     var roll = RollTestDriver.run(cluster.brokenListeners(1, "CLIENT"));
 
     assertThat(roll.isDone()).isTrue();
-    assertThat(UnverifiedListeners.describe(roll.decisions.getFirst().nodes()))
+    assertThat(UnverifiedChecks.describe(roll.decisions.getFirst().nodes()))
         .singleElement()
         .asString()
         .contains("listener CLIENT of node 1", "connection refused");
@@ -119,7 +120,9 @@ class ClientVerifierTest {
 
   @Test
   void shouldIgnoreOnlyNamedListener() {
-    var policy = RollPolicy.DEFAULT.withVerify(new VerifyPolicy(Duration.ZERO, Set.of("client")));
+    var policy =
+        RollPolicy.DEFAULT.withVerify(
+            new VerifyPolicy(Duration.ZERO, Set.of("client"), false, Set.of()));
     var roll = RollTestDriver.begin(cluster, policy);
     cluster.brokenListeners(1, "CLIENT", "INTERNAL");
 
@@ -130,8 +133,8 @@ class ClientVerifierTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"LISTENERS", "CANARY", "VERIFY_HOOK"})
-  void shouldNotAcceptResultFromBeforeRestart(Phase phase) {
+  @EnumSource(names = {"LISTENERS", "CANARY", "HOOK"})
+  void shouldNotAcceptResultFromBeforeRestart(Check check) {
     NodeChecks stale = cluster.snapshot().node(1).checks();
     var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
     ClusterSnapshot snapshot = cluster.snapshot();
@@ -142,10 +145,10 @@ class ClientVerifierTest {
         snapshot
             .node(1)
             .withChecks(
-                new NodeChecks(
-                    (phase == Phase.LISTENERS ? stale : fresh).listeners(),
-                    (phase == Phase.CANARY ? stale : fresh).canaries(),
-                    (phase == Phase.VERIFY_HOOK ? stale : fresh).hook())));
+                fresh.withClients(
+                    (check == Check.LISTENERS ? stale : fresh).listeners(),
+                    (check == Check.CANARY ? stale : fresh).canaries(),
+                    (check == Check.HOOK ? stale : fresh).hook())));
     var mixed =
         new ClusterSnapshot(
             snapshot.now(),
@@ -157,7 +160,7 @@ class ClientVerifierTest {
 
     NodeAssessment node = Planner.assess(mixed, roll.history, RollPolicy.DEFAULT).getFirst();
 
-    assertThat(node.state()).isEqualTo(new CatchingUp(phase, 0));
+    assertThat(node.awaits(check)).isTrue();
     assertThat(node.failedCheck()).isEmpty();
   }
 
@@ -172,7 +175,7 @@ class ClientVerifierTest {
         new RollTestDriver(cluster, RollPolicy.DEFAULT, sameRoll ? halted : halted.forNextRoll())
             .finish();
 
-    assertHaltedByNode1(repair, Check.LISTENER.defect);
+    assertHaltedByNode1(repair, Fault.LISTENER.defect);
   }
 
   @Test
@@ -186,7 +189,7 @@ class ClientVerifierTest {
     roll.step();
     cluster.brokenListeners(1, "CLIENT");
 
-    assertHaltedByNode1(roll.finish(), Check.LISTENER.defect);
+    assertHaltedByNode1(roll.finish(), Fault.LISTENER.defect);
   }
 
   @Test
@@ -202,7 +205,7 @@ class ClientVerifierTest {
     var roll = RollTestDriver.run(cluster.canaryFails(true, 3));
 
     assertThat(roll.actions).isEmpty();
-    assertThat(roll.haltReason()).isInstanceOf(HaltReason.CanaryFailed.class);
+    assertThat(roll.haltReason()).isInstanceOf(HaltReason.CheckFailsBeforeChange.class);
     assertThat(roll.lastMessage()).contains("node 3", "not authorized");
   }
 
@@ -312,6 +315,15 @@ class ClientVerifierTest {
   }
 
   @Test
+  void shouldSoakNextNodeTooIfFirstWasRolledBackInPreviousRoll() {
+    var roll =
+        new RollTestDriver(
+            cluster.allOutdated(), SOAKING, RollHistory.EMPTY.withReverted(Set.of(1)));
+
+    assertThat(soakedNodes(roll.finish())).containsExactly(1, 2);
+  }
+
+  @Test
   void shouldSoakForGivenTimeDespiteBlip() {
     var roll = RollTestDriver.begin(cluster, SOAKING).runFor(SOAK.dividedBy(2));
     cluster.canaryFails(true, 1);
@@ -325,11 +337,11 @@ class ClientVerifierTest {
 
   @ParameterizedTest
   @EnumSource
-  void shouldHaltIfCheckFailsDuringSoak(Check check) {
+  void shouldHaltIfCheckFailsDuringSoak(Fault fault) {
     var roll = RollTestDriver.begin(cluster, SOAKING).runFor(SOAK.dividedBy(2));
-    check.fail(true, cluster);
+    fault.fail(true, cluster);
 
-    assertHaltedByNode1(roll.finish(), check.defect);
+    assertHaltedByNode1(roll.finish(), fault.defect);
   }
 
   @Test
@@ -337,7 +349,7 @@ class ClientVerifierTest {
     var roll = RollTestDriver.begin(cluster, SOAKING).runFor(SOAK.dividedBy(2));
     cluster.started(1);
 
-    assertHaltedByNode1(roll.finish(), "it restarted during the soak");
+    assertHaltedByNode1(roll.finish(), "it restarted while it was being verified");
   }
 
   @Test
@@ -360,6 +372,104 @@ class ClientVerifierTest {
     roll.decisions.clear();
 
     assertThat(soakedNodes(roll.finish())).contains(1).doesNotContain(3);
+  }
+
+  @Test
+  void shouldFailNodeWhoseCanaryOftenNeedsRetries() {
+    var roll = RollTestDriver.begin(cluster.advanceTime(Duration.ofMinutes(1)), RollPolicy.DEFAULT);
+    cluster.canaryErrorsPerSecond(1, 1);
+
+    assertHaltedByNode1(roll.finish(), "failed or needed a retry, against 0 of 240 before");
+  }
+
+  @Test
+  void shouldAcceptErrorRateThatNodeHadBefore() {
+    cluster.canaryErrorsPerSecond(1, 1).advanceTime(Duration.ofMinutes(1));
+
+    assertThat(RollTestDriver.run(cluster).isDone()).isTrue();
+  }
+
+  @Test
+  void shouldFailNodeThatBeginsToRejectRecordsWithoutKey() {
+    var roll = RollTestDriver.begin(cluster.canaryNeedsKey(2), RollPolicy.DEFAULT);
+    cluster.canaryNeedsKey(1);
+
+    assertHaltedByNode1(roll.finish(), "log.cleanup.policy");
+    assertHaltedByNode1(roll.resume().finish(), "log.cleanup.policy");
+  }
+
+  @Test
+  void shouldListCordonedBrokerThatCanaryCannotReach() {
+    var roll = RollTestDriver.run(cluster.canaryRoute(CanaryStatus.Route.NO_PARTITION, 1));
+
+    assertThat(roll.isDone()).isTrue();
+    assertThat(UnverifiedChecks.describe(roll.lastDecision().nodes()))
+        .singleElement()
+        .asString()
+        .startsWith("the canary check of node 1: it is cordoned");
+  }
+
+  @Test
+  void shouldAcceptNodeThatAlwaysNeededKey() {
+    assertThat(RollTestDriver.run(cluster.canaryNeedsKey(1)).isDone()).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void shouldRequireChecksOfEarlierRunUnlessTheyAreWaived(boolean sameRoll) {
+    var first = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
+    cluster.canaryFails(true, 1);
+    RollHistory history = first.finish().history.afterHalt();
+    history = sameRoll ? history : history.forNextRoll();
+    cluster.withoutCanaryAndHook();
+
+    var unchecked = new RollTestDriver(cluster, RollPolicy.DEFAULT, history).finish();
+    assertThat(unchecked.lastMessage()).contains("--canary client.properties", "--waive canary");
+    assertThat(unchecked.resume().finish().actions).isEmpty();
+    assertThat(new RollTestDriver(cluster, waiving(Check.CANARY), history).finish().lastMessage())
+        .contains("--waive hook");
+
+    var waived = new RollTestDriver(cluster, waiving(Check.CANARY, Check.HOOK), history).finish();
+    assertThat(waived.isDone()).isTrue();
+    assertThat(UnverifiedChecks.describe(waived.lastDecision().nodes()))
+        .containsExactly(
+            "the canary check of node 1: it was waived", "the hook check of node 1: it was waived");
+  }
+
+  @Test
+  void shouldRequireExpectedVersionThatNodeFailedInEarlierRun() {
+    var first =
+        RollTestDriver.run(cluster, RollPolicy.DEFAULT.withExpectedVersion(Optional.of("4.5")));
+
+    assertThat(
+            new RollTestDriver(cluster, RollPolicy.DEFAULT, first.history.afterHalt())
+                .finish()
+                .lastMessage())
+        .contains("--waive version");
+  }
+
+  @Test
+  void shouldChangeNothingIfHookAlreadyFails() {
+    var roll = RollTestDriver.run(cluster.hookFails(true, 1));
+
+    assertThat(roll.actions).isEmpty();
+    assertThat(roll.haltReason()).isInstanceOf(HaltReason.CheckFailsBeforeChange.class);
+    assertThat(roll.lastMessage()).contains("the verify hook already fails for node 1");
+  }
+
+  @Test
+  void shouldNotHaltForCanaryErrorsDuringAnnouncedOutage() {
+    var roll = RollTestDriver.begin(cluster.topic("single", 1, replicas(1), 1), RollPolicy.DEFAULT);
+    cluster.exited(1).shrinkIsr("a", 1).canaryFails(true, 3);
+    roll.runFor(CHECK_TIMEOUT.multipliedBy(2));
+    cluster.started(1).expandIsr("a", 1).canaryFails(false, 3);
+
+    assertThat(roll.finish().isDone()).isTrue();
+  }
+
+  private static RollPolicy waiving(Check... checks) {
+    return RollPolicy.DEFAULT.withVerify(
+        new VerifyPolicy(Duration.ZERO, Set.of(), false, Set.of(checks)));
   }
 
   private static List<Integer> soakedNodes(RollTestDriver roll) {

@@ -1,0 +1,71 @@
+package dev.sluice.planner.change;
+
+import dev.sluice.planner.snapshot.CanaryStatus;
+import dev.sluice.planner.snapshot.ListenerProperty;
+import dev.sluice.planner.snapshot.ListenerReport;
+import dev.sluice.planner.snapshot.NodeChecks;
+import dev.sluice.planner.snapshot.StorageReport;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * What a node had just before its first change, and must have again.
+ *
+ * @param listeners the listener properties that held
+ * @param replicationEndpoint see {@link ListenerReport#replicationEndpoint}
+ * @param canaries the round trips of each canary through the node, by the canary's name
+ * @param hasHook whether the run had a verify hook
+ */
+public record Baseline(
+    List<ListenerProperty> listeners,
+    Optional<String> replicationEndpoint,
+    StorageReport storage,
+    SortedMap<String, CanaryStatus.Counts> canaries,
+    boolean hasHook) {
+
+  /** The baseline of a node that did not run. */
+  public static final Baseline NONE = of(NodeChecks.NONE);
+
+  public static Baseline of(NodeChecks checks) {
+    ListenerReport listeners = checks.listeners().toOptional().orElse(ListenerReport.EMPTY);
+    SortedMap<String, CanaryStatus.Counts> canaries = new TreeMap<>();
+    checks.canaries().forEach(canary -> canaries.put(canary.name(), canary.counts()));
+    return new Baseline(
+        listeners.confirmed(),
+        listeners.replicationEndpoint(),
+        checks.storage().toOptional().orElse(StorageReport.EMPTY),
+        Collections.unmodifiableSortedMap(canaries),
+        checks.hook().isPresent());
+  }
+
+  /**
+   * Adds the logs whose only copy the node has come to hold since, which a repair must keep too.
+   */
+  public Baseline withOnlyCopiesOf(Baseline later) {
+    Map<String, StorageReport.Log> logs = new LinkedHashMap<>();
+    storage.logs().forEach(log -> logs.put(log.name(), log));
+    for (StorageReport.Log log : later.storage.logs()) {
+      if (log.onlyCopy()) {
+        logs.merge(
+            log.name(),
+            log,
+            (old, _) ->
+                old.topicId().equals(log.topicId())
+                        && (old.onlyCopy() || old.endOffset() > log.endOffset())
+                    ? old
+                    : log);
+      }
+    }
+    var merged =
+        storage.directories().isEmpty()
+            ? later.storage
+            : new StorageReport(
+                storage.directories(), List.copyOf(logs.values()), storage.omittedLogs());
+    return new Baseline(listeners, replicationEndpoint, merged, canaries, hasHook);
+  }
+}

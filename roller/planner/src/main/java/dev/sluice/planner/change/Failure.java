@@ -1,0 +1,24 @@
+package dev.sluice.planner.change;
+
+import java.time.Instant;
+
+/**
+ * Why a changed node failed.
+ *
+ * @param cause a phrase that follows the node's name, such as "failed verification: …"
+ * @param process the start time of the process that failed
+ */
+public record Failure(Type type, Check check, String cause, Instant process) {
+
+  /** Decides what may follow. The names are journaled. */
+  public enum Type {
+    /** There is evidence against the node. It is rolled back, or restarted by the next run. */
+    DEFECT,
+    /** It was not seen to make progress, but may be healthy. It is not rolled back. */
+    UNCONFIRMED,
+    /** It has less data than before. A restart or a rollback would only hide that. */
+    STORAGE_LOST,
+    /** This run lacks a check that the change began with. */
+    CHECK_MISSING
+  }
+}

@@ -1,0 +1,89 @@
+package dev.sluice.planner.change;
+
+import dev.sluice.planner.snapshot.CanaryStatus;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * How far a changed node has come. It is not journaled, because its timers mean nothing while no
+ * roller observes the node.
+ *
+ * @param furthest only passing this point counts as progress, so a crash loop makes none
+ * @param progressAt when the node last passed that point or fetched records; {@link Instant#MAX}
+ *     before the first observation
+ * @param fetched see {@link ReplicaLag#fetched}
+ * @param failingSince since when a check has failed without interruption
+ * @param watch begins when the node first serves with the change
+ */
+public record Progress(
+    Milestone furthest,
+    Instant progressAt,
+    long fetched,
+    Optional<Instant> failingSince,
+    Optional<Watch> watch) {
+
+  public static final Progress NONE = since(Instant.MAX);
+
+  public static Progress since(Instant time) {
+    return new Progress(Milestone.NONE, time, 0, Optional.empty(), Optional.empty());
+  }
+
+  /**
+   * A point on the way to being accepted.
+   *
+   * @param rank higher is closer
+   * @param remaining the work that is left at this rank
+   */
+  public record Milestone(int rank, long remaining) {
+
+    public static final Milestone NONE = new Milestone(0, 0);
+    public static final Milestone STARTING = new Milestone(1, 0);
+
+    public static Milestone recovering(int logs, int segments) {
+      return new Milestone(2, ((long) logs << 32) + segments);
+    }
+
+    @SuppressWarnings("EnumOrdinal") // The checks are declared in the order of progress.
+    public static Milestone of(Check check, long remaining) {
+      return new Milestone(3 + check.ordinal(), remaining);
+    }
+
+    boolean isAheadOf(Milestone other) {
+      return rank > other.rank || (rank == other.rank && remaining < other.remaining);
+    }
+  }
+
+  /**
+   * The observation of one serving process.
+   *
+   * @param process its start time
+   * @param healthySince since when it has passed every check before {@link Check#READY_TIME}
+   * @param canaryStart the counts of each canary when the node first served it, by name
+   */
+  public record Watch(
+      Instant process,
+      Optional<Instant> healthySince,
+      Optional<Instant> soakingSince,
+      Map<String, CanaryStatus.Counts> canaryStart) {}
+
+  /** Returns the progress after the node was seen at a point, with that many records fetched. */
+  public Progress after(Milestone current, long nowFetched, Instant now) {
+    boolean ahead = current.isAheadOf(furthest);
+    return new Progress(
+        ahead ? current : furthest,
+        ahead || nowFetched > fetched || now.isBefore(progressAt) ? now : progressAt,
+        nowFetched,
+        failingSince,
+        watch);
+  }
+
+  public Progress with(Optional<Instant> newFailingSince, Optional<Watch> newWatch) {
+    return new Progress(furthest, progressAt, fetched, newFailingSince, newWatch);
+  }
+
+  /** Returns whether the node has passed all checks before the given one. */
+  public boolean hasReached(Check check) {
+    return furthest.rank() >= Milestone.of(check, 0).rank();
+  }
+}

@@ -1,0 +1,73 @@
+package dev.sluice.roller.cluster.client;
+
+import java.io.IOException;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.apache.kafka.common.requests.ListOffsetsResponse;
+
+/** Reads offsets from one broker. A partition for which it returns an error is left out. */
+public final class EndOffsets {
+
+  /** A new leader withholds its high watermark until that has reached its own epoch (KIP-207). */
+  public static final long WITHHELD = -1;
+
+  private EndOffsets() {}
+
+  /** Returns the log end offsets of the broker's own replicas, whether it leads or follows. */
+  public static Map<TopicPartition, Long> logEnds(
+      NodeConnection connection, Collection<TopicPartition> partitions) throws IOException {
+    return fetchLatest(
+        connection,
+        ListOffsetsRequest.Builder.forReplica(
+            ApiKeys.LIST_OFFSETS.latestVersion(false), ListOffsetsRequest.DEBUGGING_REPLICA_ID),
+        partitions);
+  }
+
+  /** Returns the high watermarks of partitions that the broker leads, or {@link #WITHHELD}. */
+  public static Map<TopicPartition, Long> highWatermarks(
+      NodeConnection connection, Collection<TopicPartition> partitions) throws IOException {
+    return fetchLatest(
+        connection,
+        ListOffsetsRequest.Builder.forConsumer(false, IsolationLevel.READ_UNCOMMITTED),
+        partitions);
+  }
+
+  private static Map<TopicPartition, Long> fetchLatest(
+      NodeConnection connection,
+      ListOffsetsRequest.Builder request,
+      Collection<TopicPartition> partitions)
+      throws IOException {
+    Map<TopicPartition, ListOffsetsPartition> targets = new HashMap<>();
+    partitions.forEach(
+        partition ->
+            targets.put(
+                partition,
+                new ListOffsetsPartition()
+                    .setPartitionIndex(partition.partition())
+                    .setTimestamp(ListOffsetsRequest.LATEST_TIMESTAMP)));
+    Map<TopicPartition, Long> offsets = new HashMap<>();
+    for (var topic :
+        connection
+            .send(
+                request.setTargetTimes(ListOffsetsRequest.toListOffsetsTopics(targets)),
+                ListOffsetsResponse.class)
+            .topics()) {
+      for (var partition : topic.partitions()) {
+        Errors error = Errors.forCode(partition.errorCode());
+        if (error == Errors.NONE || error == Errors.OFFSET_NOT_AVAILABLE) {
+          offsets.put(
+              new TopicPartition(topic.name(), partition.partitionIndex()),
+              error == Errors.NONE ? partition.offset() : WITHHELD);
+        }
+      }
+    }
+    return offsets;
+  }
+}

@@ -1,0 +1,36 @@
+package dev.sluice.roller.verify;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.planner.snapshot.ListenerProperty;
+import dev.sluice.planner.snapshot.ListenerProperty.Kind;
+import dev.sluice.planner.snapshot.ListenerReport;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ListenerMonitorTest {
+
+  @ParameterizedTest
+  @CsvSource({
+    "PLAINTEXT, '', true",
+    "SASL_PLAINTEXT, '', false",
+    "SSL, '', false",
+    "PLAINTEXT, StandardAuthorizer, false"
+  })
+  void shouldVouchForFollowersOnlyIfTheyNeedNoCredentials(
+      String protocol, String authorizer, boolean vouches) {
+    var checks =
+        Stream.of(
+                new ListenerProperty("INTERNAL", Kind.PROTOCOL, protocol),
+                new ListenerProperty("INTERNAL", Kind.NODE, ""))
+            .map(property -> new ListenerReport.Check(property, "kafka-1:9091", Optional.empty()))
+            .toList();
+    var config =
+        Map.of("inter.broker.listener.name", "internal", "authorizer.class.name", authorizer);
+
+    assertThat(ListenerMonitor.replicationEndpoint(config, checks).isPresent()).isEqualTo(vouches);
+  }
+}
