@@ -23,6 +23,7 @@ import org.apache.kafka.clients.admin.FeatureUpdate;
 import org.apache.kafka.clients.admin.FeatureUpdate.UpgradeType;
 import org.apache.kafka.clients.admin.UpdateFeaturesOptions;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -139,6 +140,125 @@ class RollGuaranteesIT {
       assertThat(result(roll).at("/result/message").asText())
           .contains("node " + nodeId + " was not shut down in a controlled way");
       assertThat(cluster.kafka().node(nodeId).isAlive()).isTrue();
+    }
+  }
+
+  /** With a refill, only the leader epoch and the journal's baseline show that records are gone. */
+  @ParameterizedTest(name = "refilled while no roller runs: {0}")
+  @ValueSource(booleans = {false, true})
+  void shouldHaltAtEmptyDiskAndContinueOnceItIsBack(boolean refilled) throws Exception {
+    var topic = cluster.createTopic(List.of(List.of(1)), Map.of());
+    cluster.write(topic, 99, 1);
+    var node = cluster.kafka().node(1);
+    var data = Path.of(requireNonNull(node.properties().getProperty("log.dirs")));
+    var unmounted = data.resolveSibling("unmounted");
+    var roller =
+        cluster
+            .roller(dir)
+            .withRestartScript(
+                "node stop; mv '%s' '%s'; %s node start"
+                    .formatted(data, unmounted, refilled ? "pause;" : ""));
+    try {
+      if (refilled) {
+        try (var killed = roller.start("run", "--reason=a test", "--node=1")) {
+          roller.awaitPause(killed);
+          killed.signal("KILL");
+          killed.awaitExit();
+        }
+        roller.release();
+        cluster.write(topic, 200, 1);
+      }
+      for (int run = 0; run < 2; run++) {
+        try (var roll = roller.start("run", "--reason=a test", "--node=1")) {
+          cluster.assertExit(roll, 3, 1);
+          assertThat(result(roll).at("/result/message").asText())
+              .contains("node 1 lost its storage", topic + "-0 ends at offset 0 instead of 100");
+          assertThat(roll.output()).doesNotContain("  OK");
+        }
+      }
+      assertThat(cluster.starts()).isEqualTo(Map.of(1, 1));
+    } finally {
+      if (Files.exists(unmounted)) {
+        node.stop();
+        Utils.delete(data.toFile());
+        Files.move(unmounted, data);
+      }
+    }
+
+    try (var roll =
+        roller
+            .withRestartScript("node restart")
+            .withPolicy("startupTimeout", "1m")
+            .start("run", "--reason=a test", "--node=1")) {
+      cluster.assertExit(roll, 0, 1);
+    }
+  }
+
+  @Test
+  void shouldWaitForThrottledReplicaAndShowItsLag() throws Exception {
+    var topic = cluster.createThrottledTopic(List.of(2, 3, 1));
+    var roller =
+        cluster
+            .roller(dir)
+            .withPolicy("restartProgressTimeout", "50s")
+            .withRestartScript("node stop; pause; node start");
+
+    try (var roll =
+        roller.start(
+            "run",
+            "--reason=a test",
+            "--node=1",
+            "--rollback-command=touch '%s'".formatted(dir.resolve("rolled-back")))) {
+      roller.awaitPause(roll);
+      cluster.write(topic, 1_000, WatchedCluster.FETCH_BYTES);
+      roller.release();
+      // A log gets this line every 30 seconds, so the third comes after the timeout.
+      await()
+          .atMost(ROLL_TIMEOUT)
+          .until(
+              () ->
+                  roll.exitsWithin(Duration.ZERO)
+                      || roll.output().split("records behind", -1).length > 3);
+      cluster.removeThrottles();
+
+      cluster.assertExit(roll, 0, 1);
+      assertThat(roll.output())
+          .containsPattern("1 partition, \\d+ records behind, about \\w+ left");
+    }
+    assertThat(dir.resolve("rolled-back")).doesNotExist();
+    assertThat(cluster.starts()).isEqualTo(Map.of(1, 1));
+  }
+
+  @Test
+  void shouldHaltAtDefaultThatRejectsRecordsWithoutKeyUntilCanaryIsWaived() throws Exception {
+    var canary = "--canary=" + Files.writeString(dir.resolve("app.properties"), "");
+    cluster.kafka().node(1).updateProperties(Map.of("log.cleanup.policy", "compact"));
+    var roller = cluster.roller(dir);
+
+    try (var roll = roller.start("run", "--node=1", canary)) {
+      cluster.assertExit(roll, 3, 1);
+      assertThat(roll.stdout()).contains("node 1 failed verification", "without a key");
+    }
+    try (var roll = roller.start("run", "--node=1", "--no-resume")) {
+      cluster.assertExit(roll, 3, 1);
+      assertThat(roll.stdout()).contains("--canary app.properties", "--waive canary");
+    }
+    try (var roll = roller.start("run", "--node=1", "--waive=canary")) {
+      cluster.assertExit(roll, 0, 1);
+      assertThat(result(roll).path("unverified").toString())
+          .contains("the canary check of node 1: it was waived");
+    }
+    assertThat(cluster.starts()).isEqualTo(Map.of(1, 1));
+  }
+
+  @Test
+  void shouldChangeNothingIfVerifyCommandAlreadyFails() throws Exception {
+    try (var roll =
+        cluster
+            .roller(dir)
+            .start("run", "--reason=a test", "--verify-command=no-such-command {id}")) {
+      cluster.assertExit(roll, 3, 0);
+      assertThat(roll.stdout()).contains("the verify hook already fails", "no-such-command");
     }
   }
 

@@ -69,6 +69,25 @@ class RollGuaranteesOnKafka39IT {
   }
 
   @Test
+  void shouldHaltAfterActiveControllerWasKilled() throws Exception {
+    cluster.createBusyTopic();
+    int nodeId = cluster.activeController();
+    var roller =
+        cluster
+            .roller(dir)
+            .withRestartScript(
+                "kill -KILL %1$d; while kill -0 %1$d 2>/dev/null; do sleep 0.1; done; node restart"
+                    .formatted(cluster.kafka().node(nodeId).pid()));
+
+    try (var roll = roller.start("run", "--reason=a test", "--node=" + nodeId)) {
+      cluster.assertExit(roll, 3, 1);
+      assertThat(roll.output())
+          .contains("node " + nodeId + " was not shut down in a controlled way")
+          .doesNotContain("  OK");
+    }
+  }
+
+  @Test
   void shouldKeepStrictestMinIsrWhenBrokersDisagree() throws Exception {
     var topic = cluster.createTopicWithLaggingFollower(List.of(2, 3, 1));
 

@@ -25,6 +25,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -52,7 +53,7 @@ final class WatchedCluster implements AutoCloseable {
   static final Duration MAX_REPLICA_LAG = Duration.ofSeconds(10);
 
   private static final String THROTTLE_RATE = "leader.replication.throttled.rate";
-  private static final int FETCH_BYTES = 16 << 10;
+  static final int FETCH_BYTES = 16 << 10;
 
   private final RollTestHarness harness;
   private final LocalCluster kafka;
@@ -104,9 +105,7 @@ final class WatchedCluster implements AutoCloseable {
     }
     kafka.awaitReady(LocalCluster.START_TIMEOUT);
     eventually(() -> getResult(admin.deleteTopics(getResult(admin.listTopics().names())).all()));
-    for (int id : NODE_IDS) {
-      alterConfig(broker(id), THROTTLE_RATE, "", AlterConfigOp.OpType.DELETE);
-    }
+    removeThrottles();
     deleteQuotas(); // A roller that was killed leaves its lock, which is a quota.
     resetStarts();
   }
@@ -191,6 +190,37 @@ final class WatchedCluster implements AutoCloseable {
     assertIsr(topic, 0, replicas.subList(0, replicas.size() - 1));
     resetStarts();
     return topic;
+  }
+
+  /** Creates a topic whose leader sends one fetch a second to a follower outside the ISR. */
+  String createThrottledTopic(List<Integer> replicas) throws Exception {
+    alterConfig(
+        broker(replicas.getFirst()), THROTTLE_RATE, "" + FETCH_BYTES, AlterConfigOp.OpType.SET);
+    return createTopic(
+        List.of(replicas), Map.of(MIN_ISR, "2", "leader.replication.throttled.replicas", "*"));
+  }
+
+  void removeThrottles() {
+    for (int id : NODE_IDS) {
+      alterConfig(broker(id), THROTTLE_RATE, "", AlterConfigOp.OpType.DELETE);
+    }
+  }
+
+  /** Writes records to a topic, and waits until all are acknowledged. */
+  void write(String topic, int records, int bytes) throws Exception {
+    try (var producer = clients.producer(Map.of("acks", "all"))) {
+      var sends =
+          IntStream.range(0, records)
+              .mapToObj(_ -> producer.send(new ProducerRecord<>(topic, "x".repeat(bytes))))
+              .toList();
+      for (var send : sends) {
+        send.get();
+      }
+    }
+  }
+
+  int activeController() throws Exception {
+    return harness.activeController();
   }
 
   void setMinIsr(String topic, int minIsr) {

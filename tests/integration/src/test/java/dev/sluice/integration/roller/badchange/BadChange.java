@@ -20,6 +20,7 @@ enum BadChange {
   CLIENT_ADDRESS,
   EXPIRED_CERTIFICATE,
   WRONG_HOST_CERTIFICATE,
+  FOREIGN_CERTIFICATE,
   REMOVED_MECHANISM,
   CHANGED_PASSWORD,
   DENYING_AUTHORIZER,
@@ -42,6 +43,11 @@ enum BadChange {
           case EXPIRED_CERTIFICATE -> present(broker, authority.issueExpired("broker"));
           case WRONG_HOST_CERTIFICATE ->
               present(broker, authority.issue("broker", "dns:other.example"));
+          case FOREIGN_CERTIFICATE ->
+              present(
+                  broker,
+                  TestCertificateAuthority.create("other")
+                      .issue("broker", "ip:127.0.0.1", "dns:localhost"));
           case REMOVED_MECHANISM -> Map.of(BadChangeCluster.CLIENT_MECHANISMS, "SCRAM-SHA-512");
           case CHANGED_PASSWORD ->
               replace(broker, BadChangeCluster.CLIENT_ACCOUNTS, "user_app=\"", "user_app=\"new-");

@@ -130,7 +130,13 @@ class BadChangeIT {
     try (var plan =
         cluster.sluice("plan", yaml, cluster.adminServers(), List.of("--reason=a test"))) {
       assertThat(plan.awaitExit()).as(plan.output()).isZero();
-      assertThat(plan.stdout().lines().filter(line -> line.startsWith("Not verified")))
+      assertThat(
+              plan.stdout()
+                  .lines()
+                  .filter(
+                      line ->
+                          line.startsWith("Not verified: the listener")
+                              || line.startsWith("Not verified: listener")))
           .singleElement()
           .asString()
           .contains("the listeners of node 101", "--bootstrap-controller");
@@ -223,9 +229,11 @@ class BadChangeIT {
             ? cluster.clientServers()
             : cluster.adminServers();
     var yaml = cluster.platform() + RollTestHarness.POLICY;
-    if (scenario.mode() == Mode.DYNAMIC_WITH_CRASH) {
+    if (scenario.mode() == Mode.DYNAMIC || scenario.mode() == Mode.DYNAMIC_WITH_CRASH) {
       // With a revision command, the edited file would also restart its node.
       yaml = yaml.replaceAll(" +revision:.*\n", "") + cluster.configurationSection();
+    }
+    if (scenario.mode() == Mode.DYNAMIC_WITH_CRASH) {
       Files.createFile(gate);
       try (var killed = cluster.sluice("run", yaml, servers, options)) {
         await()

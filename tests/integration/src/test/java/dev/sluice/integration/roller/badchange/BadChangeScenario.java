@@ -30,6 +30,11 @@ enum BadChangeScenario {
       "Wrong-host certificate",
       BadChange.WRONG_HOST_CERTIFICATE,
       "No subject alternative names matching"),
+  FOREIGN_CERTIFICATE_DYNAMIC(
+      "Certificate from another CA, set dynamically",
+      BadChange.FOREIGN_CERTIFICATE,
+      "SSL handshake failed",
+      Mode.DYNAMIC),
   REMOVED_MECHANISM(
       "Removed SASL mechanism",
       BadChange.REMOVED_MECHANISM,
@@ -55,6 +60,8 @@ enum BadChangeScenario {
     WITHOUT_CANARY,
     /** Sluice shares the listener that the change breaks. */
     THROUGH_CLIENT_LISTENER,
+    /** Sluice updates the running brokers, which keep their open connections. */
+    DYNAMIC,
     /** Sluice updates the running brokers, and is killed during the rollback. */
     DYNAMIC_WITH_CRASH,
     UPGRADE
