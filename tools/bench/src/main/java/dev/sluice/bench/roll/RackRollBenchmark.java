@@ -25,7 +25,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 final class RackRollBenchmark {
   private static final int BROKERS = 6;
   private static final int RACKS = 3;
-  private static final String TOPIC = "orders";
+  static final String TOPIC = "orders";
   private static final int PARTITIONS = 60;
   private static final int RECORD_BYTES = 100_000;
 
@@ -87,7 +87,7 @@ final class RackRollBenchmark {
   /**
    * Leaves the replica placement to Kafka, and writes to each partition to wait for its replicas.
    */
-  private static void createTopic(LocalCluster cluster) throws Exception {
+  static void createTopic(LocalCluster cluster) throws Exception {
     Map<String, Object> config = Map.of("bootstrap.servers", cluster.bootstrapServers());
     try (var admin = Admin.create(config);
         var producer =
@@ -104,20 +104,23 @@ final class RackRollBenchmark {
     }
   }
 
-  private static Roll roll(RollCli cli, LocalCluster cluster, int maxParallel)
-      throws IOException, InterruptedException {
-    Path file =
-        Files.writeString(
-            cluster.dir().resolve("roll.yaml"),
-            """
+  static Path writeConfig(LocalCluster cluster) throws IOException {
+    return Files.writeString(
+        cluster.dir().resolve("roll.yaml"),
+        """
             %s\
             kafka: { bootstrapServers: '%s', bootstrapControllers: '%s' }
             stateDir: roll-state
             """
-                .formatted(
-                    CommandPlatformConfig.yaml(cluster, cluster.dir()),
-                    cluster.bootstrapServers(),
-                    cluster.controllerBootstrapServers()));
+            .formatted(
+                CommandPlatformConfig.yaml(cluster, cluster.dir()),
+                cluster.bootstrapServers(),
+                cluster.controllerBootstrapServers()));
+  }
+
+  private static Roll roll(RollCli cli, LocalCluster cluster, int maxParallel)
+      throws IOException, InterruptedException {
+    Path file = writeConfig(cluster);
     String brokerIds =
         IntStream.rangeClosed(1, BROKERS)
             .mapToObj(Integer::toString)
