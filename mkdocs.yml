@@ -72,6 +72,7 @@ nav:
       - Prepare:
           - Secured clusters: roller/secured-clusters.md
           - Safety rules: roller/safety.md
+          - What "OK" means: roller/node-checks.md
           - Bad changes: roller/bad-changes.md
           - Production checklist: roller/production.md
       - Operate:
