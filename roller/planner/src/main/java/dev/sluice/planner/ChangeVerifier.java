@@ -373,7 +373,8 @@ final class ChangeVerifier {
     return change.shutdown().get().controlled()
         ? CheckResult.passed()
         : new CheckResult.NotVerifiable(
-            "it was not controlled: " + change.shutdown().get().evidence());
+            "it FAILED, as an earlier halt reported or an exemption allows: "
+                + change.shutdown().get().evidence());
   }
 
   /** Returns how the process that a restart stopped has ended, if this observation shows it. */

@@ -56,7 +56,15 @@ final class StorageCheck {
           new CheckResult.Unconfirmed("its storage cannot be read: " + reason);
       case Known<StorageReport>(_, Instant at) when at.isBefore(change.since()) ->
           new CheckResult.Unconfirmed("its storage is not verified yet");
-      case Known<StorageReport>(StorageReport now, _) -> compare(before, now, offline, ephemeral);
+      case Known<StorageReport>(StorageReport now, _) -> {
+        CheckResult result = compare(before, now, offline, ephemeral);
+        // Only a restart can load a value that no desired file has shown and no operator approved.
+        Optional<String> retention =
+            policy.configApprovals().findUnapproved(before.retention(), now.retention());
+        yield retention.isEmpty() || change.isUpdate() || result instanceof CheckResult.Failed
+            ? result
+            : CheckResult.defect("its " + retention.get());
+      }
     };
   }
 
@@ -74,7 +82,7 @@ final class StorageCheck {
         unknown++;
       } else if (end < log.endOffset()) {
         (log.onlyCopy() ? lostRecords : lostStorage)
-            .add("%s ends at offset %d instead of %d".formatted(log.name(), end, log.endOffset()));
+            .add("%s lacks offsets %d to %d".formatted(log.name(), end, log.endOffset() - 1));
       }
     }
     if (!lostRecords.isEmpty()) {

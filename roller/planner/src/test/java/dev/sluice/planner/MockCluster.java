@@ -510,7 +510,8 @@ public final class MockCluster {
             new StorageReport.Directory(
                 "/data", Optional.of(id).filter(text -> !text.isEmpty()), true)),
         List.of(logs),
-        0);
+        0,
+        Map.of());
   }
 
   MockCluster storage(int id, StorageReport report) {

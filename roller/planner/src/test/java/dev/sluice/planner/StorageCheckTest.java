@@ -4,6 +4,7 @@ import static dev.sluice.planner.MockCluster.replicas;
 import static dev.sluice.planner.MockCluster.storageReport;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.planner.config.ConfigApprovals;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.UnverifiedChecks;
@@ -13,11 +14,14 @@ import dev.sluice.planner.snapshot.StorageReport;
 import dev.sluice.planner.snapshot.StorageReport.Directory;
 import dev.sluice.planner.snapshot.StorageReport.Log;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that restarted node 1 must have its storage back before node 2 may stop. */
@@ -39,7 +43,7 @@ class StorageCheckTest {
   void shouldNameLostRecordsAndNeverRestartNodeAgain() {
     var roll = restartWith(RollPolicy.DEFAULT, storageReport("disk", ONLY_COPY.withEndOffset(0)));
 
-    assertLost(roll, "no other replica had: single-0 ends at offset 0 instead of 100");
+    assertLost(roll, "no other replica had: single-0 lacks offsets 0 to 99");
     var rerun = roll.resume().finish();
     assertThat(rerun.lastMessage()).isEqualTo(roll.lastMessage());
     assertThat(rerun.actions).isEmpty();
@@ -60,9 +64,10 @@ class StorageCheckTest {
 
     cluster.storage(
         1,
-        new StorageReport(List.of(new Directory("/mnt", Optional.empty(), false)), List.of(), 0));
+        new StorageReport(
+            List.of(new Directory("/mnt", Optional.empty(), false)), List.of(), 0, Map.of()));
     assertLost(roll.finish(), "log directory /data is gone");
-    cluster.storage(1, new StorageReport(List.of(moved), List.of(), 0));
+    cluster.storage(1, new StorageReport(List.of(moved), List.of(), 0, Map.of()));
     assertThat(new RollTestDriver(cluster, RollPolicy.DEFAULT, history).finish().isDone()).isTrue();
   }
 
@@ -70,7 +75,7 @@ class StorageCheckTest {
   @ValueSource(booleans = {true, false})
   void shouldRememberEmptyReplicaAfterItHasCaughtUp(boolean sameRoll) {
     var roll = restartWith(RollPolicy.DEFAULT, storageReport("disk", REPLICATED.withEndOffset(7)));
-    assertLost(roll, "a-0 ends at offset 7 instead of 500");
+    assertLost(roll, "a-0 lacks offsets 7 to 499");
     cluster.storage(1, storageReport("disk", REPLICATED));
     RollHistory halted = roll.history.afterHalt();
 
@@ -136,6 +141,30 @@ class StorageCheckTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "log.retention.ms, 168, false",
+    "log.retention.bytes, 1, false",
+    "log.retention.hours, 1, false",
+    "log.retention.minutes, 20000, true"
+  })
+  void shouldFailRestartThatShortensRetentionUnlessThatIsApproved(
+      String key, String value, boolean harmless) {
+    Map<String, String> before = Map.of("log.retention.hours", "168", "log.retention.bytes", "-1");
+    Map<String, String> after = new HashMap<>(before);
+    after.put(key, value);
+    var directories = storageReport("disk").directories();
+    cluster.storage(1, new StorageReport(directories, List.of(), 0, before));
+
+    var roll = restartWith(RollPolicy.DEFAULT, new StorageReport(directories, List.of(), 0, after));
+
+    assertThat(roll.isDone()).as(roll.lastMessage()).isEqualTo(harmless);
+    var approved =
+        RollPolicy.DEFAULT.withConfigApprovals(new ConfigApprovals(Set.of(), Set.of(key)));
+    assertThat(new RollTestDriver(cluster, approved, roll.history.afterHalt()).finish().isDone())
+        .isTrue();
+  }
+
   @Test
   void shouldAcceptNewEphemeralStorage() {
     assertThat(restartWith(EPHEMERAL, storageReport("new", REPLICATED.withEndOffset(0))).isDone())
@@ -166,7 +195,7 @@ class StorageCheckTest {
 
     cluster.storage(1, storageReport("disk", isolated.withEndOffset(600)));
 
-    assertLost(repair.finish(), "no other replica had: a-0 ends at offset 600 instead of 900");
+    assertLost(repair.finish(), "no other replica had: a-0 lacks offsets 600 to 899");
   }
 
   @Test

@@ -65,7 +65,10 @@ public record Baseline(
         storage.directories().isEmpty()
             ? later.storage
             : new StorageReport(
-                storage.directories(), List.copyOf(logs.values()), storage.omittedLogs());
+                storage.directories(),
+                List.copyOf(logs.values()),
+                storage.omittedLogs(),
+                storage.retention());
     return new Baseline(listeners, replicationEndpoint, merged, canaries, hasHook);
   }
 }

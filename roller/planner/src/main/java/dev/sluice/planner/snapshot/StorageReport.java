@@ -1,7 +1,11 @@
 package dev.sluice.planner.snapshot;
 
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * The storage of one node. Its size does not depend on the number of partitions.
@@ -10,10 +14,21 @@ import java.util.Optional;
  * @param logs before a change, the logs that reveal a loss best. After it, the same logs, except
  *     those that were deleted or moved away. Before a repair, both.
  * @param omittedLogs the number of logs with no other in-sync replica that did not fit
+ * @param retention the values of the {@link #RETENTION_KEYS} that a broker reports
  */
-public record StorageReport(List<Directory> directories, List<Log> logs, int omittedLogs) {
+public record StorageReport(
+    List<Directory> directories, List<Log> logs, int omittedLogs, Map<String, String> retention) {
 
-  public static final StorageReport EMPTY = new StorageReport(List.of(), List.of(), 0);
+  public static final StorageReport EMPTY = new StorageReport(List.of(), List.of(), 0, Map.of());
+
+  /** The broker defaults that decide which records are deleted. */
+  public static final Set<String> RETENTION_KEYS =
+      Set.of(
+          "log.retention.ms",
+          "log.retention.minutes",
+          "log.retention.hours",
+          "log.retention.bytes",
+          "log.cleanup.policy");
 
   /** Stands for the directory that the quorum's leader knows the node by (KIP-853). */
   public static final String METADATA_LOG = "the metadata log";
@@ -21,6 +36,7 @@ public record StorageReport(List<Directory> directories, List<Log> logs, int omi
   public StorageReport {
     directories = List.copyOf(directories);
     logs = List.copyOf(logs);
+    retention = Collections.unmodifiableMap(new TreeMap<>(retention));
   }
 
   /**

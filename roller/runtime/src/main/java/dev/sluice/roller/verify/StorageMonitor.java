@@ -101,7 +101,10 @@ final class StorageMonitor implements AutoCloseable {
                             change,
                             samples ? Optional.of(snapshot.partitions()) : Optional.empty())
                         : new StorageReport(
-                            identify(node, controllerDirectories(node), Set.of()), List.of(), 0)));
+                            identify(node, controllerDirectories(node), Set.of()),
+                            List.of(),
+                            0,
+                            Map.of())));
       }
     }
     for (var probe : probes.entrySet()) {
@@ -124,7 +127,8 @@ final class StorageMonitor implements AutoCloseable {
                             report.directories().stream(), metadataLog(nodeId, quorum).stream())
                         .toList(),
                     report.logs(),
-                    report.omittedLogs()));
+                    report.omittedLogs(),
+                    report.retention()));
   }
 
   /**
@@ -166,7 +170,7 @@ final class StorageMonitor implements AutoCloseable {
       StorageProbe probe,
       Optional<Change> change,
       Optional<Observed<PartitionTable>> toSample)
-      throws IOException, InterruptedException {
+      throws Exception {
     List<StorageReport.Log> logs = new ArrayList<>();
     if (change.isPresent()) {
       logs.addAll(probe.reread(change.get().baseline().storage().logs()));
@@ -177,8 +181,13 @@ final class StorageMonitor implements AutoCloseable {
             ? probe.sample(toSample.get().toOptional().orElse(PartitionTable.EMPTY))
             : new StorageProbe.Sample(Set.of(), List.of(), 0);
     logs.addAll(sample.logs());
+    Map<String, String> retention = new HashMap<>(describeConfig(node));
+    retention.keySet().retainAll(StorageReport.RETENTION_KEYS);
     return new StorageReport(
-        identify(node, probe.directories(), sample.usedDirectories()), logs, sample.omitted());
+        identify(node, probe.directories(), sample.usedDirectories()),
+        logs,
+        sample.omitted(),
+        retention);
   }
 
   private List<Directory> identify(RollNode node, List<String> paths, Set<String> used)
@@ -199,21 +208,25 @@ final class StorageMonitor implements AutoCloseable {
    * uses.
    */
   private List<String> controllerDirectories(RollNode node) throws Exception {
+    Map<String, String> config = describeConfig(node);
+    return Stream.of("metadata.log.dir", "log.dirs", "log.dir")
+        .flatMap(key -> Stream.ofNullable(config.get(key)))
+        .limit(1)
+        .map(paths -> paths.split(",", 2)[0].strip())
+        .filter(path -> path.startsWith("/"))
+        .toList();
+  }
+
+  /** Returns nothing without access, which the listener check then lists. */
+  private Map<String, String> describeConfig(RollNode node) throws Exception {
     Optional<Admin> admin = adminClients.forNode(node);
-    if (admin.isEmpty()) {
-      return List.of();
-    }
     try {
-      Map<String, String> config = ListenerMonitor.describeConfig(admin.get(), node.id(), timeout);
-      return Stream.of("metadata.log.dir", "log.dirs", "log.dir")
-          .flatMap(key -> Stream.ofNullable(config.get(key)))
-          .limit(1)
-          .map(paths -> paths.split(",", 2)[0].strip())
-          .filter(path -> path.startsWith("/"))
-          .toList();
+      return admin.isEmpty()
+          ? Map.of()
+          : ListenerMonitor.describeConfig(admin.get(), node.id(), timeout.dividedBy(2));
     } catch (ExecutionException e) {
       if (e.getCause() instanceof AuthorizationException) {
-        return List.of();
+        return Map.of();
       }
       throw e;
     }

@@ -172,7 +172,7 @@ class RollGuaranteesIT {
         try (var roll = roller.start("run", "--reason=a test", "--node=1")) {
           cluster.assertExit(roll, 3, 1);
           assertThat(result(roll).at("/result/message").asText())
-              .contains("node 1 lost its storage", topic + "-0 ends at offset 0 instead of 100");
+              .contains("node 1 lost its storage", topic + "-0 lacks offsets 0 to 99");
           assertThat(roll.output()).doesNotContain("  OK");
         }
       }
@@ -235,7 +235,9 @@ class RollGuaranteesIT {
     cluster.kafka().node(1).updateProperties(Map.of("log.cleanup.policy", "compact"));
     var roller = cluster.roller(dir);
 
-    try (var roll = roller.start("run", "--node=1", canary)) {
+    var approval = "--allow-destructive-config=log.cleanup.policy";
+
+    try (var roll = roller.start("run", "--node=1", canary, approval)) {
       cluster.assertExit(roll, 3, 1);
       assertThat(roll.stdout()).contains("node 1 failed verification", "without a key");
     }
@@ -244,11 +246,16 @@ class RollGuaranteesIT {
       assertThat(roll.stdout()).contains("--canary app.properties", "--waive canary");
     }
     try (var roll = roller.start("run", "--node=1", "--waive=canary")) {
+      cluster.assertExit(roll, 3, 1);
+      assertThat(roll.stdout()).contains("log.cleanup.policy changed from delete to compact");
+    }
+    cluster.resetStarts();
+    try (var roll = roller.start("run", "--node=1", "--waive=canary", approval)) {
       cluster.assertExit(roll, 0, 1);
       assertThat(result(roll).path("unverified").toString())
           .contains("the canary check of node 1: it was waived");
     }
-    assertThat(cluster.starts()).isEqualTo(Map.of(1, 1));
+    assertThat(cluster.starts()).isEmpty();
   }
 
   @Test

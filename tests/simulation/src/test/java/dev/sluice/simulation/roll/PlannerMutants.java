@@ -141,7 +141,9 @@ final class PlannerMutants {
         new Mutant<>(
             "ignores end offsets",
             Set.of(RollInvariant.SUCCESS_MEANS_NO_LOST_RECORDS),
-            () -> mutateStorage(report -> new StorageReport(report.directories(), List.of(), 0))),
+            () ->
+                mutateStorage(
+                    report -> new StorageReport(report.directories(), List.of(), 0, Map.of()))),
         new Mutant<>(
             "ignores directory IDs",
             Set.of(RollInvariant.RESTARTED_NODES_ARE_VERIFIED),
@@ -156,7 +158,8 @@ final class PlannerMutants {
                                             dir.path(), Optional.empty(), true))
                                 .toList(),
                             report.logs(),
-                            0))),
+                            0,
+                            Map.of()))),
         new Mutant<>(
             "counts only partitions as progress",
             Set.of(RollInvariant.HEALTHY_ROLL_NEVER_HALTS),

@@ -293,7 +293,7 @@ final class SimObserver {
                 partition.topic, "id", 0, partition.losses, end, partition.isr == node.bit()));
       }
     }
-    return new StorageReport(directories, logs, 0);
+    return new StorageReport(directories, logs, 0, Map.of());
   }
 
   /** Like {@code ShutdownMonitor}, sees only the end of a broker that this run has stopped. */
