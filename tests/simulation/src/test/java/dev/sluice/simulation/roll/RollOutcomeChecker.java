@@ -155,7 +155,10 @@ final class RollOutcomeChecker {
     journaledHarm = harm;
     for (NodeAssessment node : decision.nodes()) {
       if (node.change() instanceof NodeChange.Untouched) {
-        unverified.remove(node.nodeId());
+        // Only a restart that never began may be forgotten.
+        Instant stoppedAt = cluster.nodes.get(node.nodeId()).stoppedAt;
+        unverified.computeIfPresent(
+            node.nodeId(), (_, restart) -> stoppedAt.isAfter(restart.decidedAt) ? restart : null);
       } else if (node.change() instanceof NodeChange.Accepted) {
         unverifiedUpdates.remove(node.nodeId());
         haltedUpdates.remove(node.nodeId());
