@@ -166,22 +166,20 @@ public final class RollProgressPrinter implements RollListener {
     if (accepted || node.isSoaking()) {
       ends.putIfAbsent(node.isBroker() ? "leadership" : "watch", now);
     }
-    if (accepted) {
+    if (node.isSoaking() || (accepted && ends.containsKey("soak"))) {
       ends.put("soak", now);
     }
   }
 
-  /** Leaves out the phases that ended within one observation. */
   private static String phases(Timing timing) {
     var phases = new StringJoiner(", ", " (", ")").setEmptyValue("");
     Instant start = timing.startedAt();
     for (var phase : timing.phaseEnds().entrySet()) {
-      if (phase.getValue().isAfter(start)) {
-        phases.add(
-            phase.getKey()
-                + " "
-                + PlannerMessageFormat.duration(Duration.between(start, phase.getValue())));
-      }
+      var duration = Duration.between(start, phase.getValue());
+      phases.add(
+          phase.getKey()
+              + " "
+              + (duration.toSeconds() == 0 ? "0s" : PlannerMessageFormat.duration(duration)));
       start = phase.getValue();
     }
     return phases.toString();

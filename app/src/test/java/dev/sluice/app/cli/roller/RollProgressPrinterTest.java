@@ -112,7 +112,7 @@ class RollProgressPrinterTest {
     assertThat(err.toString().lines().skip(1))
         .containsExactly(
             "00:00:30 [1/3] node 1  catching up: not yet in the ISR of 70 partitions",
-            "00:01:00 [1/3] node 1  FAILED after 1m (stop 1s)");
+            "00:01:00 [1/3] node 1  FAILED after 1m (stop 1s, start 0s)");
   }
 
   @Test
@@ -137,7 +137,7 @@ class RollProgressPrinterTest {
     assertThat(err.toString().lines().skip(1))
         .containsExactly(
             "00:00:30 [1/3] node 1  soaking for another 10m",
-            "00:10:30 [1/3] node 1  OK in 10m30s (stop 30s, soak 10m)");
+            "00:10:30 [1/3] node 1  OK in 10m30s (stop 30s, start 0s, sync 0s, leadership 0s, soak 10m)");
   }
 
   @Test
@@ -154,7 +154,7 @@ class RollProgressPrinterTest {
         .containsExactly(
             "00:00:00 node 1 failed verification: it has exited. Rolling it back.",
             "00:00:50 [1/3] node 1  " + rollback.message(),
-            "00:00:55 [1/3] node 1  OK in 5s (stop 5s)");
+            "00:00:55 [1/3] node 1  OK in 5s (stop 5s, start 0s, sync 0s, leadership 0s)");
   }
 
   @Test
