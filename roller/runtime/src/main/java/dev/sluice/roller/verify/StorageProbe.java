@@ -124,9 +124,12 @@ record StorageProbe(Brokers brokers, int brokerId) {
         Placement placement = Objects.requireNonNull(placements.get(partition));
         boolean onlyCopy = placement.partition().isrNodes().equals(List.of(brokerId));
         long logEnd = logEnds.getOrDefault(partition, Log.UNKNOWN);
-        // Without an in-sync follower, the log may also hold the only copy of records with acks=1.
+        // An eligible leader replica can take over even from the only one in sync (KIP-966).
+        boolean unreplicated = placement.partition().replicaNodes().size() == 1;
         long end =
-            onlyCopy ? logEnd : Math.min(logEnd, committed.getOrDefault(partition, Log.UNKNOWN));
+            unreplicated
+                ? logEnd
+                : Math.min(logEnd, committed.getOrDefault(partition, Log.UNKNOWN));
         if (end >= 0) {
           logs.add(
               new Log(
@@ -136,7 +139,7 @@ record StorageProbe(Brokers brokers, int brokerId) {
                   placement.partition().leaderEpoch(),
                   end,
                   onlyCopy));
-        } else if (onlyCopy) {
+        } else if (unreplicated) {
           throw new IOException(
               "broker " + brokerId + " does not report the end offset of " + partition);
         }
