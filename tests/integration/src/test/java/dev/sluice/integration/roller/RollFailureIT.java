@@ -221,7 +221,8 @@ class RollFailureIT {
   void shouldStartDownControllersTogetherWhenQuorumIsLost() throws Exception {
     kafka.node(102).kill();
     kafka.node(103).kill();
-    try (var roll = harness.startRoll("--reason=a test", "--node=102,103")) {
+    try (var roll =
+        harness.startRoll("--controllers-intact", "--reason=a test", "--node=102,103")) {
       assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
       assertThat(RollTestHarness.batches(RollTestHarness.result(roll)))
           .containsExactly(List.of(102, 103));
