@@ -42,10 +42,12 @@ final class TopicPrefixFilter implements InlineFilter {
 
   private final TopicIdGuard topicIdGuard;
   private final ProducerIdGuard producerIdGuard;
+  private final ErrorMessageRewriter errorMessages;
 
   TopicPrefixFilter(TenantPrefix prefix) {
     topicIdGuard = new TopicIdGuard(prefix);
     producerIdGuard = new ProducerIdGuard(prefix);
+    errorMessages = new ErrorMessageRewriter(prefix);
     rewriters =
         List.of(
             new TopicRewriter(prefix),
@@ -133,6 +135,7 @@ final class TopicPrefixFilter implements InlineFilter {
   @Override
   public CompletionStage<ResponseFilterResult> onResponse(
       FilterContext context, ApiMessage response) {
+    errorMessages.rewrite(response);
     producerIdGuard.onResponse(context, response);
     return topicIdGuard
         .onResponse(context, response)

@@ -24,6 +24,7 @@ import org.apache.kafka.common.message.CreateAclsRequestData;
 import org.apache.kafka.common.message.CreateAclsRequestData.AclCreation;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.CreateTopicsResponseData;
 import org.apache.kafka.common.message.DeleteAclsRequestData;
 import org.apache.kafka.common.message.DeleteAclsRequestData.DeleteAclsFilter;
 import org.apache.kafka.common.message.DeleteAclsResponseData;
@@ -47,6 +48,7 @@ import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -113,6 +115,53 @@ class TopicPrefixFilterTest {
         (MetadataResponseData) filterResponse(context, metadata("team-a.x", "team-b.y", "__z"));
     assertThat(body.topics()).extracting(MetadataResponseTopic::name).containsExactly("x");
     assertThat(body.topics().find("x")).as("hashed by its new name").isNotNull();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+      team-a. | Topic 'team-a.x' already exists.            | Topic 'x' already exists.
+      team-a. | Topic team-a.x collides with team-a.team-a.y | Topic x collides with team-a.y
+      team-a. | Invalid value my-team-a.x                    | Invalid value my-team-a.x
+      a       | Topic 'ax' already exists.                   | Topic 'x' already exists.
+      """)
+  void shouldShowOwnNamesInErrorMessage(String prefix, String message, String expected) {
+    var response = new CreateTopicsResponseData();
+    response
+        .topics()
+        .add(
+            new CreateTopicsResponseData.CreatableTopicResult()
+                .setName(prefix + "x")
+                .setErrorMessage(message));
+
+    var _ =
+        new TopicPrefixFilter(new TenantPrefix(prefix))
+            .onResponse(newContext(ApiKeys.CREATE_TOPICS, 7), response);
+
+    assertThat(response.topics().find("x").errorMessage()).isEqualTo(expected);
+  }
+
+  @Test
+  void shouldShowOwnNamesInErrorMessageOfRecord() {
+    var error =
+        new ProduceResponseData.BatchIndexAndErrorMessage()
+            .setBatchIndexErrorMessage("No key in topic partition team-a.x-0");
+    var partition =
+        new ProduceResponseData.PartitionProduceResponse().setRecordErrors(List.of(error));
+    var response = new ProduceResponseData();
+    response
+        .responses()
+        .add(
+            new ProduceResponseData.TopicProduceResponse()
+                .setName("team-a.x")
+                .setPartitionResponses(List.of(partition)));
+
+    filterResponse(newContext(ApiKeys.PRODUCE, 9), response);
+
+    assertThat(error.batchIndexErrorMessage()).isEqualTo("No key in topic partition x-0");
   }
 
   @Test
