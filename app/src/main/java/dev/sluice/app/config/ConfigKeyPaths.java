@@ -5,8 +5,6 @@ import java.util.regex.Pattern;
 /** Builds the paths of configuration values, such as {@code virtualClusters[0].name}. */
 final class ConfigKeyPaths {
 
-  private static final Pattern SIMPLE_KEY = Pattern.compile("[A-Za-z0-9_-]+");
-
   /**
    * Matches the keys that hold or refer to a secret, and the mappings that enclose such keys,
    * because a secret may mistakenly be written in their place.
@@ -19,7 +17,7 @@ final class ConfigKeyPaths {
   private ConfigKeyPaths() {}
 
   static String child(String path, String key) {
-    if (!SIMPLE_KEY.matcher(key).matches()) {
+    if (!isSimple(key)) {
       return path + "['" + key + "']";
     }
     return path.isEmpty() ? key : path + "." + key;
@@ -32,5 +30,16 @@ final class ConfigKeyPaths {
   /** Returns whether the value at the path must be omitted from messages. */
   static boolean isSecret(String path) {
     return SECRET.matcher(path).matches();
+  }
+
+  /** A regular expression would take a tenth of the time to load a large file. */
+  private static boolean isSimple(String key) {
+    for (int i = 0; i < key.length(); i++) {
+      char c = key.charAt(i);
+      if (!Character.isLetterOrDigit(c) && c != '_' && c != '-') {
+        return false;
+      }
+    }
+    return !key.isEmpty();
   }
 }

@@ -207,7 +207,7 @@ public final class YamlDocument {
     }
     var text = scalar.getValue();
     var variables = VARIABLE.matcher(text);
-    if (variables.find()) {
+    if (text.contains("${") && variables.find()) {
       if (!variablesAllowed) {
         issues.error(
             path,
