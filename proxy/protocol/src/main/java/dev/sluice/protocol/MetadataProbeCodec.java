@@ -25,7 +25,6 @@ public final class MetadataProbeCodec {
   /** The first version that includes the cluster ID. An empty topic list selects no topics. */
   public static final short VERSION = 2;
 
-  private static final short HEADER_VERSION = 1;
   private static final String CLIENT_ID = "sluice-discovery";
   private static final String HEALTH_CLIENT_ID = "sluice-health";
 
@@ -76,6 +75,19 @@ public final class MetadataProbeCodec {
     return encode(new ApiVersionsRequestData(), (short) 0, CLIENT_ID, allocator);
   }
 
+  /**
+   * Returns an ApiVersions v3 request that names a client's software (KIP-511). The caller releases
+   * it.
+   */
+  public static ByteBuf introduction(
+      String clientId, String softwareName, String softwareVersion, ByteBufAllocator allocator) {
+    var body =
+        new ApiVersionsRequestData()
+            .setClientSoftwareName(softwareName)
+            .setClientSoftwareVersion(softwareVersion);
+    return encode(body, (short) 3, clientId, allocator);
+  }
+
   /** Like {@link #apiVersionsRequest}, with the client ID of health probes. */
   public static ByteBuf healthRequest(ByteBufAllocator allocator) {
     return encode(new ApiVersionsRequestData(), (short) 0, HEALTH_CLIENT_ID, allocator);
@@ -90,6 +102,11 @@ public final class MetadataProbeCodec {
             .setCorrelationId(0)
             .setClientId(clientId);
 
-    return MessageCodec.encode(header, HEADER_VERSION, body, version, allocator);
+    return MessageCodec.encode(
+        header,
+        ApiKeys.forId(body.apiKey()).requestHeaderVersion(version),
+        body,
+        version,
+        allocator);
   }
 }

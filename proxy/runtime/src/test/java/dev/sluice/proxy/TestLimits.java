@@ -70,6 +70,21 @@ public final class TestLimits {
         timeouts.getOrDefault(LimitType.PARTIAL_FRAME_TIMEOUT, NEVER),
         timeouts.getOrDefault(LimitType.CONNECT_TIMEOUT, NEVER),
         timeouts.getOrDefault(LimitType.TLS_HANDSHAKE_TIMEOUT, NEVER),
-        logInterval);
+        logInterval,
+        NetworkConfig.DEFAULT.maxLoginPorts());
+  }
+
+  public static ProxyFixture.Options loginPorts(int count) {
+    return ProxyFixture.Options.DEFAULT.withNetwork(
+        new NetworkConfig(
+            NetworkConfig.DEFAULT_WORKER_THREADS,
+            NEVER,
+            NEVER,
+            NEVER,
+            NEVER,
+            NEVER,
+            NEVER,
+            NEVER,
+            count));
   }
 }

@@ -2,6 +2,7 @@ package dev.sluice.proxy;
 
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.memory.MemoryManager;
+import dev.sluice.proxy.memory.SetupPool;
 import dev.sluice.proxy.metrics.ProxyMetrics;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.Transport;
@@ -27,6 +28,7 @@ public final class TestNetworkContexts {
         registry,
         new ProxyMetrics(registry, NetworkConfig.DEFAULT),
         MemoryManager.forJvm(),
+        new SetupPool(NetworkConfig.DEFAULT.maxLoginPorts()),
         Clock.systemUTC(),
         new AtomicLong()::incrementAndGet);
   }

@@ -18,7 +18,8 @@ import dev.sluice.lifecycle.quiesce.CloseState.Throttled;
  * that pause. If the client does not pause, the proxy stops reading it instead. Either way:
  *
  * <ul>
- *   <li>Every forwarded request gets its response before the EOF, unless the deadline passes.
+ *   <li>Every forwarded request gets its response before the EOF, unless the deadline passes or the
+ *       client is too slow to log in.
  *   <li>Once a request has not been forwarded, no later one that has a response is. None of them
  *       reaches Kafka, so the client's retries write no duplicates.
  *   <li>An {@code acks=0} request is always forwarded, because its client never resends it.
@@ -133,8 +134,10 @@ public final class CloseStateMachine {
   /** Returns the next step. Call after any traffic, and at {@link Step#wakeAt}. */
   public static Step<CloseState> advance(CloseState state, ConnectionSnapshot connection) {
     var alarm = new Alarm(connection);
-    if (!(state instanceof Closed) && alarm.isPast(connection.deadline().end())) {
-      return alarm.step(new Closed(isInterrupted(state, connection)), false);
+    if (!(state instanceof Closed)
+        && (alarm.isPast(connection.deadline().end()) || connection.isLoginOverdue(alarm))) {
+      boolean forced = connection.loginDeadline().isEmpty() && isInterrupted(state, connection);
+      return alarm.step(new Closed(forced), false);
     }
     var next = next(state, connection, alarm);
     if (!next.equals(state)) {

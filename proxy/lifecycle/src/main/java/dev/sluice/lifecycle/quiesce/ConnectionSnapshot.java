@@ -1,6 +1,7 @@
 package dev.sluice.lifecycle.quiesce;
 
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * What the state machines know about a connection at one moment. Times are in nanoseconds.
@@ -14,6 +15,9 @@ import java.util.Optional;
  * @param atFrameBoundary whether no request is partly read or waits to be started
  * @param lastActivityAt when a request was last read, or a request or response written
  * @param outputAcknowledged whether the client's host has received the EOF and all that precedes it
+ * @param loginDeadline present while the client has yet to log in, so that closing can lose
+ *     nothing. Anyone can open such a connection, so it must not hold up an operation beyond this
+ *     time.
  */
 public record ConnectionSnapshot(
     long now,
@@ -26,7 +30,12 @@ public record ConnectionSnapshot(
     long brokerBusyUntil,
     boolean atFrameBoundary,
     long lastActivityAt,
-    boolean outputAcknowledged) {
+    boolean outputAcknowledged,
+    OptionalLong loginDeadline) {
+
+  boolean isLoginOverdue(Alarm alarm) {
+    return loginDeadline.isPresent() && alarm.isPast(loginDeadline.getAsLong());
+  }
 
   boolean hasNothingInFlight() {
     return requestsInFlight == 0 && unwrittenAcksZero == 0;

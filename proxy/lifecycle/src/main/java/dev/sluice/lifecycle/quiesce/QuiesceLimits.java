@@ -69,6 +69,9 @@ public final class QuiesceLimits {
   /** The idle timeout for a quiescing connection that is still in its handshake. */
   public static final Duration HANDSHAKE_IDLE_TIMEOUT = Duration.ofSeconds(1);
 
+  /** The age up to which an operation waits for a client to log in. */
+  public static final Duration LOGIN_TIME = Duration.ofSeconds(3);
+
   /**
    * How long a half-closed connection must be silent before it is closed without the client's EOF.
    * Some clients, such as franz-go, do not read from a connection until they use it again.

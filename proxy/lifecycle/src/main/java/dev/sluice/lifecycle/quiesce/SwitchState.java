@@ -18,7 +18,9 @@ public sealed interface SwitchState {
   /** Nothing is in flight, and the switch must happen now. */
   record Ready() implements SwitchState {}
 
-  /** The deadline has passed, and the connection must be closed now. */
+  /**
+   * The deadline of the switch or of the login has passed, and the connection must be closed now.
+   */
   record TimedOut() implements SwitchState {}
 
   /**
@@ -34,6 +36,10 @@ public sealed interface SwitchState {
       case AwaitingResponses _ when connection.hasNothingInFlight() ->
           alarm.step(new Ready(), false);
       case Connecting _, AwaitingResponses _ when alarm.isPast(connection.deadline().end()) ->
+          alarm.step(new TimedOut(), false);
+      // A login that is slow only because of the broker keeps its connection.
+      case AwaitingResponses _
+          when connection.waiting().isEmpty() && connection.isLoginOverdue(alarm) ->
           alarm.step(new TimedOut(), false);
       case AwaitingResponses(long since) ->
           alarm.step(

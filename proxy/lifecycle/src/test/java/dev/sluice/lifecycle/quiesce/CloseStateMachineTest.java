@@ -159,7 +159,8 @@ class CloseStateMachineTest {
             now,
             true,
             now,
-            false);
+            false,
+            OptionalLong.empty());
     var state = new Throttled(now, false);
 
     assertThat(CloseStateMachine.advance(state, connection))
@@ -182,7 +183,8 @@ class CloseStateMachineTest {
         brokerBusyUntil,
         atFrameBoundary,
         0,
-        false);
+        false,
+        OptionalLong.empty());
   }
 
   private ClientTraits traits(long roundTripNanos) {

@@ -1,5 +1,8 @@
 package dev.sluice.proxy.config;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 
 /**
@@ -17,6 +20,8 @@ import java.time.Duration;
  * @param tlsHandshakeTimeout the timeout for a TLS handshake with a client or broker
  * @param logRateLimitInterval the minimum time between log messages about closed or rejected
  *     connections, per virtual cluster and cause; not configurable
+ * @param maxLoginPorts the number of broker connections that all clients together may hold before
+ *     they have authenticated; not configurable
  */
 public record NetworkConfig(
     @ConfigKey("workerThreadCount") int workerThreads,
@@ -26,7 +31,8 @@ public record NetworkConfig(
     Duration partialFrameTimeout,
     Duration connectTimeout,
     Duration tlsHandshakeTimeout,
-    Duration logRateLimitInterval) {
+    Duration logRateLimitInterval,
+    int maxLoginPorts) {
 
   public static final int DEFAULT_WORKER_THREADS = 2;
   public static final Duration DEFAULT_SHUTDOWN_TIMEOUT = Duration.ofSeconds(15);
@@ -57,5 +63,19 @@ public record NetworkConfig(
           DEFAULT_PARTIAL_FRAME_TIMEOUT,
           DEFAULT_CONNECT_TIMEOUT,
           DEFAULT_TLS_HANDSHAKE_TIMEOUT,
-          DEFAULT_LOG_RATE_LIMIT_INTERVAL);
+          DEFAULT_LOG_RATE_LIMIT_INTERVAL,
+          ephemeralPortCount() / 2);
+
+  private static int ephemeralPortCount() {
+    try {
+      var range =
+          Files.readAllLines(Path.of("/proc/sys/net/ipv4/ip_local_port_range"))
+              .getFirst()
+              .strip()
+              .split("\\s+", -1);
+      return Integer.parseInt(range[1]) - Integer.parseInt(range[0]) + 1;
+    } catch (IOException | RuntimeException _) {
+      return 16_384; // The range of RFC 6335, which other systems use.
+    }
+  }
 }

@@ -331,7 +331,7 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
 
   @Override
   public void onEnded(boolean forced) {
-    end(forced, path.inFlight().size());
+    end(forced, state.hasEverAuthenticated() ? path.inFlight().size() : 0);
   }
 
   private void end(boolean forced, int unanswered) {
@@ -350,8 +350,12 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
     if (state.interceptor() instanceof ConnectionQuiescer quiescer) {
       quiescer.stop();
     }
-    // A client that disconnects has given up its responses by itself.
-    end(false, cause == DisconnectCause.CLIENT_CLOSED ? 0 : path.inFlight().size());
+    // A client that disconnects has given up its responses, and an untrusted one must not get them.
+    boolean expectsResponses =
+        state.hasEverAuthenticated()
+            && cause != DisconnectCause.CLIENT_CLOSED
+            && cause != DisconnectCause.UNTRUSTED;
+    end(false, expectsResponses ? path.inFlight().size() : 0);
     setup.releasePermit();
     registry.onClosed(this, cause);
   }

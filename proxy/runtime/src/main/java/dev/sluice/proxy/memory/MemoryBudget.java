@@ -51,7 +51,7 @@ public final class MemoryBudget {
 
   void setLimit(long bytes) {
     limit = bytes;
-    pools.forEach((purpose, pool) -> pool.setCapacity(purpose.shareOf(bytes)));
+    pools.forEach((_, pool) -> pool.setCapacity(MemoryPurpose.shareOf(bytes)));
   }
 
   /** Returns the bytes in use, including those taken from the overflow pools. */

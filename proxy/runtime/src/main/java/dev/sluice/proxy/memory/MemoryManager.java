@@ -37,7 +37,7 @@ public final class MemoryManager {
     this.setupPool = new SetupPool(memoryBytes / 4);
     this.decodePool = new DecodePool(memoryBytes / 2);
     this.maxStreamedBytes = memoryBytes * 3 / 8;
-    overflowPools.forEach((purpose, pool) -> pool.setCapacity(purpose.shareOf(budgetBytes)));
+    overflowPools.forEach((_, pool) -> pool.setCapacity(MemoryPurpose.shareOf(budgetBytes)));
   }
 
   /** Uses the lower of the heap and direct memory limits, since a message occupies both in turn. */

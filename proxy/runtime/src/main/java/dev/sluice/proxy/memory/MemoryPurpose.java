@@ -6,22 +6,14 @@ package dev.sluice.proxy.memory;
  */
 public enum MemoryPurpose {
   /** A request that is buffered as a whole, and its decoded form. */
-  REQUEST(4),
+  REQUEST,
   /** A response that is buffered as a whole, and its decoded form. */
-  RESPONSE(4),
+  RESPONSE,
   /** The working memory of a filter's task, such as decompression buffers. */
-  FILTER_TASK(3),
-  /** A request of an unauthenticated client, which must not delay those of authenticated ones. */
-  AUTHENTICATION(1);
+  FILTER_TASK;
 
-  private final int sixteenths;
-
-  MemoryPurpose(int sixteenths) {
-    this.sixteenths = sixteenths;
-  }
-
-  /** Returns this purpose's part of a budget, in bytes. */
-  long shareOf(long budgetBytes) {
-    return budgetBytes * sixteenths / 16;
+  /** Returns each purpose's part of a budget, in bytes. The rest is for streamed bytes. */
+  static long shareOf(long budgetBytes) {
+    return budgetBytes / 4;
   }
 }

@@ -9,7 +9,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Limits the memory of all connections that have been accepted but have not authenticated.
+ * Limits a resource of all connections that have been accepted but have not authenticated. One pool
+ * counts bytes of memory, and another the local ports of broker connections.
  *
  * <p>Anyone can open such connections, so making newcomers wait would let an attacker lock them
  * out. Instead, the owner that holds the most loses connections, in {@link EvictionOrder}. An owner
@@ -24,7 +25,7 @@ public final class SetupPool {
   /** The bytes of evicted connections that their event loops have not closed yet. */
   private long closingBytes;
 
-  SetupPool(long capacity) {
+  public SetupPool(long capacity) {
     this.capacity = capacity;
   }
 

@@ -31,6 +31,7 @@ public final class GracefulChannelCloser {
   private long flushedNanos;
   private boolean closing;
   private boolean inputClosed;
+  private boolean resetAfterLinger;
   private Duration linger = Duration.ofSeconds(LINGER_SECONDS);
 
   /**
@@ -78,6 +79,14 @@ public final class GracefulChannelCloser {
   /** Changes how long {@link #close} waits for the peer's EOF. */
   public void setLinger(Duration linger) {
     this.linger = linger;
+  }
+
+  /**
+   * Resets the connection if the peer's EOF does not come, which discards what it has not read. The
+   * kernel would otherwise keep sending to a peer that has vanished, for minutes.
+   */
+  public void resetAfterLinger() {
+    resetAfterLinger = true;
   }
 
   /** Like {@link #close}, with a stall timeout of {@value #LINGER_SECONDS} seconds. */
@@ -155,7 +164,9 @@ public final class GracefulChannelCloser {
     if (inputClosed) {
       channel.close();
     } else {
-      scheduleWhileOpen(linger.toMillis(), channel::close);
+      scheduleWhileOpen(
+          linger.toMillis(),
+          resetAfterLinger ? () -> SocketChannels.reset(channel) : channel::close);
     }
   }
 

@@ -2,6 +2,7 @@ package dev.sluice.proxy.net;
 
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.memory.MemoryManager;
+import dev.sluice.proxy.memory.SetupPool;
 import dev.sluice.proxy.metrics.ProxyMetrics;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoopGroup;
@@ -16,6 +17,7 @@ import java.util.function.LongSupplier;
  * @param workerGroup the I/O event loops, which must never block
  * @param tlsExecutor runs delegated TLS tasks, which may block, without queuing them
  * @param controlExecutor the single thread on which virtual cluster state changes
+ * @param loginPorts counts the broker connections of clients that have not authenticated
  * @param connectionIds returns a new ID on each call, on any thread
  */
 public record ProxyContext(
@@ -27,5 +29,6 @@ public record ProxyContext(
     MeterRegistry meterRegistry,
     ProxyMetrics metrics,
     MemoryManager memoryManager,
+    SetupPool loginPorts,
     Clock clock,
     LongSupplier connectionIds) {}

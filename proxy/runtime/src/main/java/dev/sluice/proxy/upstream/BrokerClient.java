@@ -10,6 +10,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.Future;
@@ -121,10 +122,30 @@ public final class BrokerClient {
     return new SocketTimeoutException("no response within " + DurationFormat.format(limit));
   }
 
-  /** Checks that the broker of a new channel responds to a request, and closes the channel. */
+  /**
+   * Checks that the broker of a new channel responds to a request, and resets the channel. Clients
+   * can cause pings, so one must not leave its port in TIME_WAIT.
+   */
   static Future<Boolean> ping(Channel channel, Function<ByteBufAllocator, ByteBuf> request) {
+    return exchange(channel, request)
+        .addListener(_ -> SocketChannels.reset((SocketChannel) channel));
+  }
+
+  /**
+   * Sends a request on a channel that nobody reads yet, and drops the response. Closes the channel
+   * on failure.
+   */
+  public static Future<Boolean> exchange(
+      Channel channel, Function<ByteBufAllocator, ByteBuf> request) {
     channel.config().setAutoRead(true);
-    return probe(channel, request, _ -> true).addListener(_ -> channel.close());
+    return probe(channel, request, _ -> true)
+        .addListener(
+            response -> {
+              channel.config().setAutoRead(false);
+              if (!response.isSuccess()) {
+                SocketChannels.reset((SocketChannel) channel);
+              }
+            });
   }
 
   public Channel channel() {

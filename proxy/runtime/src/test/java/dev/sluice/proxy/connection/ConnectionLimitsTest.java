@@ -528,6 +528,20 @@ class ConnectionLimitsTest {
   }
 
   @Test
+  void shouldCloseConnectionWhenBothPeersAreSilentWithRequestInFlight() throws Exception {
+    var timeout = Duration.ofMillis(200);
+    var network =
+        TestLimits.network(
+            Map.of(LimitType.IDLE_TIMEOUT, timeout, LimitType.PARTIAL_FRAME_TIMEOUT, timeout));
+    try (var broker = new StubBroker(TestSocket::readToEnd);
+        var proxy =
+            ProxyFixture.serving(broker, ProxyFixture.Options.DEFAULT.withNetwork(network));
+        var client = proxy.connect()) {
+      assertThat(client.write(KafkaFrames.heartbeat(1)).readToEnd()).isEmpty();
+    }
+  }
+
+  @Test
   void shouldCloseIdleConnectionWithoutWarning() throws Exception {
     try (var broker = StubBroker.echo();
         var proxy =

@@ -331,6 +331,14 @@ class MalformedFrameFuzzTest {
       var response = responses.poll();
       client.write(
           response == null ? KafkaFrames.echoResponse(KafkaFrames.concat(length, body)) : response);
+      if (response != null && isHandshake(body)) {
+        return; // The proxy does not pass on the EOF of a client that has sent nothing else.
+      }
     }
+  }
+
+  private static boolean isHandshake(byte[] request) {
+    short apiKey = request.length < Short.BYTES ? -1 : ByteBuffer.wrap(request).getShort();
+    return apiKey == ApiKeys.API_VERSIONS.id || ApiRegistry.isAuthentication(apiKey);
   }
 }

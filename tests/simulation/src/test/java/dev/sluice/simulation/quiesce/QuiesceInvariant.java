@@ -27,6 +27,9 @@ enum QuiesceInvariant {
   NOTHING_IN_FLIGHT_AT_SWITCH,
   /** Neither a pipelining client's backlog nor a long poll makes a drain time out. */
   NO_AVOIDABLE_TIMEOUT,
+  /** A client that has not logged in holds up a switch or close only while it is new. */
+  ANONYMOUS_CLIENTS_DO_NOT_DELAY,
+
   /** A consumer that commits at a fixed interval has reconnected before its next commit. */
   PERIODIC_COMMITS_SUCCEED,
   /** Without faults, a client that honors the throttle has no request canceled. */

@@ -132,6 +132,16 @@ final class QuiesceMutants {
               }
             }),
         new Mutant<>(
+            "waits for a client that never logs in",
+            QuiesceInvariant.ANONYMOUS_CLIENTS_DO_NOT_DELAY,
+            replacing(
+                (next, connection) ->
+                    next instanceof CloseState.Closed
+                            && connection.loginDeadline().isPresent()
+                            && connection.now() < connection.deadline().end()
+                        ? new CloseState.HalfClosed(connection.now())
+                        : next)),
+        new Mutant<>(
             "switches at once",
             QuiesceInvariant.NOTHING_IN_FLIGHT_AT_SWITCH,
             new QuiesceUnderTest() {

@@ -39,6 +39,7 @@ record QuiesceScenario(
     PERIODIC_COMMITS,
     SLOW_BROKER,
     LONG_POLL,
+    ANONYMOUS,
     FAULTS
   }
 
@@ -74,11 +75,12 @@ record QuiesceScenario(
           List.of(PRODUCE, FETCH, COMMIT, ACKS_ZERO));
 
   static QuiesceScenario of(SeededRandom random) {
-    return switch (random.between(0, 9)) {
+    return switch (random.between(0, 10)) {
       case 0 -> periodicCommits(random);
       case 1 -> slowBroker(random);
       case 2 -> longPoll(random);
       case 3, 4, 5 -> faultFree(random);
+      case 6 -> anonymous(random);
       default -> withFaults(random);
     };
   }
@@ -146,6 +148,26 @@ record QuiesceScenario(
         false,
         Duration.ofSeconds(10),
         random.durationMs(100, 900),
+        false);
+  }
+
+  /** A client that never logs in, ignores the proxy, and may leave a request unfinished. */
+  private static QuiesceScenario anonymous(SeededRandom random) {
+    return new QuiesceScenario(
+        Type.ANONYMOUS,
+        false,
+        ThrottleBehavior.UNKNOWN,
+        random.durationMs(0, 25),
+        0,
+        1,
+        random.durationMs(1, 2_000),
+        random.between(1, 15),
+        List.of(new RequestType(RequestKind.HANDSHAKE, 0)),
+        false,
+        true,
+        random.oneIn(2),
+        random.durationMs(1_000, 12_000),
+        random.durationMs(0, 5_000),
         false);
   }
 

@@ -102,6 +102,10 @@ final class SimClient {
       inFlightFetchId = requestType.kind() == RequestKind.FETCH ? id : inFlightFetchId;
     }
     transmit(new Chunk.Header(id, requestType));
+    if (scenario.type() == QuiesceScenario.Type.ANONYMOUS && random.oneIn(8)) {
+      becomeIdle();
+      return;
+    }
     if (random.oneIn(3)) {
       nextArrivalAt = later(nextArrivalAt, time.now()).plusNanos(random.between(1, 3_000_000));
     }

@@ -254,7 +254,7 @@ final class SimConnection {
       read();
     } else if (next instanceof SwitchState.TimedOut) {
       switchState = null;
-      onClosed(true);
+      onClosed(!isAnonymous());
     }
   }
 
@@ -277,7 +277,9 @@ final class SimConnection {
       deliver(simulation.client()::onEof);
       time.schedule(Duration.ZERO, this::read);
     } else if (next instanceof CloseState.Closed(boolean forced)) {
-      checkClose(previous, forced);
+      if (!isAnonymous()) {
+        checkClose(previous, forced);
+      }
       onClosed(forced);
     }
   }
@@ -300,6 +302,14 @@ final class SimConnection {
 
   private void onClosed(boolean forced) {
     closed = true;
+    // A switch first connects, and waits for the broker's answer.
+    long latest =
+        Math.max(
+                deadline.end() - scenario.drainTimeout().toNanos(),
+                QuiesceLimits.LOGIN_TIME.toNanos())
+            + Duration.ofMillis(100).toNanos();
+    QuiesceInvariant.ANONYMOUS_CLIENTS_DO_NOT_DELAY.require(
+        !isAnonymous() || (!forced && now() <= latest), () -> snapshot().toString());
     QuiesceInvariant.NO_AVOIDABLE_TIMEOUT.require(
         !forced || scenario.type() == QuiesceScenario.Type.FAULTS, () -> snapshot().toString());
   }
@@ -342,7 +352,12 @@ final class SimConnection {
         brokerBusyUntil,
         partial == null && unread.isEmpty(),
         lastActivityAt,
-        simulation.client().hasReceivedEof());
+        simulation.client().hasReceivedEof(),
+        isAnonymous() ? OptionalLong.of(QuiesceLimits.LOGIN_TIME.toNanos()) : OptionalLong.empty());
+  }
+
+  private boolean isAnonymous() {
+    return scenario.type() == QuiesceScenario.Type.ANONYMOUS;
   }
 
   private static long fetchWaitNanos(Request request) {

@@ -3,6 +3,7 @@ package dev.sluice.proxy.connection.forward;
 import static java.util.Objects.requireNonNull;
 
 import dev.sluice.lifecycle.DurationFormat;
+import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.connection.forward.ReadController.PauseReason;
 import dev.sluice.proxy.connection.state.ClientInfo;
@@ -12,6 +13,9 @@ import dev.sluice.proxy.connection.state.InFlightRequests;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.net.DiscardHandler;
 import dev.sluice.proxy.net.GracefulChannelCloser;
+import dev.sluice.proxy.net.NettyFutures;
+import dev.sluice.proxy.net.SocketChannels;
+import dev.sluice.proxy.upstream.BrokerClient;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -188,11 +192,39 @@ public final class BrokerConnection {
   private void connect() {
     var cluster = state.context().upstream();
     var attempt =
-        state.nodeId().isEmpty()
-            ? cluster.connect(state.nodeId(), state.eventLoop())
-            : cluster.connect(this::resolveNodeId, state.eventLoop());
+        introduce(
+            state.nodeId().isEmpty()
+                ? cluster.connect(state.nodeId(), state.eventLoop())
+                : cluster.connect(this::resolveNodeId, state.eventLoop()));
     connectFuture = attempt;
     attempt.addListener((Future<Channel> _) -> onConnectComplete(attempt));
+  }
+
+  /**
+   * Repeats the client's ApiVersions on a connection that replaces an earlier one. A broker selects
+   * metrics subscriptions (KIP-714) by the software that was named on the same connection.
+   */
+  public Future<Channel> introduce(Future<Channel> attempt) {
+    var software = clientInfo.identity();
+    if (software.softwareName().isEmpty()) {
+      return attempt;
+    }
+    var eventLoop = state.eventLoop();
+    return NettyFutures.then(
+        attempt,
+        eventLoop,
+        channel -> {
+          var response =
+              BrokerClient.exchange(
+                  channel,
+                  allocator ->
+                      MetadataProbeCodec.introduction(
+                          clientInfo.clientId(),
+                          software.softwareName().orElseThrow(),
+                          software.softwareVersion().orElse(""),
+                          allocator));
+          return NettyFutures.map(response, eventLoop, _ -> channel);
+        });
   }
 
   private void onConnectComplete(Future<Channel> attempt) {
@@ -229,7 +261,7 @@ public final class BrokerConnection {
   /** Closes the channel of a connection attempt that is no longer needed. */
   public static void discard(Future<Channel> attempt) {
     if (attempt.isSuccess()) {
-      attempt.getNow().close();
+      SocketChannels.reset((SocketChannel) attempt.getNow());
     }
   }
 
@@ -247,10 +279,28 @@ public final class BrokerConnection {
   }
 
   /** Gracefully closes a channel that has been replaced, discarding further responses. */
-  private static void closeReplaced(BrokerChannel replaced) {
+  private void closeReplaced(BrokerChannel replaced) {
     var pipeline = replaced.channel().pipeline();
     pipeline.replace(pipeline.last(), null, new DiscardHandler(replaced.closer()));
-    replaced.closer().close();
+    close(replaced);
+  }
+
+  /** Returns whether the broker has received nothing but ApiVersions and SASL requests. */
+  boolean hasCarriedOnlyHandshake() {
+    return !state.hasEverAuthenticated() || !clientInfo.hasSentRegularRequest();
+  }
+
+  /**
+   * The side that sends the first FIN keeps the local port for a minute, so clients that never log
+   * in could use up the host's ports. A reset frees it at once, and loses nothing of a handshake.
+   */
+  private void close(BrokerChannel broker) {
+    if (hasCarriedOnlyHandshake()) {
+      SocketChannels.reset(broker.channel());
+    } else if (!clientInfo.isAcksZeroProducer()) {
+      broker.closer().resetAfterLinger();
+    }
+    broker.closer().close();
   }
 
   /**
@@ -449,7 +499,7 @@ public final class BrokerConnection {
 
   public void close() {
     if (upstream != null) {
-      upstream.closer().close();
+      close(upstream);
     }
   }
 

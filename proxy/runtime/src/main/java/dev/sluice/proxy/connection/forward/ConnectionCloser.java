@@ -1,6 +1,7 @@
 package dev.sluice.proxy.connection.forward;
 
 import dev.sluice.lifecycle.DurationFormat;
+import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.connection.state.CloseController;
@@ -14,6 +15,10 @@ import dev.sluice.proxy.net.SocketChannels;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -125,9 +130,7 @@ public final class ConnectionCloser implements CloseController {
     } else if (SocketChannels.isDisconnect(failure)) {
       recordCause(DisconnectCause.CLIENT_CLOSED);
     } else {
-      state.close(
-          DisconnectCause.TLS_FAILED,
-          SocketChannels.describe(failure, SocketChannels.sslHandler(clientChannel)));
+      state.close(DisconnectCause.TLS_FAILED, SocketChannels.describe(failure));
     }
   }
 
@@ -335,9 +338,12 @@ public final class ConnectionCloser implements CloseController {
     if (state.isClosing() || requestHandler.hasBufferedChunks() || isForwarding()) {
       return;
     }
-    if (inFlightCount() == 0) {
+    // The EOF of a handshake is not passed on, because its broker connection ends with a reset.
+    boolean handshake = broker.hasCarriedOnlyHandshake();
+    int neverCompleted = handshake && requestHandler.isWithinFrame() ? 1 : 0;
+    if (inFlightCount() <= neverCompleted) {
       state.close(DisconnectCause.CLIENT_CLOSED, null);
-    } else {
+    } else if (!handshake) {
       broker.shutdownOutput();
     }
   }
@@ -402,14 +408,36 @@ public final class ConnectionCloser implements CloseController {
           "the client did not authenticate within unauthenticatedIdleTimeout of "
               + DurationFormat.format(networkConfig.authenticationTimeout())
               + "; check its security.protocol, and whether the broker or the proxy is overloaded");
+    } else if (isAwaitingResponse()
+        && timeouts.isInactiveFor(nowNanos, responseTimeout(networkConfig))) {
+      state.metrics().recordLimitReached(LimitType.IDLE_TIMEOUT);
+      state.close(
+          DisconnectCause.STALLED,
+          "the broker has not responded to %s for %s"
+              .formatted(
+                  ApiRegistry.name(inFlight.apiKey(inFlight.respondedPosition())),
+                  DurationFormat.format(responseTimeout(networkConfig))));
     } else if (!isAwaitingResponse()
         && timeouts.isInactiveFor(nowNanos, networkConfig.idleTimeout())) {
-      // While a response is outstanding, timeouts are left to the client and the broker.
       state.metrics().recordLimitReached(LimitType.IDLE_TIMEOUT);
       state.close(DisconnectCause.IDLE, null);
     } else {
       closeIfStalled(nowNanos, networkConfig);
     }
+  }
+
+  /**
+   * Both peers may have vanished. A short idle timeout must not cut off a wait that Kafka intends.
+   */
+  private Duration responseTimeout(NetworkConfig networkConfig) {
+    long position = inFlight.respondedPosition();
+    short apiKey = inFlight.apiKey(position);
+    var intended =
+        apiKey == ApiKeys.JOIN_GROUP.id || apiKey == ApiKeys.SYNC_GROUP.id
+            ? NetworkConfig.DEFAULT_IDLE_TIMEOUT
+            : Duration.ofMillis(Math.max(0, inFlight.maxWaitMs(position)));
+    return Collections.max(
+        List.of(networkConfig.idleTimeout(), intended.plus(networkConfig.partialFrameTimeout())));
   }
 
   /** Applies the partial frame timeout, but only to a channel whose reads are enabled. */

@@ -161,13 +161,18 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
    * Reserves memory if the parsed request is going to be buffered. Returns false if it must wait.
    */
   private boolean tryReserveMemory() {
+    // Anyone can announce a large frame. Until the login, the setup pool charges what arrives.
+    if (!state.hasEverAuthenticated()) {
+      return true;
+    }
     long frameBytes = (long) headerParser.frameBytes() + FrameValidator.LENGTH_BYTES;
-    var purpose = state.isAuthenticated() ? MemoryPurpose.REQUEST : MemoryPurpose.AUTHENTICATION;
+
     if (filters.interceptsRequest(headerParser)) {
-      return memory.tryReserve(purpose, FrameMemory.decodedSize(headerParser.apiKey(), frameBytes));
+      return memory.tryReserve(
+          MemoryPurpose.REQUEST, FrameMemory.decodedSize(headerParser.apiKey(), frameBytes));
     }
     return !state.setup().observes(headerParser)
-        || memory.tryReserve(purpose, FrameMemory.opaqueDecodedSize(frameBytes));
+        || memory.tryReserve(MemoryPurpose.REQUEST, FrameMemory.opaqueDecodedSize(frameBytes));
   }
 
   /** Records the client ID and software name if the parsed request is the connection's first. */
@@ -191,6 +196,7 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
    */
   boolean tryStartFrame(ByteBuf in, int index) {
     maybeIdentifyClient(in, index); // The reconnect barrier needs the client ID.
+    clientInfo.onRequestHeader(headerParser.apiKey());
     boolean needsBroker = !needsLocalResponse();
     if (!state.setup().tryPass(headerParser, needsBroker) || (needsBroker && !tryReserveMemory())) {
       return false;
@@ -263,6 +269,9 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
 
   private Treatment chooseTreatment() {
     if (filters.interceptsRequest(headerParser)) {
+      if (!state.hasEverAuthenticated()) {
+        return new Treatment.Filter(withSaslHeader(Unpooled.buffer())); // Grows with the input.
+      }
       var accumulator =
           filters.newRequestAccumulator(
               headerParser.apiKey(), headerParser.apiVersion(), remainingBytes);

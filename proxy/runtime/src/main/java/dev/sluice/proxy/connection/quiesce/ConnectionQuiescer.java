@@ -2,6 +2,7 @@ package dev.sluice.proxy.connection.quiesce;
 
 import dev.sluice.lifecycle.quiesce.ConnectionSnapshot;
 import dev.sluice.lifecycle.quiesce.DrainDeadline;
+import dev.sluice.lifecycle.quiesce.QuiesceLimits;
 import dev.sluice.lifecycle.quiesce.RequestKind;
 import dev.sluice.lifecycle.quiesce.Step;
 import dev.sluice.lifecycle.quiesce.WaitingRequest;
@@ -11,8 +12,10 @@ import dev.sluice.proxy.connection.state.ClientInfo;
 import dev.sluice.proxy.connection.state.ConnectionState;
 import dev.sluice.proxy.connection.state.TrafficInterceptor;
 import dev.sluice.proxy.net.ProxyProtocolHeaderReader;
+import dev.sluice.proxy.net.SocketChannels;
 import io.netty.util.concurrent.Future;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
@@ -154,7 +157,23 @@ public abstract sealed class ConnectionQuiescer implements TrafficInterceptor
         brokerBusyUntil,
         connection.isClosing() || path.isAtFrameBoundary(),
         lastActivityAt,
-        path.closer().isClientOutputAcknowledged() || !connection.clientChannel().isOpen());
+        path.closer().isClientOutputAcknowledged() || !connection.clientChannel().isOpen(),
+        isLoggingIn()
+            ? OptionalLong.of(path.timeouts().connectedNanos() + QuiesceLimits.LOGIN_TIME.toNanos())
+            : OptionalLong.empty());
+  }
+
+  /**
+   * A regular request may need no login, so its client is waited for until the broker has decided.
+   */
+  private boolean isLoggingIn() {
+    if (connection.hasEverAuthenticated()) {
+      return false;
+    }
+    return connection.isClosing()
+        || SocketChannels.isHandshaking(connection.clientChannel())
+        || !(path.clientInfo().hasSentRegularRequest()
+            || connection.context().upstream().allowsAnonymousClients());
   }
 
   /** A Fetch whose fields arrived in pieces has no known session, and is left to the broker. */

@@ -57,7 +57,12 @@ public final class GenerationSwitch extends ConnectionQuiescer {
     this.listener = listener;
     if (wantsNewBroker()) {
       newBroker =
-          successor.context().upstream().connect(connection.nodeId(), connection.eventLoop());
+          path.broker()
+              .introduce(
+                  successor
+                      .context()
+                      .upstream()
+                      .connect(connection.nodeId(), connection.eventLoop()));
       newBroker.addListener(this::onConnectComplete);
     }
   }

@@ -63,7 +63,8 @@ final class ClientAuthentication {
 
   /** Called before a request of an unauthenticated client. May close the connection. */
   void beforeRequest() {
-    if (!started) {
+    boolean first = !started;
+    if (first) {
       started = true;
       permit.onAddressKnown();
       // A reload checks this session, so a renegotiated one must not name the principal.
@@ -76,6 +77,8 @@ final class ClientAuthentication {
     }
     if (!failed && state.context().upstream().allowsAnonymousClients()) {
       admit();
+    } else if (first && !state.isClosing()) {
+      permit.chargePort();
     }
   }
 

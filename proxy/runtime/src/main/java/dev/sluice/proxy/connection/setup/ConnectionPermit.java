@@ -3,6 +3,7 @@ package dev.sluice.proxy.connection.setup;
 import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.connection.state.ConnectionState;
+import dev.sluice.proxy.memory.SetupPool;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.net.SetupMemoryHandler;
 import dev.sluice.proxy.net.SocketChannels;
@@ -23,6 +24,9 @@ final class ConnectionPermit {
 
   /** Null once the client has authenticated. */
   private @Nullable SetupMemoryHandler setup;
+
+  /** The local port of the broker connection, from the first request until the login. */
+  private SetupPool.@Nullable Claim port;
 
   ConnectionPermit(ConnectionState state, ConnectionLimiter limiter) {
     this.state = state;
@@ -69,6 +73,38 @@ final class ConnectionPermit {
     }
   }
 
+  /**
+   * Called for the first request of a client that has to log in, which opens a broker connection.
+   */
+  void chargePort() {
+    var context = state.context();
+    port =
+        context
+            .proxy()
+            .loginPorts()
+            .newClaim(
+                context.memory(),
+                state.remoteAddress().getAddress(),
+                () -> state.eventLoop().execute(this::onPortEvicted));
+    port.resize(1);
+  }
+
+  private void onPortEvicted() {
+    if (!state.hasEverAuthenticated()) {
+      state.close(
+          DisconnectCause.TOO_MANY_CONNECTIONS,
+          "connections that have not authenticated hold half of the host's ephemeral ports. If they are legitimate, widen net.ipv4.ip_local_port_range");
+      SocketChannels.forceClose(state.clientChannel());
+    }
+  }
+
+  private void releasePort() {
+    if (port != null) {
+      port.release();
+      port = null;
+    }
+  }
+
   private boolean requiresAuthentication() {
     var tls = state.gateway().config().tls();
     return !state.context().upstream().allowsAnonymousClients()
@@ -91,6 +127,7 @@ final class ConnectionPermit {
    * Idempotent.
    */
   void onAuthenticated() {
+    releasePort();
     countAsAuthenticated();
     if (setup != null && !state.isClosing()) {
       if (setup.tryComplete()) {
@@ -109,6 +146,7 @@ final class ConnectionPermit {
   }
 
   void onClosed() {
+    releasePort();
     release();
     if (setup != null) {
       setup.release();

@@ -38,6 +38,7 @@ public final class ClientInfo {
   private ThrottleBehavior throttleSupport = ThrottleBehavior.UNKNOWN;
   private volatile boolean shareConsumer;
   private volatile boolean sentSasl;
+  private boolean sentRegularRequest;
   private boolean librdkafka;
   private boolean needsReroutingBeforeLogin;
   private boolean acksZeroProducer;
@@ -91,6 +92,18 @@ public final class ClientInfo {
   /** Returns the client ID, or an empty string if there is none. */
   public String clientId() {
     return clientId;
+  }
+
+  /** Called when a request's header has arrived, before the request is admitted. */
+  public void onRequestHeader(short apiKey) {
+    sentRegularRequest =
+        sentRegularRequest
+            || !(apiKey == ApiKeys.API_VERSIONS.id || ApiRegistry.isAuthentication(apiKey));
+  }
+
+  /** Returns whether the client has begun any request other than ApiVersions and SASL. */
+  public boolean hasSentRegularRequest() {
+    return sentRegularRequest;
   }
 
   public void onRequest(short apiKey) {

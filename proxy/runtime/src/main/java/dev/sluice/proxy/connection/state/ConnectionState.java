@@ -35,6 +35,7 @@ public final class ConnectionState {
   private volatile boolean authenticated;
   private volatile boolean clientInputClosed;
   private @Nullable Errors loginError;
+  private boolean everAuthenticated;
   private boolean closing;
   private boolean deregistered;
   private long requestBytes;
@@ -171,6 +172,12 @@ public final class ConnectionState {
 
   public void setAuthenticated(boolean authenticated) {
     this.authenticated = authenticated;
+    everAuthenticated |= authenticated;
+  }
+
+  /** Until this is true, only ApiVersions and SASL requests have been forwarded. */
+  public boolean hasEverAuthenticated() {
+    return everAuthenticated;
   }
 
   public boolean isClientInputClosed() {

@@ -14,7 +14,8 @@ public final class ConnectionTimeouts {
   private final ConnectionState state;
   private final PartialFrameTracker requestProgress = new PartialFrameTracker();
   private final PartialFrameTracker responseProgress = new PartialFrameTracker();
-  private volatile long lastActivityNanos = System.nanoTime();
+  private final long connectedNanos = System.nanoTime();
+  private volatile long lastActivityNanos = connectedNanos;
 
   /**
    * When the authentication timeout starts. During a TLS handshake, this is the handshake's
@@ -36,6 +37,10 @@ public final class ConnectionTimeouts {
 
   public void recordActivity() {
     lastActivityNanos = System.nanoTime();
+  }
+
+  public long connectedNanos() {
+    return connectedNanos;
   }
 
   public long lastActivityNanos() {

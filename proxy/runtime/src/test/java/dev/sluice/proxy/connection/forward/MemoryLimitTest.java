@@ -401,9 +401,7 @@ class MemoryLimitTest {
                     tasks[i] =
                         context
                             .executor()
-                            .submit(
-                                3 * SHARE / 4,
-                                () -> threadNames.add(Thread.currentThread().getName()))
+                            .submit(SHARE, () -> threadNames.add(Thread.currentThread().getName()))
                             .toCompletableFuture();
                   }
                   context.executor().submit(0, () -> true).exceptionally(failures::add);

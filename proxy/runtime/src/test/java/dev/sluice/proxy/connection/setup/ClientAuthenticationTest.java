@@ -3,6 +3,7 @@ package dev.sluice.proxy.connection.setup;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.ClientIdentity;
@@ -11,6 +12,7 @@ import dev.sluice.filter.ResponseFilterResult;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.localcluster.ports.FreePorts;
+import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.ConfigOverrides;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
@@ -19,11 +21,14 @@ import dev.sluice.proxy.ScriptedFilter;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.cluster.RestartMode;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -45,6 +50,7 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -61,6 +67,11 @@ class ClientAuthenticationTest {
           new ApiVersionsRequestData()
               .setClientSoftwareName("lib")
               .setClientSoftwareVersion("1.2"));
+
+  /** The start of a request that announces 128 KiB. */
+  private static final byte[] UNFINISHED =
+      ByteBuffer.wrap(API_VERSIONS.clone()).putInt(128 * 1024).array();
+
   private static final byte[] HEARTBEAT = KafkaFrames.heartbeat(4);
   private static final byte[] ALICE = KafkaFrames.concat(handshake("PLAIN"), token("\0alice\0ok"));
 
@@ -205,28 +216,195 @@ class ClientAuthenticationTest {
     }
   }
 
-  @Test
-  void shouldServeUsersWhileAnonymousClientsUseUpTheirMemory() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldChargeAnonymousClientsOnlyForWhatTheyHaveSent(boolean filtered) throws Exception {
     var limits = new LimitsConfig(1 << 20, 100, 100, 100, OptionalLong.of(8 << 20));
     var cluster =
         ProxyFixture.clusterConfig(
             ProxyFixture.NAME, broker.endpoint(), FreePorts.allocateRange(3));
-    var unfinished = ByteBuffer.wrap(API_VERSIONS.clone()).putInt(100_000).array();
+    var filter =
+        new ScriptedFilter(
+            filtered
+                ? ApiSelector.NONE
+                    .withRequests(ApiKeys.API_VERSIONS)
+                    .withRequests(ApiKeys.SASL_AUTHENTICATE)
+                : ApiSelector.NONE);
+    var anonymous = new ArrayList<TestSocket>();
     try (var proxy =
         ProxyFixture.start(
             TestLimits.NETWORK,
             VirtualClusterFailurePolicy.DEFAULT,
-            List.of(ScriptedFilter.addTo(ConfigOverrides.withLimits(cluster, limits), recorder)))) {
+            List.of(ScriptedFilter.addTo(ConfigOverrides.withLimits(cluster, limits), filter)))) {
       proxy.awaitServing(ProxyFixture.NAME);
-      try (var _ = proxy.connect().write(unfinished);
-          var _ = proxy.connect().write(unfinished);
-          var user = proxy.connect()) {
-        await().until(() -> proxy.limitReachedCount(LimitType.MAX_MEMORY) == 1);
+      try (var user = proxy.connect()) {
+        for (int i = 0; i < 20; i++) {
+          anonymous.add(proxy.connect().write(UNFINISHED));
+        }
+        await()
+            .until(
+                () ->
+                    proxy.limitReachedCount(LimitType.MAX_MEMORY) > 0
+                        || proxy.status().requestsInFlight() == 20);
 
-        readFrames(user.write(ALICE).write(KafkaFrames.heartbeat(4, 30_000)), 3);
-
-        assertThat(proxy.limitReachedCount(LimitType.MAX_MEMORY)).isEqualTo(1);
+        assertThat(proxy.metricValue("sluice.memory.used")).isZero();
+        readFrames(
+            user.write(handshake("PLAIN")).write(token("\0alice\0" + "x".repeat(12_000) + "ok")),
+            2);
+      } finally {
+        closeAll(anonymous);
       }
+    }
+  }
+
+  /** The side that sends the first FIN keeps the port for a minute, in state TIME_WAIT. */
+  @ParameterizedTest
+  @ValueSource(strings = {"reset", "half-close", "unfinished", "reset at once"})
+  void shouldKeepNoPortForAnonymousClientThatHasLeft(String exit) throws Exception {
+    // With a second server, each connection also causes a probe.
+    var servers = List.of(broker.endpoint(), new Endpoint("127.0.0.1", FreePorts.allocate()));
+    var before = socketsToBroker();
+    try (var proxy = ProxyFixture.serving(servers, ProxyFixture.Options.DEFAULT)) {
+      for (int i = 0; i < 10; i++) {
+        try (var client = proxy.connect()) {
+          switch (exit) {
+            case "reset" -> client.write(API_VERSIONS).readFrame();
+            case "half-close" ->
+                assertThat(client.write(API_VERSIONS).halfClose().readToEnd()).isNotEmpty();
+            case "unfinished" -> client.write(UNFINISHED).halfClose().readToEnd();
+            default -> client.write(API_VERSIONS);
+          }
+          client.reset();
+        }
+      }
+      proxy.awaitNoConnections();
+
+      assertThat(socketsToBroker().stream().filter(socket -> !before.contains(socket)))
+          .noneMatch(socket -> socket.matches(".* (04|05|06)")); // FIN_WAIT1, FIN_WAIT2, TIME_WAIT
+    }
+  }
+
+  @Test
+  void shouldEvictAnonymousClientsThatHoldTooManyBrokerConnections() throws Exception {
+    try (var proxy = ProxyFixture.serving(broker, TestLimits.loginPorts(2));
+        var user = proxy.connect();
+        var oldest = proxy.connect();
+        var newest = proxy.connect();
+        var nextUser = proxy.connect()) {
+      readFrames(user.write(ALICE), 2);
+      readFrames(oldest.write(API_VERSIONS), 1);
+      readFrames(newest.write(API_VERSIONS), 1);
+
+      readFrames(nextUser.write(ALICE), 2);
+
+      assertThat(oldest.awaitData()).isFalse();
+      readFrames(user.write(HEARTBEAT), 1);
+      readFrames(newest.write(ALICE), 2);
+    }
+  }
+
+  /** Returns the local address and the state of each socket whose peer is the broker. */
+  private List<String> socketsToBroker() throws IOException {
+    var sockets = new ArrayList<String>();
+    for (var table : List.of(Path.of("/proc/net/tcp"), Path.of("/proc/net/tcp6"))) {
+      for (var line : Files.exists(table) ? Files.readAllLines(table) : List.<String>of()) {
+        var fields = line.strip().split(" +", -1);
+        if (fields[2].endsWith(":%04X".formatted(broker.endpoint().port()))) {
+          sockets.add(fields[1] + " " + fields[3]);
+        }
+      }
+    }
+    assumeTrue(Files.exists(Path.of("/proc/net/tcp")), "only Linux lists its sockets");
+    return sockets;
+  }
+
+  /** The drain timeout never expires, so any client that could hold the operation would hang it. */
+  @ParameterizedTest
+  @ValueSource(strings = {"drain", "close connections", "keep connections"})
+  @Tag("integration")
+  void shouldNotLetAnonymousClientsHoldOperation(String operation) throws Exception {
+    var anonymous = new ArrayList<TestSocket>();
+    try (var proxy = ProxyFixture.serving(broker)) {
+      try {
+        anonymous.add(proxy.connect());
+        anonymous.add(proxy.connect().write(UNFINISHED, 0, 5));
+        anonymous.add(proxy.connect().write(UNFINISHED));
+        if (!operation.equals("keep connections")) {
+          anonymous.add(proxy.connect().write(handshake("SILENT")));
+        }
+        proxy.awaitRequestsInFlight(anonymous.size() - 2);
+        var mode =
+            operation.equals("keep connections")
+                ? RestartMode.KEEP_CONNECTIONS
+                : RestartMode.CLOSE_CONNECTIONS;
+
+        var outcome =
+            ProxyOperations.awaitResult(
+                proxy
+                    .proxy()
+                    .runToCompletion(
+                        ProxyFixture.NAME,
+                        name ->
+                            operation.equals("drain")
+                                ? proxy.proxy().drain(name)
+                                : proxy.proxy().restart(name, mode)));
+
+        var counts = outcome.drain().orElseThrow().counts();
+        assertThat(counts.total()).isEqualTo(anonymous.size());
+        assertThat(counts.forceClosed()).isZero();
+        assertThat(counts.lostRequests()).isZero();
+      } finally {
+        closeAll(anonymous);
+      }
+    }
+  }
+
+  private static void closeAll(List<TestSocket> clients) throws IOException {
+    for (var client : clients) {
+      client.close();
+    }
+  }
+
+  @Test
+  void shouldIntroduceClientToItsNewBrokerConnection() throws Exception {
+    var names = new ConcurrentLinkedQueue<String>();
+    StubBroker.Script script =
+        peer -> {
+          var name = "unknown";
+          for (var frame = peer.tryReadFrame(); frame.isPresent(); frame = peer.tryReadFrame()) {
+            var buffer = ByteBuffer.wrap(frame.get()).position(Integer.BYTES);
+            var header = RequestHeader.parse(buffer);
+            if (header.apiKey() == ApiKeys.API_VERSIONS) {
+              var request =
+                  new ApiVersionsRequestData(new ByteBufferAccessor(buffer), header.apiVersion());
+              name =
+                  header.clientId()
+                      + " "
+                      + request.clientSoftwareName()
+                      + " "
+                      + request.clientSoftwareVersion();
+              respond(peer, header, new ApiVersionsResponseData());
+            } else {
+              names.add(name);
+              peer.write(KafkaFrames.echoResponse(frame.get()));
+            }
+          }
+        };
+    try (var plaintext = new StubBroker(script);
+        var proxy = ProxyFixture.serving(plaintext);
+        var client = proxy.connect()) {
+      readFrames(client.write(API_VERSIONS), 1);
+      ProxyOperations.awaitResult(
+          proxy
+              .proxy()
+              .runToCompletion(
+                  ProxyFixture.NAME,
+                  name -> proxy.proxy().restart(name, RestartMode.KEEP_CONNECTIONS)));
+
+      readFrames(client.write(HEARTBEAT), 1);
+
+      assertThat(plaintext.connectionCount()).isEqualTo(2);
+      assertThat(names).containsExactly("a-client lib 1.2");
     }
   }
 
@@ -375,9 +553,7 @@ class ClientAuthenticationTest {
           readFrames(user.write(token("\0alice\0ok")).write(HEARTBEAT), 2);
         }
       } finally {
-        for (var client : anonymous) {
-          client.close();
-        }
+        closeAll(anonymous);
       }
     }
   }
@@ -400,9 +576,7 @@ class ClientAuthenticationTest {
         anonymous.getFirst().write(handshake("PLAIN")).readFrame();
         assertThat(anonymous.getFirst().write(token("\0bob\0ok")).readToEnd()).isEmpty();
       } finally {
-        for (var client : anonymous) {
-          client.close();
-        }
+        closeAll(anonymous);
       }
     }
   }
