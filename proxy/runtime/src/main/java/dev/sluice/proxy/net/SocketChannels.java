@@ -4,7 +4,6 @@ import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.NotSslRecordException;
-import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.netty.handler.ssl.SslClosedEngineException;
 import io.netty.handler.ssl.SslHandler;
@@ -109,21 +108,13 @@ public final class SocketChannels {
   }
 
   /**
-   * Like {@link #describe(Throwable)}, and adds the remedy if the peer's key may be one that
-   * BoringSSL does not support. Such a peer finds no usable certificate and does not say why.
-   *
-   * @param tls the handler whose handshake failed, if it is known
+   * Returns whether a handshake failed as it does if the peer has no key that this side supports.
    */
-  public static String describe(Throwable failure, @Nullable SslHandler tls) {
-    var description = describe(failure);
-    boolean noPeerCertificate =
-        failure instanceof ClosedChannelException
-            || description.contains("handshake_failure")
-            || description.contains("peer did not return a certificate");
-    return noPeerCertificate && tls != null && tls.engine() instanceof ReferenceCountedOpenSslEngine
-        ? description
-            + " (if the peer's key is Ed25519, RSASSA-PSS or P-521, add -Dio.netty.handler.ssl.noOpenSsl=true to JAVA_OPTS)"
-        : description;
+  public static boolean mayLackCommonKeyType(Throwable failure) {
+    var message = errorMessage(failure);
+    return isDisconnect(failure)
+        || message.contains("handshake_failure")
+        || message.contains("internal_error");
   }
 
   /** Returns the message of a TLS error, in similar words for both engines. */

@@ -3,7 +3,6 @@ package dev.sluice.proxy.tls;
 import io.netty.handler.ssl.OpenSsl;
 import java.security.Key;
 import java.security.Security;
-import java.security.cert.X509Certificate;
 import java.security.interfaces.ECKey;
 import java.security.interfaces.RSAKey;
 import java.util.List;
@@ -118,35 +117,27 @@ final class TlsEngineSelector {
    * Returns the part of a configuration that BoringSSL cannot apply, if any.
    *
    * @param key the proxy's own key, if it has one
-   * @param trusted the certificates in the configured trust store
+   * @param server whether the context is that of a gateway
    */
   static Optional<String> findUnsupportedSetting(
-      TlsConfig config, List<String> protocols, @Nullable Key key, List<X509Certificate> trusted) {
+      TlsConfig config, List<String> protocols, @Nullable Key key, boolean server) {
     if (!config.cipherSuites().equals(AllowDenyList.DEFAULT)) {
       return Optional.of("tls.cipherSuites is set");
     }
     if (!PROTOCOLS.containsAll(protocols)) {
       return Optional.of("tls.protocols allows a protocol older than TLSv1.2");
     }
-    if (config.clientAuth() == TrustConfig.ClientAuth.REQUESTED) {
-      // A client whose key BoringSSL does not support would silently become anonymous.
-      return Optional.of("tls.trust.trustOptions.clientAuth is REQUESTED");
+    if (server && config.clientAuth() != TrustConfig.ClientAuth.NONE) {
+      // A client's key type shows only when its handshake fails, and clients give up after that.
+      return Optional.of("clients present certificates, whose keys BoringSSL may not support");
     }
     if (key != null && !isSupported(key)) {
       return Optional.of("tls.key is not an RSA key of at least 2048 bits, P-256 or P-384");
     }
-    // The peers' keys are not known yet, but are usually of the same type as their CA's.
-    return trusted.stream()
-        .filter(certificate -> !isSupported(certificate.getPublicKey()))
-        .findFirst()
-        .map(
-            certificate ->
-                "the key of '"
-                    + certificate.getSubjectX500Principal().getName()
-                    + "' in tls.trust is not an RSA key of at least 2048 bits, P-256 or P-384");
+    return Optional.empty();
   }
 
-  private static boolean isSupported(Key key) {
+  static boolean isSupported(Key key) {
     return switch (key) {
       case RSAKey rsa ->
           key.getAlgorithm().equals("RSA") && rsa.getModulus().bitLength() >= MIN_RSA_KEY_BITS;

@@ -13,6 +13,7 @@ import dev.sluice.proxy.net.SocketChannels;
 import dev.sluice.proxy.net.SocketDefaults;
 import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.net.VerifiedSession;
+import dev.sluice.proxy.tls.SslContextLoader;
 import dev.sluice.proxy.upstream.StaggeredAttempts.Attempt;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
@@ -25,10 +26,12 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.EventLoop;
 import io.netty.channel.socket.SocketChannel;
+import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
+import io.netty.util.concurrent.PromiseNotifier;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.util.Comparator;
@@ -52,6 +55,9 @@ public final class BrokerConnector {
   private final TlsContexts tlsContexts;
   private volatile @Nullable SslContext requiredTrust;
 
+  /** Whether a broker has presented a key that BoringSSL does not support. */
+  private volatile boolean jdkEngineRequired;
+
   public BrokerConnector(
       ProxyContext proxy, TlsContexts tlsContexts, Consumer<LimitType> onLimitReached) {
     this.proxy = proxy;
@@ -71,6 +77,12 @@ public final class BrokerConnector {
         : VerifiedSession.of(channel).flatMap(session -> session.checkCertificate(context));
   }
 
+  /** Returns whether a newer generation's trust settings can make a connection fail. */
+  boolean isRestricted() {
+    var context = requiredTrust;
+    return context != null && !context.equals(tlsContexts.upstreamContext());
+  }
+
   boolean usesTls() {
     return tlsContexts.upstreamContext() != null;
   }
@@ -88,7 +100,7 @@ public final class BrokerConnector {
             endpoint,
             null,
             address -> open(endpoint, address, eventLoop),
-            Channel::close,
+            unused -> SocketChannels.reset((SocketChannel) unused),
             eventLoop);
     return named(endpoint, attempt, eventLoop);
   }
@@ -143,6 +155,11 @@ public final class BrokerConnector {
 
   /** Connects to one address. The error message does not name it. */
   Future<Channel> open(Endpoint endpoint, InetAddress address, EventLoop eventLoop) {
+    return open(endpoint, address, jdkEngineRequired, eventLoop);
+  }
+
+  private Future<Channel> open(
+      Endpoint endpoint, InetAddress address, boolean jdkEngine, EventLoop eventLoop) {
     Promise<Channel> result = eventLoop.newPromise();
     int timeoutMs = Math.clamp(proxy.config().connectTimeout().toMillis(), 1, Integer.MAX_VALUE);
     new Bootstrap()
@@ -165,7 +182,8 @@ public final class BrokerConnector {
               }
               try {
                 BrokerRouteVerifier.attach(connectFuture.channel(), endpoint, address);
-                maybeHandshake(endpoint, (SocketChannel) connectFuture.channel(), result);
+                maybeHandshake(
+                    endpoint, address, jdkEngine, (SocketChannel) connectFuture.channel(), result);
               } catch (RuntimeException | OutOfMemoryError e) {
                 connectFuture.channel().close();
                 result.tryFailure(e);
@@ -186,9 +204,13 @@ public final class BrokerConnector {
         message.contains("Connection refused") ? "connection refused" : message);
   }
 
-  private void maybeHandshake(Endpoint endpoint, SocketChannel channel, Promise<Channel> result) {
-
-    tlsContexts.addSslHandler(channel, endpoint, proxy);
+  private void maybeHandshake(
+      Endpoint endpoint,
+      InetAddress address,
+      boolean jdkEngine,
+      SocketChannel channel,
+      Promise<Channel> result) {
+    tlsContexts.addSslHandler(channel, endpoint, jdkEngine, proxy);
     var sslHandler = SocketChannels.sslHandler(channel);
     if (sslHandler == null) {
       result.setSuccess(channel);
@@ -208,6 +230,10 @@ public final class BrokerConnector {
                 return;
               }
               if (handshake.isSuccess()) {
+                if (jdkEngine
+                    && SslContextLoader.needsJdkEngine(sslHandler.engine().getSession())) {
+                  jdkEngineRequired = true;
+                }
                 channel.config().setAutoRead(false);
                 channel.pipeline().remove(failureHandler);
                 result.setSuccess(channel);
@@ -218,10 +244,17 @@ public final class BrokerConnector {
                 onLimitReached.accept(LimitType.TLS_HANDSHAKE_TIMEOUT);
               }
               channel.close();
+              // BoringSSL lacks Ed25519, RSASSA-PSS and P-521, and the broker does not say what it
+              // has.
+              if (sslHandler.engine() instanceof ReferenceCountedOpenSslEngine
+                  && SocketChannels.mayLackCommonKeyType(cause)) {
+                PromiseNotifier.cascade(
+                    false, open(endpoint, address, true, channel.eventLoop()), result);
+                return;
+              }
               result.setFailure(
                   failure(
-                      SocketChannels.describe(cause, sslHandler),
-                      SocketChannels.isNegotiationFailure(cause)));
+                      SocketChannels.describe(cause), SocketChannels.isNegotiationFailure(cause)));
             });
   }
 

@@ -31,7 +31,6 @@ import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.ssl.SslHandler;
-import io.netty.pkitesting.CertificateBuilder.Algorithm;
 import io.netty.util.ReferenceCounted;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
@@ -58,6 +57,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests client and upstream TLS at the socket level. Integration tests cover real Kafka clients.
@@ -362,53 +363,39 @@ class ProxyTlsTest {
         var proxy =
             startWithGatewayTls(
                 broker, tls.mutualTlsServerConfig(firstCertificate, ClientAuth.REQUESTED));
-        var socket = connectWithEd25519Certificate(proxy)) {
+        var socket = connectWithKeyType(proxy, "Ed25519")) {
       assertThat(socket.getSession().getLocalPrincipal()).hasToString("CN=client");
     }
   }
 
-  @Test
-  @Tag("boringssl")
-  void shouldSuggestJdkEngineForClientWithEd25519Key() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"Ed25519", "Ed448", "P-521", "RSASSA-PSS"})
+  void shouldServeClientWithKeyThatBoringSslLacks(String key) throws Exception {
     try (var broker = StubBroker.echo();
         var proxy =
             startWithGatewayTls(
-                broker, tls.mutualTlsServerConfig(firstCertificate, ClientAuth.REQUIRED))) {
-      try (var socket = connectWithEd25519Certificate(proxy)) {
-        assertThatThrownBy(() -> socket.getInputStream().read()).isInstanceOf(IOException.class);
-      }
-
-      assertSuggestsJdkEngine(proxy, DisconnectCause.TLS_FAILED);
+                broker, tls.mutualTlsServerConfig(firstCertificate, ClientAuth.REQUIRED));
+        var client = new TestSocket(connectWithKeyType(proxy, key))) {
+      assertThat(client.write(KafkaFrames.heartbeat(1)).readFrame())
+          .isEqualTo(KafkaFrames.echoResponse(KafkaFrames.heartbeat(1)));
     }
   }
 
-  @Test
-  @Tag("boringssl")
-  void shouldSuggestJdkEngineForBrokerWithEd25519Key() throws Exception {
-    var certificate = tls.authority().issueWithKeyType(Algorithm.ed25519, "broker", "ip:127.0.0.1");
+  @ParameterizedTest
+  @ValueSource(strings = {"Ed25519", "Ed448", "P-521", "RSASSA-PSS"})
+  void shouldConnectToBrokerWithKeyThatBoringSslLacks(String key) throws Exception {
+    var certificate = tls.authority().issueWithKeyType(key, "broker", "ip:127.0.0.1");
     try (var broker = tlsBroker(tls.listen(certificate));
         var proxy = startWithUpstreamTls(broker, tls.clientConfig())) {
-      try (var client = proxy.connect()) {
-        client.write(KafkaFrames.heartbeat(1)).assertReset();
-      }
-
-      assertSuggestsJdkEngine(proxy, DisconnectCause.UPSTREAM_UNREACHABLE);
+      ProxyFixture.assertEchoedAt(proxy.bootstrap());
     }
   }
 
-  private SSLSocket connectWithEd25519Certificate(ProxyFixture proxy) throws IOException {
+  private SSLSocket connectWithKeyType(ProxyFixture proxy, String key) throws IOException {
     return (SSLSocket)
-        tls.sslContext(tls.authority().issueWithKeyType(Algorithm.ed25519, "client"))
+        tls.sslContext(tls.authority().issueWithKeyType(key, "client"))
             .getSocketFactory()
             .createSocket(proxy.bootstrap().host(), proxy.bootstrap().port());
-  }
-
-  private static void assertSuggestsJdkEngine(ProxyFixture proxy, DisconnectCause cause) {
-    proxy.awaitDisconnect(cause);
-    assertThat(proxy.log().connectionWarnings())
-        .singleElement()
-        .asString()
-        .contains("Ed25519", "-Dio.netty.handler.ssl.noOpenSsl=true");
   }
 
   @Test

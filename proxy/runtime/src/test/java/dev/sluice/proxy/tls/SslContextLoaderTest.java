@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import dev.sluice.localcluster.tls.IssuedCertificate;
 import dev.sluice.localcluster.tls.TestCertificateAuthority;
 import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
-import io.netty.pkitesting.CertificateBuilder.Algorithm;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
@@ -217,7 +216,7 @@ class SslContextLoaderTest {
 
   @Test
   void shouldLoadEd448Key() throws Exception {
-    var issued = TestCertificateAuthority.create("ours").issueWithKeyType(Algorithm.ed448, "ed448");
+    var issued = TestCertificateAuthority.create("ours").issueWithKeyType("Ed448", "ed448");
     var file = issued.writeKeyStore(path("ed448.p12"), "PKCS12", PASSWORD);
     var store =
         new KeyStoreConfig(

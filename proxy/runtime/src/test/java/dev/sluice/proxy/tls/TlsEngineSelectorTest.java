@@ -60,8 +60,7 @@ class TlsEngineSelectorTest {
   void shouldUseJdkForProtocolThatTheJvmDisables() throws Exception {
     var protocols = List.of("TLSv1.2", "TLSv1.1");
 
-    assertThat(TlsEngineSelector.findUnsupportedSetting(config, protocols, null, List.of()))
-        .isPresent();
+    assertThat(TlsEngineSelector.findUnsupportedSetting(config, protocols, null, true)).isPresent();
     assertThat(TlsEngineSelector.findJvmRestriction(SSLContext.getDefault(), protocols))
         .isPresent();
   }
@@ -81,8 +80,7 @@ class TlsEngineSelectorTest {
     generator.initialize(bits);
     var key = generator.generateKeyPair().getPrivate();
 
-    assertThat(
-            TlsEngineSelector.findUnsupportedSetting(config, PROTOCOLS, key, List.of()).isPresent())
+    assertThat(TlsEngineSelector.findUnsupportedSetting(config, PROTOCOLS, key, true).isPresent())
         .isEqualTo(jdk);
   }
 

@@ -8,6 +8,7 @@ import java.net.InetAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
+import java.security.KeyPairGenerator;
 import java.security.Signature;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -73,10 +74,22 @@ public final class TestCertificateAuthority {
     return sign(builder(name).rsa2048(), subjectAltNames);
   }
 
-  /** Like {@link #issue}, with a key of the given type. */
-  public IssuedCertificate issueWithKeyType(
-      CertificateBuilder.Algorithm algorithm, String name, String... subjectAltNames) {
-    return sign(builder(name).algorithm(algorithm), subjectAltNames);
+  /**
+   * Like {@link #issue}, with another type of key.
+   *
+   * @param type {@code P-521}, or the standard name of a {@link KeyPairGenerator}
+   */
+  public IssuedCertificate issueWithKeyType(String type, String name, String... subjectAltNames) {
+    try {
+      var generator = KeyPairGenerator.getInstance(type.equals("P-521") ? "EC" : type);
+      if (type.equals("P-521")) {
+        generator.initialize(521);
+      }
+      var keys = generator.generateKeyPair();
+      return sign(builder(name).keyPair(keys), subjectAltNames);
+    } catch (GeneralSecurityException e) {
+      throw new IllegalArgumentException("Unsupported key type " + type, e);
+    }
   }
 
   /** Like {@link #issue}, but the certificate has already expired. */
