@@ -201,6 +201,7 @@ public final class StubBroker implements AutoCloseable {
       probeGate.await();
       probeCount.incrementAndGet();
       client.write(KafkaFrames.response(ApiKeys.API_VERSIONS, 0, 0, new ApiVersionsResponseData()));
+      client.awaitData(); // Kafka leaves it to the prober to close the connection.
     } else if (client.skipIfNext(bytesOf(MetadataProbeCodec::metadataRequest))) {
       discoveryScript.serve(client);
     } else {

@@ -21,6 +21,9 @@ public final class LogRateLimiter<K extends Enum<K>> {
   private final LongSupplier nanoClock;
   private final Map<K, State> states;
 
+  /** Lets an idle limiter skip its states. */
+  private volatile boolean mayHaveSuppressed;
+
   /** The state of one key, guarded by its own monitor. */
   private static final class State {
     private boolean hasLogged;
@@ -70,12 +73,17 @@ public final class LogRateLimiter<K extends Enum<K>> {
         return OptionalLong.of(state.startInterval(nowNanos));
       }
       state.suppressed++;
+      mayHaveSuppressed = true;
       return OptionalLong.empty();
     }
   }
 
   /** Reports the suppressed counts of keys whose interval has elapsed. */
   public void flushSuppressed(ObjLongConsumer<K> reporter) {
+    if (!mayHaveSuppressed) {
+      return;
+    }
+    mayHaveSuppressed = false;
     states.forEach(
         (key, state) -> {
           long count = 0;
@@ -83,6 +91,8 @@ public final class LogRateLimiter<K extends Enum<K>> {
             long nowNanos = nanoClock.getAsLong();
             if (state.suppressed > 0 && state.isDue(nowNanos, intervalNanos)) {
               count = state.startInterval(nowNanos);
+            } else if (state.suppressed > 0) {
+              mayHaveSuppressed = true;
             }
           }
           if (count > 0) {

@@ -13,6 +13,9 @@ import dev.sluice.proxy.net.HostResolver;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.SocketChannels;
 import dev.sluice.proxy.net.TlsContexts;
+import dev.sluice.proxy.upstream.SharedProbes.Discovery;
+import dev.sluice.proxy.upstream.SharedProbes.Response;
+import dev.sluice.proxy.upstream.SharedProbes.Run;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
@@ -44,7 +47,7 @@ import org.slf4j.LoggerFactory;
 final class BrokerDiscovery {
 
   /** Minimum delay between attempts, whether or not they succeed. */
-  private static final long REFRESH_BACKOFF_SECONDS = 5;
+  private static final Duration REFRESH_BACKOFF = Duration.ofSeconds(5);
 
   /** Minimum delay between attempts that a connection waits for. */
   private static final long ON_DEMAND_BACKOFF_MS = 250;
@@ -66,14 +69,13 @@ final class BrokerDiscovery {
         new Result(Optional.of("no bootstrap server has responded"), false, Map.of());
   }
 
-  private record Response(BrokerRouteVerifier route, ClusterMetadata metadata) {}
-
   private final String virtualCluster;
   private final ProxyContext proxy;
   private final BrokerAddressCache brokers;
   private final BrokerProber prober;
   private final BrokerConnector connector;
   private final ClusterIdentity identity;
+  private final SharedProbes.Subscription shared;
   private final boolean usesSasl;
   private final @Nullable SaslBrokerClient saslClient;
 
@@ -103,7 +105,9 @@ final class BrokerDiscovery {
   private @Nullable Promise<Void> pendingRefresh;
   private @Nullable Promise<Void> queuedRefresh;
   private long lastRefreshNanos;
-  private boolean hasRefreshed;
+
+  /** The attempt in progress, or else the last one. It may be that of another generation. */
+  private volatile @Nullable Run<Discovery> lastAttempt;
 
   BrokerDiscovery(
       String virtualCluster,
@@ -112,7 +116,9 @@ final class BrokerDiscovery {
       BrokerProber prober,
       BrokerConnector connector,
       ClusterIdentity identity,
-      Optional<DiscoveryCredentials> credentials) {
+      Optional<DiscoveryCredentials> credentials,
+      SharedProbes.Subscription shared) {
+    this.shared = shared;
     this.virtualCluster = virtualCluster;
     this.proxy = proxy;
     this.brokers = brokers;
@@ -136,12 +142,12 @@ final class BrokerDiscovery {
     if (pending != null) {
       return pending;
     }
-    if (hasRefreshed
-        && System.nanoTime() - lastRefreshNanos
-            < TimeUnit.SECONDS.toNanos(REFRESH_BACKOFF_SECONDS)) {
-      return proxy.controlExecutor().newSucceededFuture(null);
-    }
-    return startRefresh();
+    return isDue() ? follow(startAttempt()) : proxy.controlExecutor().newSucceededFuture(null);
+  }
+
+  private boolean isDue() {
+    var last = lastAttempt;
+    return last == null || last.isOlderThan(REFRESH_BACKOFF);
   }
 
   /**
@@ -205,30 +211,86 @@ final class BrokerDiscovery {
 
   private synchronized void startQueuedRefresh() {
     if (pendingRefresh == null && queuedRefresh != null) {
-      startRefresh();
+      follow(startAttempt());
     }
   }
 
-  private synchronized Future<Void> startRefresh() {
-    hasRefreshed = true;
+  /**
+   * Returns another generation's attempt, if it is as good as one that this generation would start
+   * now.
+   */
+  private @Nullable Run<Discovery> findShared() {
+    var latest = shared.probes().latestDiscovery();
+    var last = lastAttempt;
+    boolean usable =
+        latest != null
+            && latest.isNews(
+                last == null ? shared.sinceNanos() : last.startedNanos(), REFRESH_BACKOFF)
+            && (latest.value().compares() || !mustCompare())
+            && latest.value().knownBrokers() >= brokers.addresses().size()
+            && !latest.value().abandoned().getAsBoolean()
+            && prober.canShare();
+    return usable ? latest : null;
+  }
+
+  private boolean mustCompare() {
+    return compareServers || identity.isUndecided();
+  }
+
+  private Run<Discovery> startAttempt() {
+    var eventLoop = proxy.workerGroup().next();
+    boolean compares = mustCompare();
+    var connection = prober.connectToBootstrapServer(eventLoop);
+    var first = then(connection, eventLoop, this::requestMetadata);
+    var responses =
+        then(
+            first,
+            eventLoop,
+            response ->
+                compares
+                    ? askOtherServers(response, eventLoop)
+                    : eventLoop.newSucceededFuture(List.of(response)));
+    return new Run<>(
+        new Discovery(
+            eventLoop,
+            connection,
+            responses,
+            compares,
+            brokers.addresses().size(),
+            () -> closed,
+            prober::tlsFailure),
+        responses);
+  }
+
+  /** Makes an attempt the pending refresh. */
+  private synchronized Future<Void> follow(Run<Discovery> attempt) {
     Promise<Void> promise =
         queuedRefresh == null ? proxy.controlExecutor().newPromise() : queuedRefresh;
     queuedRefresh = null;
     pendingRefresh = promise;
     promise.addListener(_ -> onRefreshComplete());
-    var eventLoop = proxy.workerGroup().next();
-    var attempt = prober.connectToBootstrapServer(eventLoop);
-    handle(attempt, eventLoop, _ -> discover(attempt, eventLoop))
-        .addListener(_ -> promise.trySuccess(null));
+    record(attempt).addListener(_ -> promise.trySuccess(null));
     return promise;
   }
 
   /**
-   * Like {@link #refresh}, but does nothing if the listener appears to require SASL, because the
-   * broker logs each attempt as a failed authentication. Thread-safe.
+   * Like {@link #refresh}, with the attempts that {@link SharedProbes} describes. Does nothing if
+   * the listener appears to require SASL, because the broker logs each attempt as a failed
+   * authentication. Thread-safe.
    */
-  Future<Void> refreshUnlessRejected() {
-    return rejected ? proxy.controlExecutor().newSucceededFuture(null) : refresh();
+  synchronized Future<Void> refreshPeriodically() {
+    if (pendingRefresh != null) {
+      return pendingRefresh;
+    }
+    // A connection that waits for a refresh needs an attempt that starts after it has asked.
+    var attempt = rejected || queuedRefresh != null ? null : findShared();
+    if (attempt == null && !rejected && isDue()) {
+      attempt = startAttempt();
+      if (prober.canShare()) {
+        shared.probes().publishDiscovery(attempt);
+      }
+    }
+    return attempt == null ? proxy.controlExecutor().newSucceededFuture(null) : follow(attempt);
   }
 
   /** Allows another attempt, because a stopping broker also closes the connection. Thread-safe. */
@@ -280,8 +342,13 @@ final class BrokerDiscovery {
    * waiting for a hung server. Thread-safe.
    */
   Optional<String> tlsFailure() {
+    var attempt = lastAttempt;
     return Optional.ofNullable(tlsFailure)
-        .or(() -> connected ? Optional.empty() : prober.tlsFailure());
+        .or(
+            () ->
+                connected || attempt == null
+                    ? Optional.empty()
+                    : attempt.value().tlsFailure().get());
   }
 
   private synchronized void onRefreshComplete() {
@@ -295,26 +362,33 @@ final class BrokerDiscovery {
     }
   }
 
-  /** Asks the bootstrap servers, and records the result before the returned future notifies. */
-  private Future<List<Response>> discover(Future<Channel> attempt, EventLoop eventLoop) {
-    tlsFailure = attempt.cause() instanceof UpstreamTlsException cause ? cause.getMessage() : null;
-    connected = attempt.isSuccess();
-    if (!attempt.isSuccess()) {
-      onUnreachable(attempt.cause());
-      return eventLoop.newFailedFuture(attempt.cause());
-    }
-    var responses =
-        then(
-            requestMetadata(attempt.getNow()),
-            eventLoop,
-            first -> askOtherServers(first, eventLoop));
-    return responses.addListener(
-        _ -> {
-          if (responses.isSuccess()) {
-            onResponses(responses.getNow());
-          } else {
-            onFailure(responses.cause());
-          }
+  /** Records the results of an attempt as they arrive. The future completes after the last. */
+  private Future<List<Response>> record(Run<Discovery> run) {
+    lastAttempt = run;
+    var attempt = run.value();
+    var eventLoop = attempt.eventLoop();
+    return handle(
+        attempt.connection(),
+        eventLoop,
+        connection -> {
+          tlsFailure =
+              connection.cause() instanceof UpstreamTlsException cause ? cause.getMessage() : null;
+          connected = connection.isSuccess();
+          return handle(
+              attempt.responses(),
+              eventLoop,
+              responses -> {
+                if (responses.isSuccess()) {
+                  onResponses(responses.getNow(), attempt.compares());
+                } else if (attempt.abandoned().getAsBoolean() && !closed) {
+                  return record(startAttempt()); // The failure says nothing about the brokers.
+                } else if (connection.isSuccess()) {
+                  onFailure(responses.cause());
+                } else {
+                  onUnreachable(connection.cause());
+                }
+                return responses;
+              });
         });
   }
 
@@ -336,14 +410,11 @@ final class BrokerDiscovery {
         .addListener(_ -> channel.close());
   }
 
-  /**
-   * Returns the first response, followed by those of the other servers if they must be compared.
-   */
+  /** Returns the first response, followed by those of the other servers */
   private Future<List<Response>> askOtherServers(Response first, EventLoop eventLoop) {
-    if (first.metadata().clusterId().isEmpty() || !(compareServers || identity.isUndecided())) {
+    if (first.metadata().clusterId().isEmpty()) {
       return eventLoop.newSucceededFuture(List.of(first));
     }
-    compareServers = false;
     var responses = new ArrayList<>(List.of(first));
     var asked =
         brokers.bootstrapServers().stream()
@@ -437,8 +508,11 @@ final class BrokerDiscovery {
     }
   }
 
-  private void onResponses(List<Response> responses) {
+  private void onResponses(List<Response> responses, boolean compared) {
     rejected = false;
+    if (compared && responses.getFirst().metadata().clusterId().isPresent()) {
+      compareServers = false;
+    }
     var clusterIds = new HashMap<InetSocketAddress, String>();
     responses.forEach(
         response ->
@@ -507,7 +581,8 @@ final class BrokerDiscovery {
     var plaintext = new BrokerConnector(proxy, TlsContexts.PLAINTEXT, _ -> {});
     var eventLoop = proxy.workerGroup().next();
     var attempt =
-        new BrokerProber(brokers, identity, plaintext, proxy).connectToBootstrapServer(eventLoop);
+        new BrokerProber(brokers, identity, plaintext, shared, proxy)
+            .connectToBootstrapServer(eventLoop);
     var ping =
         then(
             attempt,

@@ -5,19 +5,19 @@ import static dev.sluice.proxy.net.NettyFutures.onTimeout;
 import static dev.sluice.proxy.net.NettyFutures.recover;
 import static dev.sluice.proxy.net.NettyFutures.submit;
 import static dev.sluice.proxy.net.NettyFutures.then;
-import static dev.sluice.proxy.net.NettyFutures.whenDone;
 
 import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.net.HostResolver;
+import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.SocketChannels;
+import dev.sluice.proxy.upstream.SharedProbes.Run;
 import dev.sluice.proxy.upstream.StaggeredAttempts.Attempt;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.handler.codec.DecoderException;
-import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import io.netty.util.concurrent.PromiseNotifier;
@@ -34,7 +34,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,6 +59,7 @@ final class BrokerProber {
   private final List<Server> bootstrapServers;
   private final BrokerAddressCache brokers;
   private final ClusterIdentity identity;
+  private final SharedProbes.Subscription shared;
 
   /** The known brokers that are not bootstrap servers. Used only on the probe loop. */
   private final Map<Endpoint, Server> fallbacks = new HashMap<>();
@@ -68,7 +68,9 @@ final class BrokerProber {
       BrokerAddressCache brokers,
       ClusterIdentity identity,
       BrokerConnector connector,
+      SharedProbes.Subscription shared,
       ProxyContext proxy) {
+    this.shared = shared;
     this.identity = identity;
     this.brokers = brokers;
     this.connector = connector;
@@ -163,25 +165,56 @@ final class BrokerProber {
     return StaggeredAttempts.start(attempts, _ -> {}, probeLoop);
   }
 
+  /** Probes a broker or bootstrap server now, and returns the address that has responded. */
+  Future<InetAddress> probe(Endpoint endpoint) {
+    var server = bootstrapServer(endpoint).orElseGet(() -> new Server(endpoint));
+    return NettyFutures.map(submit(probeLoop, server::probe), probeLoop, Responder::address);
+  }
+
+  private Optional<Server> bootstrapServer(Endpoint endpoint) {
+    return bootstrapServers.stream().filter(server -> server.endpoint.equals(endpoint)).findFirst();
+  }
+
+  /** Returns whether this generation's probes have the results that another's would have. */
+  boolean canShare() {
+    return !identity.refusesAnyAddress() && !connector.isRestricted();
+  }
+
   /**
-   * Probes a broker or bootstrap server.
+   * Returns the periodic probe that follows another: that of any generation with the same settings,
+   * or else a new one if the interval has passed.
    *
-   * @param callback receives the error, or empty if the server responded, on the executor
+   * @param previous null for the first probe
+   * @return null if none is due
    */
-  void probe(Endpoint endpoint, EventExecutor executor, Consumer<Optional<String>> callback) {
-    var server =
-        bootstrapServers.stream()
-            .filter(candidate -> candidate.endpoint.equals(endpoint))
-            .findFirst()
-            .orElseGet(() -> new Server(endpoint));
-    var probe = submit(probeLoop, server::probe);
-    whenDone(
-        probe,
-        executor,
-        () ->
-            callback.accept(
-                Optional.ofNullable(probe.cause())
-                    .map(cause -> String.valueOf(cause.getMessage()))));
+  @Nullable Run<Future<InetAddress>> nextProbe(
+      Endpoint endpoint, @Nullable Run<?> previous, Duration interval) {
+    boolean sharing = canShare();
+    var latest = shared.probes().latestHealth(endpoint);
+    if (sharing
+        && latest != null
+        && latest.isNews(
+            previous == null ? shared.sinceNanos() : previous.startedNanos(), interval)) {
+      return latest;
+    }
+    if (previous != null && !previous.isOlderThan(interval)) {
+      return null;
+    }
+    var probe = probe(endpoint);
+    var run = new Run<>(probe, probe);
+    if (sharing) {
+      shared.probes().publishHealth(endpoint, run);
+    }
+    return run;
+  }
+
+  /** Lets clients avoid a bootstrap server that has failed the probe of another generation. */
+  void adopt(Endpoint endpoint, Future<InetAddress> probe) {
+    for (var server : bootstrapServers) {
+      if (server.endpoint.equals(endpoint)) {
+        server.record(probe.getNow(), probe.cause());
+      }
+    }
   }
 
   /** Returns the error of a bootstrap server whose last probe failed in TLS negotiation, if any. */
@@ -241,12 +274,14 @@ final class BrokerProber {
         : cause;
   }
 
-  /** The probe results of one endpoint. Changed only on the probe loop. */
+  /**
+   * The probe results of one endpoint. Only the volatile fields are changed outside the probe loop.
+   */
   private final class Server {
     private final Endpoint endpoint;
     private @Nullable Future<Responder> pending;
     private long pendingSinceNanos;
-    private @Nullable InetAddress lastResponder;
+    private volatile @Nullable InetAddress lastResponder;
 
     /** An address that responded to the last probe, but that {@link ClusterIdentity} refuses. */
     private Optional<Responder> refused = Optional.empty();
@@ -278,11 +313,15 @@ final class BrokerProber {
       return probe.addListener(
           _ -> {
             pending = null;
-            lastFailure = probe.cause();
-            if (probe.isSuccess()) {
-              lastResponder = probe.getNow().address();
-            }
+            record(probe.isSuccess() ? probe.getNow().address() : null, probe.cause());
           });
+    }
+
+    void record(@Nullable InetAddress responder, @Nullable Throwable failure) {
+      lastFailure = failure;
+      if (responder != null) {
+        lastResponder = responder;
+      }
     }
 
     private Future<Responder> probeAddress(InetAddress address) {

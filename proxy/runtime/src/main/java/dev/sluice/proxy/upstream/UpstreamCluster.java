@@ -52,6 +52,7 @@ public final class UpstreamCluster {
   private final BrokerConnector connector;
   private final BrokerProber prober;
   private final ClusterIdentity identity;
+  private final SharedProbes.Subscription shared;
 
   public UpstreamCluster(
       VirtualClusterConfig config,
@@ -59,6 +60,7 @@ public final class UpstreamCluster {
       List<NodeAddressMapping> gateways,
       TlsContexts tlsContexts,
       Optional<DiscoveryCredentials> credentials,
+      SharedProbes.Subscription shared,
       ProxyContext proxy,
       Consumer<LimitType> onLimitReached) {
     this.proxy = proxy;
@@ -66,10 +68,11 @@ public final class UpstreamCluster {
     this.brokers = new BrokerAddressCache(config.name(), config.bootstrapServers(), gateways);
     this.connector = new BrokerConnector(proxy, tlsContexts, onLimitReached);
     this.identity = identity;
-    this.prober = new BrokerProber(brokers, identity, connector, proxy);
+    this.shared = shared;
+    this.prober = new BrokerProber(brokers, identity, connector, shared, proxy);
     this.discovery =
         new BrokerDiscovery(
-            config.name(), proxy, brokers, prober, connector, identity, credentials);
+            config.name(), proxy, brokers, prober, connector, identity, credentials, shared);
   }
 
   /**
@@ -123,10 +126,10 @@ public final class UpstreamCluster {
     Runnable complete = () -> promise.trySuccess(null);
     onTimeout(promise, executor, timeout, complete);
     if (previous.isEmpty()) {
-      discovery.refresh().addListener(_ -> complete.run());
+      discovery.refreshPeriodically().addListener(_ -> complete.run());
       return promise;
     }
-    discovery.refresh().addListener(_ -> discovery.detectPlaintextListener(complete));
+    discovery.refreshPeriodically().addListener(_ -> discovery.detectPlaintextListener(complete));
     // A hung bootstrap server delays the failure of the refresh beyond the timeout.
     onTimeout(
         promise, executor, timeout.dividedBy(2), () -> discovery.detectPlaintextListener(() -> {}));
@@ -270,9 +273,9 @@ public final class UpstreamCluster {
     return brokers;
   }
 
-  /** See {@link BrokerDiscovery#refreshUnlessRejected}. */
+  /** See {@link BrokerDiscovery#refreshPeriodically}. */
   Future<Void> refreshBrokers() {
-    return discovery.refreshUnlessRejected();
+    return discovery.refreshPeriodically();
   }
 
   /** See {@link BrokerDiscovery#clearRejection}. */
@@ -285,12 +288,16 @@ public final class UpstreamCluster {
     var result = new CompletableFuture<Optional<String>>();
     var errors = new ArrayList<String>();
     for (var server : bootstrapServers) {
-      probe(
-          server,
-          error -> {
-            error.ifPresentOrElse(
-                message -> errors.add(server + ": " + message),
-                () -> result.complete(Optional.empty()));
+      var probe = prober.probe(server);
+      NettyFutures.whenDone(
+          probe,
+          proxy.controlExecutor(),
+          () -> {
+            if (probe.isSuccess()) {
+              result.complete(Optional.empty());
+            } else {
+              errors.add(server + ": " + probe.cause().getMessage());
+            }
             if (errors.size() == bootstrapServers.size()) {
               result.complete(Optional.of(TruncatedListFormat.format(errors)));
             }
@@ -299,9 +306,18 @@ public final class UpstreamCluster {
     return result;
   }
 
-  /** Probes a broker and passes the error, if any, to the callback on the control thread. */
-  void probe(Endpoint endpoint, Consumer<Optional<String>> callback) {
-    prober.probe(endpoint, proxy.controlExecutor(), callback);
+  BrokerProber prober() {
+    return prober;
+  }
+
+  /** Returns whether both have loaded the same bootstrap servers, TLS material and credentials. */
+  public boolean hasSameSettings(UpstreamCluster other) {
+    return shared.probes().equals(other.shared.probes());
+  }
+
+  /** See {@link BrokerDiscovery#isConfirmed}. */
+  public boolean isConfirmed() {
+    return discovery.isConfirmed();
   }
 
   public BrokerAddressCache brokers() {

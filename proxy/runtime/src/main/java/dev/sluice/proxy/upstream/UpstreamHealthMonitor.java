@@ -2,7 +2,11 @@ package dev.sluice.proxy.upstream;
 
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.metrics.BrokerHealthMetrics;
+import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.proxy.upstream.SharedProbes.Run;
+import io.netty.util.concurrent.Future;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -31,7 +35,12 @@ public final class UpstreamHealthMonitor {
   private final ProxyContext proxy;
   private final BrokerHealthMetrics metrics;
   private final Set<Endpoint> probing = new HashSet<>();
-  private final Map<Endpoint, Long> lastProbeNanos = new HashMap<>();
+  private final Map<Endpoint, Run<?>> lastProbes = new HashMap<>();
+
+  /** The broker list that the tracker has seen last, or null if it must see the next one. */
+  private @Nullable Map<Integer, Endpoint> listedBrokers;
+
+  private Set<Endpoint> addresses = Set.of();
 
   private UpstreamHealthTracker tracker = new UpstreamHealthTracker();
   private @Nullable UpstreamCluster upstream;
@@ -55,7 +64,8 @@ public final class UpstreamHealthMonitor {
     tracker.setBootstrapServers(next.brokers().bootstrapServers(), isSameCluster(next));
     upstream = next;
     probing.clear();
-    lastProbeNanos.clear();
+    lastProbes.clear();
+    listedBrokers = null;
     poll();
     next.refreshBrokers().addListener(_ -> poll());
   }
@@ -82,32 +92,45 @@ public final class UpstreamHealthMonitor {
       return;
     }
     current.refreshBrokers();
-    for (int nodeId :
-        tracker.updateBrokers(current.brokers().liveBrokers(), proxy.clock().instant())) {
+    var listed = current.brokers().liveBrokers();
+    if (!listed.equals(listedBrokers) || tracker.hasMissingBrokers()) {
+      updateBrokers(listed);
+    }
+    for (var address : addresses) {
+      var run =
+          probing.contains(address)
+              ? null
+              : current.prober().nextProbe(address, lastProbes.get(address), PROBE_INTERVAL);
+      if (run != null) {
+        probing.add(address);
+        lastProbes.put(address, run);
+        NettyFutures.whenDone(
+            run.value(),
+            proxy.controlExecutor(),
+            () -> onProbeComplete(current, address, run.value()));
+      }
+    }
+  }
+
+  private void updateBrokers(Map<Integer, Endpoint> listed) {
+    listedBrokers = listed;
+    for (int nodeId : tracker.updateBrokers(listed, proxy.clock().instant())) {
       LOG.atInfo()
           .addKeyValue("virtualCluster", virtualCluster)
           .log("Broker {} is no longer in the cluster's metadata; stopped monitoring it", nodeId);
     }
-    var addresses = tracker.addresses();
-    lastProbeNanos.keySet().retainAll(addresses);
-    long nowNanos = System.nanoTime();
-    for (var address : addresses) {
-      var last = lastProbeNanos.get(address);
-      if ((last == null || nowNanos - last >= PROBE_INTERVAL.toNanos()) && probing.add(address)) {
-        current.probe(address, error -> onProbeComplete(current, address, error));
-      }
-    }
+    addresses = tracker.addresses();
+    lastProbes.keySet().retainAll(addresses);
     publish();
   }
 
-  private void onProbeComplete(UpstreamCluster source, Endpoint address, Optional<String> error) {
-    if (!source.equals(upstream) || !probing.remove(address)) {
+  private void onProbeComplete(
+      UpstreamCluster source, Endpoint address, Future<InetAddress> probe) {
+    if (!source.equals(upstream) || !probing.remove(address) || !addresses.contains(address)) {
       return;
     }
-    if (!tracker.addresses().contains(address)) {
-      return;
-    }
-    lastProbeNanos.put(address, System.nanoTime());
+    source.prober().adopt(address, probe);
+    var error = Optional.ofNullable(probe.cause()).map(cause -> String.valueOf(cause.getMessage()));
     if (tracker.onProbeComplete(address, error, proxy.clock().instant())) {
       logChange(address, error);
       if (error.isEmpty()) {

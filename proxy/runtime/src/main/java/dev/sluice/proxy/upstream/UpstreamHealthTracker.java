@@ -84,6 +84,11 @@ final class UpstreamHealthTracker {
     return forgotten;
   }
 
+  /** Returns whether {@link #updateBrokers} can forget a broker although the list is unchanged. */
+  boolean hasMissingBrokers() {
+    return !missingSince.isEmpty();
+  }
+
   private boolean responds(Endpoint address) {
     return results.getOrDefault(address, Results.NONE).reachable().orElse(false);
   }

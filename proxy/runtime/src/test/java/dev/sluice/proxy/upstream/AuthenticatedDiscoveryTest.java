@@ -229,6 +229,39 @@ class AuthenticatedDiscoveryTest {
     await().until(() -> tokenRefreshThreads() == 0);
   }
 
+  @Test
+  void shouldNotShareDiscoveryWithVirtualClusterThatHasOtherCredentials() throws Exception {
+    var file = Files.writeString(directory.resolve("other.properties"), plain("wrong-secret"));
+    var first = config(plain(PASSWORD));
+    var second =
+        new VirtualClusterConfig(
+            "second",
+            first.drain(),
+            first.bootstrapServers(),
+            List.of(ProxyFixture.gatewayConfig("127.0.0.1", FreePorts.allocateRange(3))),
+            first.limits(),
+            List.of(),
+            Optional.empty(),
+            Optional.of(FileReference.read(file)),
+            Optional.empty(),
+            RedactedSource.NONE);
+    try (var proxy =
+        ProxyFixture.start(
+            TestLimits.NETWORK, VirtualClusterFailurePolicy.DEFAULT, List.of(first, second))) {
+      proxy.awaitServing(NAME);
+
+      var discovery =
+          await()
+              .until(
+                  () -> proxy.proxy().virtualCluster("second").orElseThrow().discovery(),
+                  status -> status.error().isPresent());
+
+      assertThat(discovery.complete()).isFalse();
+      assertThat(discovery.clusterId()).isEmpty();
+      assertThat(proxy.status().discovery().error()).isEmpty();
+    }
+  }
+
   private static long tokenRefreshThreads() {
     return Thread.getAllStackTraces().keySet().stream()
         .filter(thread -> thread.getName().startsWith("kafka-expiring-relogin-thread"))
