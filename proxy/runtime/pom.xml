@@ -230,7 +230,7 @@
         <configuration>
           <!-- Tracks every buffer for leaks. Raise targetRecords to see where a leaked buffer was last used.
                Key stores use one iteration, because key derivation is slow without the C2 compiler. -->
-          <argLine>${tests.jvm} -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dio.netty.leakDetection.trackClose=false -Dio.netty.customResourceLeakDetector=dev.sluice.proxy.LeakRecorder -Dkeystore.pkcs12.keyPbeIterationCount=1 -Dkeystore.pkcs12.certPbeIterationCount=1 -Dkeystore.pkcs12.macIterationCount=1</argLine>
+          <argLine>${tests.jvm} -Dsun.net.inetaddr.ttl=0 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dio.netty.leakDetection.trackClose=false -Dio.netty.customResourceLeakDetector=dev.sluice.proxy.LeakRecorder -Dkeystore.pkcs12.keyPbeIterationCount=1 -Dkeystore.pkcs12.certPbeIterationCount=1 -Dkeystore.pkcs12.macIterationCount=1</argLine>
         </configuration>
         <executions>
           <execution>

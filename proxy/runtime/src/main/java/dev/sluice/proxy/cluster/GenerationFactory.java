@@ -19,8 +19,10 @@ import dev.sluice.proxy.filter.FilterChain;
 import dev.sluice.proxy.listener.GatewayEndpoint;
 import dev.sluice.proxy.listener.GatewayEndpoints;
 import dev.sluice.proxy.listener.ListenerManager;
+import dev.sluice.proxy.listener.ListenerRegistries;
 import dev.sluice.proxy.listener.PortBindException;
 import dev.sluice.proxy.memory.MemoryBudget;
+import dev.sluice.proxy.memory.MemoryManager;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.metrics.LogRateLimiter;
 import dev.sluice.proxy.metrics.RemovedApiVersionLogger;
@@ -33,13 +35,16 @@ import dev.sluice.proxy.tls.PeerVerifier;
 import dev.sluice.proxy.upstream.ClusterIdRegistry;
 import dev.sluice.proxy.upstream.ClusterIdentity;
 import dev.sluice.proxy.upstream.DiscoveryCredentials;
+import dev.sluice.proxy.upstream.SharedProbes;
 import dev.sluice.proxy.upstream.UpstreamCluster;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -78,7 +83,48 @@ final class GenerationFactory {
       RemovedApiVersionLogger removedApiLogger,
       ReconnectBarrier reconnectBarrier,
       ConnectionLimiter connectionLimiter,
-      ClusterIdRegistry clusterIds) {}
+      ClusterRegistries registries) {
+
+    static ClusterResources create(
+        ProxyContext proxy,
+        ListenerManager listeners,
+        VirtualClusterMetrics metrics,
+        MemoryBudget memory,
+        ClusterRegistries registries) {
+      var logLimiter =
+          new LogRateLimiter<>(
+              DisconnectCause.class, proxy.config().logRateLimitInterval(), System::nanoTime);
+      return new ClusterResources(
+          proxy,
+          listeners,
+          metrics,
+          memory,
+          logLimiter,
+          new RemovedApiVersionLogger(System::nanoTime),
+          new ReconnectBarrier(),
+          new ConnectionLimiter(),
+          registries);
+    }
+
+    /**
+     * Returns resources that leave no trace, for the dry run of a virtual cluster that is not
+     * serving.
+     */
+    static ClusterResources temporary(
+        VirtualClusterConfig config, ClusterRegistries registries, ProxyContext proxy) {
+      return create(
+          proxy,
+          new ListenerManager(config.name(), proxy, new ListenerRegistries()),
+          new VirtualClusterMetrics(
+              new SimpleMeterRegistry(), config.name(), () -> 0, config::limits),
+          new MemoryManager(0).register(OptionalLong.empty()),
+          registries);
+    }
+
+    ClusterIdRegistry clusterIds() {
+      return registries.clusterIds();
+    }
+  }
 
   private final int number;
   private final VirtualClusterConfig config;
@@ -89,6 +135,7 @@ final class GenerationFactory {
   private final boolean dryRun;
   private final ProxyContext proxy;
   private final ClusterIdentity identity;
+  private final long createdNanos = System.nanoTime();
   private final Promise<Generation> result;
 
   /** Completes, on the control thread, with the reason why the preparation has ended early. */
@@ -143,14 +190,20 @@ final class GenerationFactory {
   }
 
   private Generation prepare() throws Exception {
-    await(() -> toStage(UpstreamCluster.resolveBootstrapServers(config, proxy)));
+    // An outage of the DNS must not keep a change from a virtual cluster that is serving.
+    if (serving
+        .filter(current -> current.config().bootstrapServers().equals(config.bootstrapServers()))
+        .isEmpty()) {
+      await(() -> toStage(UpstreamCluster.resolveBootstrapServers(config, proxy)));
+    }
 
     begin("loading the TLS files");
-    var tls = TlsContextsFactory.load(config, serving);
+    var probes = cluster.registries().probes().subscribe(config, createdNanos);
+    var tls = TlsContextsFactory.load(config, serving, cluster.registries().crls());
 
     begin("loading the discovery credentials");
     var credentials = loadCredentials(tls);
-    var upstream = onControlThread(() -> createUpstream(tls, credentials));
+    var upstream = onControlThread(() -> createUpstream(tls, credentials, probes));
 
     var filterNames = config.filters().stream().map(FilterConfig::name).toList();
     begin("initializing the filters " + TruncatedListFormat.format(filterNames));
@@ -179,6 +232,8 @@ final class GenerationFactory {
     await(this::afterEarlierTenants);
     failIfPresent(onControlThread(() -> findUpstreamError(context).or(this::claimTenant)));
 
+    var _ = tls.reloadCrls(); // A revocation since the files were loaded has not reached this
+    // generation.
     var connections = new ConnectionRegistry(context, cluster.connectionLimiter());
     return new Generation(connections, endpoints, listenerKeys);
   }
@@ -266,7 +321,9 @@ final class GenerationFactory {
   }
 
   private UpstreamCluster createUpstream(
-      TlsContexts tls, Optional<DiscoveryCredentials> credentials) {
+      TlsContexts tls,
+      Optional<DiscoveryCredentials> credentials,
+      SharedProbes.Subscription probes) {
     var upstream =
         new UpstreamCluster(
             config,
@@ -274,6 +331,7 @@ final class GenerationFactory {
             dryRun ? List.of() : gateways, // Discovery would assign and log their ports.
             tls,
             credentials,
+            probes,
             proxy,
             cluster.metrics()::recordLimitReached);
     onFailure(upstream::close);
@@ -345,15 +403,22 @@ final class GenerationFactory {
     }
     boolean wasAnonymous =
         serving.filter(current -> current.upstream().allowsAnonymousClients()).isPresent();
-    return tlsFailure(upstream)
+    // Settings that are already in use are not the cause, and must not block an unrelated change.
+    boolean sameSettings =
+        serving.filter(current -> current.upstream().hasSameSettings(upstream)).isPresent();
+    return (sameSettings ? Optional.<InitializationException>empty() : tlsFailure(upstream))
         .or(() -> rejection(upstream))
         .filter(_ -> previous.isPresent())
         .or(() -> upstream.findTargetError(previous, wasAnonymous));
   }
 
   private Optional<InitializationException> claimTenant() {
-    return (dryRun ? identity.findOverlap() : identity.claim())
-        .map(overlap -> new InitializationException("tenant_overlap", "The " + overlap + "."));
+    // A dry run asks afterwards, because only its caller knows which tenants would be gone by then.
+    return dryRun ? Optional.empty() : identity.claim().map(GenerationFactory::tenantOverlap);
+  }
+
+  static InitializationException tenantOverlap(String overlap) {
+    return new InitializationException("tenant_overlap", "The " + overlap + ".");
   }
 
   private static Optional<InitializationException> tlsFailure(UpstreamCluster upstream) {

@@ -168,13 +168,26 @@ public final class GenerationManager {
     active.put(number, generation);
   }
 
-  /** Prepares a generation without filters or ports, which the caller must release. */
-  Future<Generation> prepareDryRun(int number, VirtualClusterConfig config, Generation serving) {
-    var gateways = config.gateways().stream().map(NodeAddressMapping::new).toList();
-    var previous = Optional.of(serving.routing());
-    return new GenerationFactory(
-            number, config, gateways, resources, Optional.of(serving), previous, true)
-        .start();
+  ClusterResources resources() {
+    return resources;
+  }
+
+  /** Applies newer CRLs to all generations and their connections. Thread-safe and blocking. */
+  void reloadCrls() {
+    boolean changed = false;
+    for (var generation : active.values()) {
+      if (generation.tlsContexts().reloadCrls()) {
+        resources.registries().crls().remember(generation.config(), generation.tlsContexts());
+        changed = true;
+      }
+    }
+    if (changed) {
+      active
+          .values()
+          .forEach(
+              generation ->
+                  generation.connections().recheckTrust(resources.proxy().controlExecutor()));
+    }
   }
 
   /** Applies a generation's trust settings to the connections of all generations. */
@@ -215,6 +228,7 @@ public final class GenerationManager {
     }
     inherited = null;
     generation.upstream().identity().onServing();
+    resources.registries().crls().remember(generation.config(), generation.tlsContexts());
     admittedGateways = generation.endpoints().gateways();
     generation
         .upstream()
@@ -268,6 +282,9 @@ public final class GenerationManager {
 
   /** Releases the retired generations whose last connection has left. */
   void releaseSwitched() {
+    if (retired.isEmpty()) {
+      return;
+    }
     retired.stream()
         .filter(generation -> get(generation).connections().isEmpty())
         .toList()
@@ -326,7 +343,8 @@ public final class GenerationManager {
     return new DiscoveryStatus(
         discoveryComplete,
         upstream.flatMap(UpstreamCluster::discoveryError),
-        upstream.flatMap(UpstreamCluster::clusterId));
+        upstream.flatMap(UpstreamCluster::clusterId),
+        upstream.flatMap(it -> it.identity().overlap()));
   }
 
   /** Returns the advertised addresses of known brokers by gateway name and ID. Thread-safe. */
@@ -338,8 +356,10 @@ public final class GenerationManager {
   void checkTimeouts() {
     long nowNanos = System.nanoTime();
     for (var generation : active.values()) {
-      generation.connections().stream()
-          .forEach(connection -> connection.checkTimeouts(nowNanos, resources.proxy().config()));
+      if (!generation.connections().isEmpty()) {
+        generation.connections().stream()
+            .forEach(connection -> connection.checkTimeouts(nowNanos, resources.proxy().config()));
+      }
     }
   }
 

@@ -1,16 +1,11 @@
 package dev.sluice.proxy.cluster;
 
-import static dev.sluice.proxy.net.NettyFutures.toStage;
-
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayHostnameChecker;
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.VirtualClusterConfig;
-import dev.sluice.proxy.net.NettyFutures;
-import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.tls.CertificateInfo;
-import dev.sluice.proxy.tls.PeerVerifier;
 import dev.sluice.proxy.tls.ServerTlsContext;
 import dev.sluice.proxy.tls.SslContextLoader;
 import dev.sluice.proxy.tls.TlsMaterialException;
@@ -18,7 +13,6 @@ import io.netty.handler.ssl.SslContext;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -34,19 +28,13 @@ final class TlsContextsFactory {
 
   private TlsContextsFactory() {}
 
-  /** Loads the files on a virtual thread, to check a virtual cluster that is not running. */
-  static CompletableFuture<TlsContexts> loadAsync(VirtualClusterConfig config, ProxyContext proxy) {
-    return toStage(
-        NettyFutures.runBlocking(
-            "tls-loader", proxy.controlExecutor(), () -> load(config, Optional.empty())));
-  }
-
   /**
    * Loads the files. Blocking.
    *
    * @param serving the generation that is serving, if any
    */
-  static TlsContexts load(VirtualClusterConfig config, Optional<Generation> serving)
+  static TlsContexts load(
+      VirtualClusterConfig config, Optional<Generation> serving, CrlRegistry crls)
       throws InitializationException {
     var location = "targetCluster";
     try {
@@ -55,18 +43,7 @@ final class TlsContextsFactory {
         upstreamContext =
             SslContextLoader.forBrokers(
                 config.upstreamTls().get(), jdkEngineLogger(config, location));
-        // The two clusters of a switchover have TLS settings of their own.
-        var previous =
-            serving
-                .filter(current -> current.config().hasMoved() == config.hasMoved())
-                .map(Generation::tlsContexts)
-                .map(TlsContexts::upstreamContext);
-        if (previous.isPresent()) {
-          var previousConfig = serving.orElseThrow().config().upstreamTls().orElseThrow();
-          PeerVerifier.of(upstreamContext)
-              .checkReplaces(
-                  config.upstreamTls().get(), PeerVerifier.of(previous.get()), previousConfig);
-        }
+        crls.checkTarget(config, upstreamContext);
       }
       var gatewayContexts = new HashMap<String, ServerTlsContext>();
       for (var gateway : config.gateways()) {
@@ -79,9 +56,7 @@ final class TlsContextsFactory {
           if (rejection.isPresent()) {
             throw new InitializationException(ERROR_CODE, location + ": " + rejection.get());
           }
-          if (serving.isPresent()) {
-            checkCrls(gateway, context.context(), serving.get());
-          }
+          crls.checkGateway(config, gateway, context.context());
           gatewayContexts.put(gateway.name(), context);
         }
       }
@@ -115,23 +90,6 @@ final class TlsContextsFactory {
         LOG.atInfo()
             .addKeyValue("virtualCluster", config.name())
             .log("{}: Using the JDK's TLS engine, because {}", location, reason);
-  }
-
-  /** Compares a gateway with its predecessor or, since a new one may be renamed, with all. */
-  private static void checkCrls(GatewayConfig gateway, SslContext next, Generation serving)
-      throws TlsMaterialException {
-    var contexts = serving.tlsContexts().gatewayContexts();
-    for (var previous : serving.config().gateways()) {
-      var context = contexts.get(previous.name());
-      if (context != null
-          && (previous.name().equals(gateway.name()) || !contexts.containsKey(gateway.name()))) {
-        PeerVerifier.of(next)
-            .checkReplaces(
-                gateway.tls().orElseThrow(),
-                PeerVerifier.of(context.context()),
-                previous.tls().orElseThrow());
-      }
-    }
   }
 
   /**

@@ -135,6 +135,7 @@ public record GatewayConfig(
             bootstrapAddress.host(),
             advertisedBootstrapAddress().host(),
             advertisedBrokerAddressPattern)
+        .distinct()
         .filter(LocalAddresses::isLoopback)
         .flatMap(host -> LocalAddresses.of(host, port).stream())
         .distinct()

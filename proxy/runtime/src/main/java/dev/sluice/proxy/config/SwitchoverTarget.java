@@ -7,6 +7,7 @@ import dev.sluice.proxy.tls.TlsConfig;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /**
  * The {@code switchover} of a virtual cluster: the Kafka cluster that it moves to, and what the
@@ -30,6 +31,20 @@ public record SwitchoverTarget(
   public SwitchoverTarget {
     bootstrapServers = List.copyOf(bootstrapServers);
     deltas = Map.copyOf(deltas);
+  }
+
+  /** The map is left as it is, because its content is part of the configuration. */
+  SwitchoverTarget withFiles(UnaryOperator<FileReference> replacement) {
+    return new SwitchoverTarget(
+        bootstrapServers,
+        tls.map(config -> config.withFiles(replacement)),
+        discoveryProperties.map(replacement),
+        mapFile,
+        markers,
+        sourceClusterId,
+        targetClusterId,
+        deltas,
+        filter);
   }
 
   public String mapHash() {

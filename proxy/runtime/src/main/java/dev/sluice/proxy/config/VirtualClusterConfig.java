@@ -4,9 +4,11 @@ import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.tls.TlsConfig;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -84,6 +86,37 @@ public record VirtualClusterConfig(
         clusterId,
         source,
         switchover);
+  }
+
+  /**
+   * Returns a copy in which the files with keys, certificates, CRLs and credentials are replaced.
+   */
+  public VirtualClusterConfig withFiles(UnaryOperator<FileReference> replacement) {
+    UnaryOperator<TlsConfig> tls = config -> config.withFiles(replacement);
+    return new VirtualClusterConfig(
+        name,
+        drain,
+        bootstrapServers,
+        gateways.stream().map(gateway -> gateway.withTls(gateway.tls().map(tls))).toList(),
+        limits,
+        filters,
+        upstreamTls.map(tls),
+        discoveryProperties.map(replacement),
+        clusterId,
+        source,
+        switchover.map(target -> target.withFiles(replacement)));
+  }
+
+  /** Returns the files that {@link #withFiles} replaces. */
+  public List<FileReference> files() {
+    var files = new ArrayList<FileReference>();
+    var _ =
+        withFiles(
+            file -> {
+              files.add(file);
+              return file;
+            });
+    return files;
   }
 
   /** Returns the configuration that serves the source of the switchover, which must be present. */

@@ -6,8 +6,10 @@ import dev.sluice.proxy.connection.state.SharedConnectionContext;
 import dev.sluice.proxy.listener.GatewayEndpoint;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.net.AcceptedConnection;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -181,6 +183,22 @@ public final class ConnectionRegistry {
         connection -> {
           var _ = connection.findDistrust(policy);
         });
+  }
+
+  /**
+   * Enforces the current policy again, after its CRLs have changed. Validates on the calling
+   * thread.
+   */
+  public void recheckTrust(Executor controlExecutor) {
+    var policy = trustPolicy;
+    if (policy != null) {
+      prevalidate(policy);
+      controlExecutor.execute(
+          () -> {
+            var current = Objects.requireNonNull(trustPolicy);
+            enforce(new TrustPolicy(current.context(), current.endpoints()));
+          });
+    }
   }
 
   /** Returns the policy of the newest generation, or null until one accepts clients. */

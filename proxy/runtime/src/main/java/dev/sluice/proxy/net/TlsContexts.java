@@ -2,6 +2,7 @@ package dev.sluice.proxy.net;
 
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.NodeAddressMapping;
+import dev.sluice.proxy.tls.PeerVerifier;
 import dev.sluice.proxy.tls.ServerTlsContext;
 import dev.sluice.proxy.tls.SslContextLoader;
 import io.netty.channel.socket.SocketChannel;
@@ -43,6 +44,18 @@ public record TlsContexts(
     return expiries;
   }
 
+  /**
+   * Calls {@link PeerVerifier#reloadCrls} for each context, and returns whether any has changed.
+   * Blocking.
+   */
+  public boolean reloadCrls() {
+    boolean changed = upstreamContext != null && PeerVerifier.of(upstreamContext).reloadCrls();
+    for (var gateway : gatewayContexts.values()) {
+      changed |= PeerVerifier.of(gateway.context()).reloadCrls();
+    }
+    return changed;
+  }
+
   /** Adds an SSL handler to a client channel if its gateway uses TLS. */
   public void addSslHandler(SocketChannel client, NodeAddressMapping gateway, ProxyContext proxy) {
     var serverContext = gatewayContexts.get(gateway.name());
@@ -56,12 +69,15 @@ public record TlsContexts(
   /**
    * Adds an SSL handler to a broker channel if TLS is configured. The endpoint is used for host
    * name verification.
+   *
+   * @param jdkEngine whether to avoid BoringSSL
    */
-  public void addSslHandler(SocketChannel broker, Endpoint endpoint, ProxyContext proxy) {
+  public void addSslHandler(
+      SocketChannel broker, Endpoint endpoint, boolean jdkEngine, ProxyContext proxy) {
     if (upstreamContext != null) {
+      var context = jdkEngine ? SslContextLoader.jdkContextOf(upstreamContext) : upstreamContext;
       var handler =
-          upstreamContext.newHandler(
-              broker.alloc(), endpoint.host(), endpoint.port(), proxy.tlsExecutor());
+          context.newHandler(broker.alloc(), endpoint.host(), endpoint.port(), proxy.tlsExecutor());
       VerifiedSession.track(broker, handler, upstreamContext);
       broker.pipeline().addLast(configure(handler, proxy));
     }

@@ -37,7 +37,7 @@ public final class VerifiedSession {
 
   /** Records the session when the handshake succeeds, before later listeners are notified. */
   static void track(Channel channel, SslHandler handler, SslContext context) {
-    var trustDigest = PeerVerifier.of(context).trustDigest();
+    var trustDigest = PeerVerifier.of(context).initialTrustDigest();
     handler
         .handshakeFuture()
         .addListener(
@@ -99,9 +99,10 @@ public final class VerifiedSession {
    */
   public Optional<String> checkCertificate(SslContext context) {
     var verifier = PeerVerifier.of(context);
+    var checkedDigest = verifier.trustDigest(); // The CRLs can change during the check.
     var problem = verifier.checkCertificate(session, trustDigest);
     if (problem.isEmpty()) {
-      trustDigest = verifier.trustDigest();
+      trustDigest = checkedDigest;
     }
     return problem;
   }

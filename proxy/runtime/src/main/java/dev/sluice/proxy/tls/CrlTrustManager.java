@@ -27,18 +27,28 @@ import javax.net.ssl.X509TrustManager;
 final class CrlTrustManager extends X509ExtendedTrustManager {
 
   private interface Validation {
-    void run() throws CertificateException;
+    void run(X509TrustManager pkix) throws CertificateException;
   }
 
+  private record Current(RevocationLists lists, X509TrustManager pkix) {}
+
   private final X509ExtendedTrustManager delegate;
-  private final RevocationLists lists;
-  private final X509TrustManager pkix;
+  private volatile Current current;
   private volatile boolean rejectedRevoked;
 
   CrlTrustManager(X509ExtendedTrustManager delegate, RevocationLists lists)
       throws GeneralSecurityException {
     this.delegate = delegate;
-    this.lists = lists;
+    this.current = load(delegate, lists);
+  }
+
+  /** Applies other CRLs to all later checks. */
+  void replace(RevocationLists lists) throws GeneralSecurityException {
+    current = load(delegate, lists);
+  }
+
+  private static Current load(X509TrustManager delegate, RevocationLists lists)
+      throws GeneralSecurityException {
     var anchors =
         Arrays.stream(delegate.getAcceptedIssuers())
             .map(certificate -> new TrustAnchor(certificate, null))
@@ -49,11 +59,11 @@ final class CrlTrustManager extends X509ExtendedTrustManager {
         CertStore.getInstance("Collection", new CollectionCertStoreParameters(lists.crls())));
     var factory = TrustManagerFactory.getInstance("PKIX");
     factory.init(new CertPathTrustManagerParameters(parameters));
-    this.pkix = (X509TrustManager) factory.getTrustManagers()[0];
+    return new Current(lists, (X509TrustManager) factory.getTrustManagers()[0]);
   }
 
   RevocationLists lists() {
-    return lists;
+    return current.lists();
   }
 
   boolean hasRejectedRevokedCertificate() {
@@ -62,6 +72,8 @@ final class CrlTrustManager extends X509ExtendedTrustManager {
 
   private void checkRevocation(X509Certificate[] chain, Validation validation)
       throws CertificateException {
+    var snapshot = current;
+    var lists = snapshot.lists();
     var now = Instant.now();
     for (var certificate : chain) {
       var revocation = lists.findRevocation(certificate);
@@ -74,7 +86,7 @@ final class CrlTrustManager extends X509ExtendedTrustManager {
       }
     }
     try {
-      validation.run();
+      validation.run(snapshot.pkix());
     } catch (CertificateException _) {
       throw new CertificateException(
           Arrays.stream(chain)
@@ -91,42 +103,42 @@ final class CrlTrustManager extends X509ExtendedTrustManager {
   public void checkClientTrusted(X509Certificate[] chain, String authType)
       throws CertificateException {
     delegate.checkClientTrusted(chain, authType);
-    checkRevocation(chain, () -> pkix.checkClientTrusted(chain, authType));
+    checkRevocation(chain, pkix -> pkix.checkClientTrusted(chain, authType));
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
       throws CertificateException {
     delegate.checkClientTrusted(chain, authType, socket);
-    checkRevocation(chain, () -> pkix.checkClientTrusted(chain, authType));
+    checkRevocation(chain, pkix -> pkix.checkClientTrusted(chain, authType));
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
       throws CertificateException {
     delegate.checkClientTrusted(chain, authType, engine);
-    checkRevocation(chain, () -> pkix.checkClientTrusted(chain, authType));
+    checkRevocation(chain, pkix -> pkix.checkClientTrusted(chain, authType));
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String authType)
       throws CertificateException {
     delegate.checkServerTrusted(chain, authType);
-    checkRevocation(chain, () -> pkix.checkServerTrusted(chain, authType));
+    checkRevocation(chain, pkix -> pkix.checkServerTrusted(chain, authType));
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
       throws CertificateException {
     delegate.checkServerTrusted(chain, authType, socket);
-    checkRevocation(chain, () -> pkix.checkServerTrusted(chain, authType));
+    checkRevocation(chain, pkix -> pkix.checkServerTrusted(chain, authType));
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
       throws CertificateException {
     delegate.checkServerTrusted(chain, authType, engine);
-    checkRevocation(chain, () -> pkix.checkServerTrusted(chain, authType));
+    checkRevocation(chain, pkix -> pkix.checkServerTrusted(chain, authType));
   }
 
   @Override

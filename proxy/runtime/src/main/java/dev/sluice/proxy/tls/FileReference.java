@@ -29,6 +29,11 @@ public record FileReference(Path path, String digest) {
     return new FileReference(path, digestOf(path));
   }
 
+  /** Returns a reference to the same file with the digest of its current content. Blocking. */
+  public FileReference reread() {
+    return read(path);
+  }
+
   /**
    * Returns the hexadecimal SHA-256 digest of a file, or of the {@code .crt} files in a directory,
    * following symbolic links. Blocking.

@@ -1,6 +1,7 @@
 package dev.sluice.proxy.tls;
 
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /**
  * A key store or trust store file.
@@ -14,5 +15,10 @@ public record KeyStoreConfig(FileReference file, Type type, Optional<PasswordSou
     PEM,
     PKCS12,
     JKS
+  }
+
+  KeyStoreConfig withFiles(UnaryOperator<FileReference> replacement) {
+    return new KeyStoreConfig(
+        replacement.apply(file), type, password.map(source -> source.withFiles(replacement)));
   }
 }

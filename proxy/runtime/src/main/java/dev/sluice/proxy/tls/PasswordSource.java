@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /** The source of a password. Its string representation never contains the password. */
 public sealed interface PasswordSource {
@@ -46,5 +47,10 @@ public sealed interface PasswordSource {
       throw TlsMaterialException.unreadable(
           configKey + ".passwordFile", file.path(), FileReference.describeSecretFile(file.path()));
     }
+  }
+
+  /** Returns a copy whose file, if it has one, is replaced. */
+  default PasswordSource withFiles(UnaryOperator<FileReference> replacement) {
+    return this instanceof FromFile(var file) ? new FromFile(replacement.apply(file)) : this;
   }
 }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks an established TLS session against the settings of a context, which may be newer than the
- * one that performed the handshake. Thread-safe; does no I/O.
+ * one that performed the handshake. Thread-safe; only {@link #reloadCrls} does I/O.
  */
 public final class PeerVerifier {
 
@@ -31,12 +31,14 @@ public final class PeerVerifier {
   /** The key exchange that the JDK passes to trust managers for TLS 1.3. */
   private static final String AUTH_TYPE = "UNKNOWN";
 
+  private final TlsConfig config;
   private final boolean peerIsServer;
   private final boolean certificateRequired;
   private final List<String> protocols;
   private final List<String> cipherSuites;
   private final @Nullable X509TrustManager trustManager;
-  private final String trustDigest;
+  private final String initialTrustDigest;
+  private volatile String trustDigest;
 
   /**
    * Creates a verifier.
@@ -44,6 +46,7 @@ public final class PeerVerifier {
    * @param trustManager null if certificates are not verified
    */
   PeerVerifier(
+      TlsConfig config,
       JdkSslContext context,
       List<String> protocols,
       boolean certificateRequired,
@@ -54,6 +57,13 @@ public final class PeerVerifier {
     this.protocols = protocols;
     this.cipherSuites = context.cipherSuites();
     this.trustManager = trustManager;
+    this.config = config;
+    this.initialTrustDigest = digestOf(trustManager);
+    this.trustDigest = initialTrustDigest;
+  }
+
+  private static String digestOf(@Nullable X509TrustManager trustManager)
+      throws GeneralSecurityException {
     var digests = new TreeSet<String>();
     if (trustManager != null) {
       for (var certificate : trustManager.getAcceptedIssuers()) {
@@ -65,7 +75,7 @@ public final class PeerVerifier {
         digests.add(FileReference.digestOf(crl.getEncoded()));
       }
     }
-    this.trustDigest = FileReference.digestOf(digests.toString().getBytes(StandardCharsets.UTF_8));
+    return FileReference.digestOf(digests.toString().getBytes(StandardCharsets.UTF_8));
   }
 
   /** Returns the verifier of a context that {@link SslContextLoader} has built. */
@@ -76,6 +86,13 @@ public final class PeerVerifier {
   /** Returns a string that is equal for verifiers with the same trusted certificates and CRLs. */
   public String trustDigest() {
     return trustDigest;
+  }
+
+  /**
+   * Returns the first {@link #trustDigest}. A session that is resumed may have passed only that.
+   */
+  public String initialTrustDigest() {
+    return initialTrustDigest;
   }
 
   /** Returns whether a context checks certificate revocation lists. */
@@ -90,30 +107,44 @@ public final class PeerVerifier {
         && manager.hasRejectedRevokedCertificate();
   }
 
+  /** Describes the CRLs in use. */
+  public AppliedCrls appliedCrls() {
+    return trustManager instanceof CrlTrustManager manager
+        ? AppliedCrls.of(config, manager.lists().versions())
+        : AppliedCrls.NONE;
+  }
+
+  /** Fails if this verifier's CRLs would undo a revocation. */
+  public void checkSucceeds(AppliedCrls previous) throws TlsMaterialException {
+    previous.checkSuccessor(appliedCrls(), config);
+  }
+
   /**
-   * Fails if this verifier would undo a revocation of the one that it replaces.
+   * Adopts the CRLs that the files have now, if this verifier has CRLs and those are valid and
+   * newer. Nothing else is loaded, so nothing else can keep a revocation from taking effect.
+   * Blocking.
    *
-   * @param config the configuration of this verifier
+   * @return whether open sessions must be checked again
    */
-  public void checkReplaces(TlsConfig config, PeerVerifier previous, TlsConfig previousConfig)
-      throws TlsMaterialException {
-    if (!(previous.trustManager instanceof CrlTrustManager previousManager)) {
-      return;
+  public synchronized boolean reloadCrls() {
+    if (!(trustManager instanceof CrlTrustManager manager
+        && config.trust() instanceof TrustConfig.Store trust)) {
+      return false;
     }
-    var lists = previousManager.lists();
-    if (trustManager instanceof CrlTrustManager manager) {
-      var problem = manager.lists().findOlderThan(lists);
-      if (problem.isPresent()) {
-        throw TlsMaterialException.of("tls.trust", problem.get());
+    try {
+      var crls = TrustMaterial.read(trust).crls();
+      if (crls.isEmpty() || crls.equals(manager.lists().crls())) {
+        return false;
       }
-    } else if (config.trust() instanceof TrustConfig.Store trust
-        && previousConfig.trust() instanceof TrustConfig.Store previousTrust
-        && trust.store().file().path().equals(previousTrust.store().file().path())
-        && previousTrust.crlFile().isEmpty()) {
-      throw TlsMaterialException.of(
-          "tls.trust",
-          "The trust store no longer has the CRL of '%s'. Restore it, or name another storeFile to stop checking revocations."
-              .formatted(lists.crls().getFirst().getIssuerX500Principal().getName()));
+      var lists =
+          RevocationLists.validate(crls, List.of(manager.getAcceptedIssuers()), Instant.now());
+      appliedCrls().checkSuccessor(AppliedCrls.of(config, lists.versions()), config);
+      manager.replace(lists);
+      trustDigest =
+          digestOf(manager); // Last, so that it never stands for CRLs that are not in use.
+      return true;
+    } catch (TlsMaterialException | GeneralSecurityException _) {
+      return false; // The reload that follows loads the same files, and reports the problem.
     }
   }
 

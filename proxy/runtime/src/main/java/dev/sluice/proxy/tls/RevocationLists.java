@@ -17,10 +17,13 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.security.auth.x500.X500Principal;
@@ -174,21 +177,17 @@ final class RevocationLists {
         .findFirst();
   }
 
-  /** Describes a CRL that is older than its issuer's latest in the previous lists, if any. */
-  Optional<String> findOlderThan(RevocationLists previous) {
+  /** Describes the CRLs of each CA, by its distinguished name. */
+  Map<String, AppliedCrls.Version> versions() {
+    var versions = new HashMap<String, AppliedCrls.Version>();
     for (var issuer : crls.stream().map(X509CRL::getIssuerX500Principal).distinct().toList()) {
-      var issued = latestIssueTime(issuer);
-      var previouslyIssued = previous.latestIssueTime(issuer);
-      // The times have a resolution of one second.
-      if (issued.isBefore(previouslyIssued)
-          || (issued.equals(previouslyIssued)
-              && !revokedBy(issuer).containsAll(previous.revokedBy(issuer)))) {
-        return Optional.of(
-            "The CRL of '%s' issued at %s is older than the one in use, issued at %s, and could undo a revocation. Install the latest CRL, or issue a new one."
-                .formatted(issuer.getName(), issued, previouslyIssued));
-      }
+      var revoked = new TreeSet<>(revokedBy(issuer));
+      var digest = FileReference.digestOf(revoked.toString().getBytes(StandardCharsets.UTF_8));
+      versions.put(
+          issuer.getName(),
+          new AppliedCrls.Version(latestIssueTime(issuer).toEpochMilli(), revoked.size(), digest));
     }
-    return Optional.empty();
+    return versions;
   }
 
   private Set<BigInteger> revokedBy(X500Principal issuer) {

@@ -13,13 +13,11 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
-import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.ECKey;
 import java.security.interfaces.EdECKey;
 import java.security.interfaces.RSAKey;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -30,6 +28,8 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 import javax.security.auth.x500.X500Principal;
@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
 public final class SslContextLoader {
 
   private static final String KEY_PREFIX = "tls.key";
-  private static final String TRUST_PREFIX = "tls.trust";
+
   private static final List<String> DEFAULT_PROTOCOLS = List.of("TLSv1.3", "TLSv1.2");
 
   private static final AttributeKey<JdkSslContext> JDK_CONTEXT =
@@ -97,6 +97,15 @@ public final class SslContextLoader {
     return context instanceof JdkSslContext jdk
         ? jdk
         : Objects.requireNonNull(context.attributes().attr(JDK_CONTEXT).get());
+  }
+
+  /** Returns whether only the JDK's engine supports the key that a session's peer has presented. */
+  public static boolean needsJdkEngine(SSLSession session) {
+    try {
+      return !TlsEngineSelector.isSupported(session.getPeerCertificates()[0].getPublicKey());
+    } catch (SSLPeerUnverifiedException _) {
+      return false;
+    }
   }
 
   /**
@@ -191,6 +200,7 @@ public final class SslContextLoader {
       validateCipherSuites(context.isServer() ? key : null);
       var verifier =
           new PeerVerifier(
+              config,
               context,
               protocols(),
               context.isClient() || config.clientAuth() == TrustConfig.ClientAuth.REQUIRED,
@@ -213,13 +223,9 @@ public final class SslContextLoader {
       return jdk;
     }
     var protocols = protocols();
-    var trusted =
-        config.trust() instanceof TrustConfig.Store
-                && (jdk.isClient() || config.clientAuth() != TrustConfig.ClientAuth.NONE)
-            ? List.of(trustManager.getAcceptedIssuers())
-            : List.<X509Certificate>of();
+
     var obstacle =
-        TlsEngineSelector.findUnsupportedSetting(config, protocols, key, trusted)
+        TlsEngineSelector.findUnsupportedSetting(config, protocols, key, jdk.isServer())
             .or(() -> TlsEngineSelector.findJvmRestriction(jdkDefault, protocols));
     if (obstacle.isPresent()) {
       onJdkRequired.accept(obstacle.get());
@@ -284,20 +290,9 @@ public final class SslContextLoader {
 
   private static X509ExtendedTrustManager loadTrustManager(TrustConfig.Store trust)
       throws TlsMaterialException, GeneralSecurityException, IOException {
-    var certificates = new ArrayList<X509Certificate>();
-    var crls = new ArrayList<X509CRL>();
-    if (trust.store().type() == KeyStoreConfig.Type.PEM) {
-      for (var path : FileReference.expand(trust.store().file().path())) {
-        var file = PemFile.read(TRUST_PREFIX + ".storeFile", path);
-        certificates.addAll(file.certificates());
-        crls.addAll(file.crls());
-      }
-    } else {
-      certificates.addAll(LoadedKeyStore.load(TRUST_PREFIX, trust.store()).trustedCertificates());
-    }
-    if (trust.crlFile().isPresent()) {
-      crls.addAll(RevocationLists.read(trust.crlFile().get().path()));
-    }
+    var material = TrustMaterial.read(trust);
+    var certificates = material.certificates();
+    var crls = material.crls();
     var store = emptyKeyStore();
     for (int i = 0; i < certificates.size(); i++) {
       store.setCertificateEntry(Integer.toString(i), certificates.get(i));

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 
 /**
  * The TLS settings of a gateway or of broker connections.
@@ -24,32 +25,45 @@ public record TlsConfig(
   /** Returns all referenced files, in configuration order. */
   public List<FileReference> files() {
     var files = new ArrayList<FileReference>();
-    key.ifPresent(
-        keyConfig -> {
-          switch (keyConfig) {
-            case PrivateKeyConfig.PemFiles(var certificates, var privateKey, _) -> {
-              files.add(certificates);
-              files.add(privateKey);
-            }
-            case PrivateKeyConfig.Store(var store, _) -> addStoreFiles(store, files);
-          }
-          keyConfig.keyPassword().flatMap(PasswordSource::passwordFile).ifPresent(files::add);
-        });
-    if (trust instanceof TrustConfig.Store(var store, _, _)) {
-      addStoreFiles(store, files);
-    }
-    crlFile().ifPresent(files::add);
+    var _ =
+        withFiles(
+            file -> {
+              files.add(file);
+              return file;
+            });
     return files;
+  }
+
+  /** Returns a copy in which each referenced file is replaced. */
+  public TlsConfig withFiles(UnaryOperator<FileReference> replacement) {
+    UnaryOperator<PasswordSource> password = source -> source.withFiles(replacement);
+    Optional<PrivateKeyConfig> newKey =
+        key.map(
+            config ->
+                switch (config) {
+                  case PrivateKeyConfig.PemFiles(
+                          var certificates,
+                          var privateKey,
+                          var keyPassword) ->
+                      new PrivateKeyConfig.PemFiles(
+                          replacement.apply(certificates),
+                          replacement.apply(privateKey),
+                          keyPassword.map(password));
+                  case PrivateKeyConfig.Store(var store, var keyPassword) ->
+                      new PrivateKeyConfig.Store(
+                          store.withFiles(replacement), keyPassword.map(password));
+                });
+    var newTrust =
+        trust instanceof TrustConfig.Store(var store, var clientAuth, var crlFile)
+            ? new TrustConfig.Store(
+                store.withFiles(replacement), clientAuth, crlFile.map(replacement))
+            : trust;
+    return new TlsConfig(newKey, newTrust, protocols, cipherSuites);
   }
 
   /** Returns the separate file of certificate revocation lists, if any. */
   public Optional<FileReference> crlFile() {
     return trust instanceof TrustConfig.Store store ? store.crlFile() : Optional.empty();
-  }
-
-  private static void addStoreFiles(KeyStoreConfig store, List<FileReference> files) {
-    files.add(store.file());
-    store.password().flatMap(PasswordSource::passwordFile).ifPresent(files::add);
   }
 
   /** Returns the digest that each file had when the configuration was loaded. */

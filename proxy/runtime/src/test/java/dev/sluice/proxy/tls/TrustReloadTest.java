@@ -18,6 +18,7 @@ import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.ProxyTlsFixture;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestLimits;
+import dev.sluice.proxy.TestResolverProvider;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.VirtualClusterConfigs;
 import dev.sluice.proxy.cluster.DryRunResult;
@@ -138,6 +139,71 @@ class TrustReloadTest {
         assertClosed(revoked);
       }
       reload(proxy, cluster(trusting(withCrlIssuedAt(newer.plusSeconds(1)))));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"drain and start", "remove and add", "rename"})
+  void shouldRefuseToUndoRevocationWithoutServingGeneration(String path) throws Exception {
+    var newer = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+    var revoking = trusting(withCrlIssuedAt(newer, bob));
+    var file = revoking.files().getLast().path();
+    try (var proxy = start(cluster(revoking))) {
+      var commands = proxy.proxy();
+      ProxyOperations.awaitResult(commands.runToCompletion(ProxyFixture.NAME, commands::drain));
+      Files.writeString(file, withCrlIssuedAt(newer.minusSeconds(60)));
+      var older = cluster(trusting(pemStore(file)));
+
+      var message =
+          switch (path) {
+            case "drain and start" ->
+                ProxyOperations.awaitResult(
+                        commands.runToCompletion(ProxyFixture.NAME, commands::start))
+                    .status()
+                    .lifecycle()
+                    .reason()
+                    .message();
+            case "remove and add" -> {
+              ProxyOperations.awaitResult(commands.reload(List.of()));
+              yield tryReload(proxy, older).toString();
+            }
+            default ->
+                tryReload(
+                        proxy,
+                        VirtualClusterConfigs.create(
+                            "renamed",
+                            TestLimits.NEVER,
+                            older.bootstrapServers(),
+                            older.gateways(),
+                            older.limits()))
+                    .toString();
+          };
+
+      assertThat(message).contains("could undo a revocation");
+      ProxyFixture.assertRefusedAt(address);
+      assertThat(commands.isStopping()).as("the failure policy has applied").isFalse();
+    }
+  }
+
+  @Test
+  void shouldRevokeWhileBootstrapServerDoesNotResolve() throws Exception {
+    var host = "kafka-" + port + ".temporary.test";
+    var servers = List.of(new Endpoint(host, broker.endpoint().port()));
+    TestResolverProvider.LOOPBACK_NAMES.add(host);
+    try (var proxy =
+            start(
+                ConfigOverrides.withUpstream(
+                    cluster(trusting(withCrls())), servers, Optional.empty()));
+        var revoked = connect(alice)) {
+      assertServed(revoked);
+      TestResolverProvider.LOOPBACK_NAMES.remove(host);
+
+      reload(
+          proxy,
+          ConfigOverrides.withUpstream(
+              cluster(trusting(withCrls(alice))), servers, Optional.empty()));
+
+      assertClosed(revoked);
     }
   }
 

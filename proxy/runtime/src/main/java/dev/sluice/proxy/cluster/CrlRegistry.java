@@ -1,0 +1,106 @@
+package dev.sluice.proxy.cluster;
+
+import dev.sluice.proxy.config.GatewayConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.net.TlsContexts;
+import dev.sluice.proxy.tls.AppliedCrls;
+import dev.sluice.proxy.tls.PeerVerifier;
+import dev.sluice.proxy.tls.TlsMaterialException;
+import io.netty.handler.ssl.SslContext;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SequencedMap;
+import java.util.stream.Stream;
+
+/**
+ * Remembers the CRLs that each gateway and target has applied. Every generation is checked against
+ * it, whether a reload, restart, retry, start or take-over creates it.
+ *
+ * <p>An entry outlives its virtual cluster. Clients know a gateway only by its address, so one that
+ * reuses the address under another name inherits the entry too.
+ *
+ * <p>Thread-safe.
+ */
+public final class CrlRegistry {
+
+  private static final int MAX_REMEMBERED = 100_000;
+
+  /** The keys are part of the take-over protocol. */
+  private final SequencedMap<String, AppliedCrls> applied = new LinkedHashMap<>();
+
+  /** Returns what a process that takes over must {@link #inherit}. The keys are opaque. */
+  public synchronized Map<String, AppliedCrls> snapshot() {
+    return new LinkedHashMap<>(applied);
+  }
+
+  /** Adopts the {@link #snapshot} of a previous process. */
+  public synchronized void inherit(Map<String, AppliedCrls> previous) {
+    applied.putAll(previous);
+  }
+
+  /** Fails if the context for broker connections would undo a revocation. */
+  void checkTarget(VirtualClusterConfig config, SslContext context) throws TlsMaterialException {
+    for (var previous : find(targetKeys(config))) {
+      PeerVerifier.of(context).checkSucceeds(previous);
+    }
+  }
+
+  /** Fails if a gateway's context would undo a revocation. */
+  void checkGateway(VirtualClusterConfig config, GatewayConfig gateway, SslContext context)
+      throws TlsMaterialException {
+    var known = find(gatewayKeys(config, gateway));
+    // A gateway with a new name and address may replace any other one.
+    for (var previous : known.isEmpty() ? find(List.of(anyGatewayKey(config))) : known) {
+      PeerVerifier.of(context).checkSucceeds(previous);
+    }
+  }
+
+  private synchronized List<AppliedCrls> find(List<String> keys) {
+    return keys.stream().map(applied::get).filter(Objects::nonNull).toList();
+  }
+
+  /** Records the CRLs of a generation that serves clients. */
+  void remember(VirtualClusterConfig config, TlsContexts tls) {
+    if (tls.upstreamContext() != null) {
+      remember(targetKeys(config), tls.upstreamContext());
+    }
+    for (var gateway : config.gateways()) {
+      var context = tls.gatewayContexts().get(gateway.name());
+      if (context != null) {
+        remember(gatewayKeys(config, gateway), context.context());
+        remember(List.of(anyGatewayKey(config)), context.context());
+      }
+    }
+  }
+
+  private synchronized void remember(List<String> keys, SslContext context) {
+    var crls = PeerVerifier.of(context).appliedCrls();
+    for (var key : keys) {
+      applied.putLast(key, applied.getOrDefault(key, AppliedCrls.NONE).followedBy(crls));
+    }
+    while (applied.size() > MAX_REMEMBERED) {
+      applied.pollFirstEntry();
+    }
+  }
+
+  /** The two clusters of a switchover have TLS settings of their own. */
+  private static List<String> targetKeys(VirtualClusterConfig config) {
+    var suffix = config.hasMoved() ? " switchover.to" : " targetCluster";
+    return Stream.concat(
+            Stream.of(config.name()),
+            config.gateways().stream().map(GatewayConfig::bootstrapAddress))
+        .map(key -> key + suffix)
+        .toList();
+  }
+
+  private static List<String> gatewayKeys(VirtualClusterConfig config, GatewayConfig gateway) {
+    return List.of(
+        anyGatewayKey(config) + " " + gateway.name(), gateway.bootstrapAddress().toString());
+  }
+
+  private static String anyGatewayKey(VirtualClusterConfig config) {
+    return config.name() + " gateway";
+  }
+}
