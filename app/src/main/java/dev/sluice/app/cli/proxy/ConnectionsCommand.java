@@ -195,6 +195,6 @@ public final class ConnectionsCommand implements Callable<Integer> {
         "Closed %s of %s. Clients can reconnect."
             .formatted(Plurals.count(count, "connection"), name);
     output.print(terminal, response, List.of(message));
-    return ForcedCloses.exitStatus("Closing", result.forcedConnections());
+    return DrainVerdict.exitStatus("Closing", result.result());
   }
 }

@@ -11,7 +11,7 @@ import picocli.CommandLine.Option;
     name = "drain",
     description = {
       "Gracefully close all connections of a virtual cluster and wait for it to stop.",
-      "Connections still open after drainTimeout are force-closed, and the exit status is then 1. The virtual cluster stays stopped until you run 'sluice start', change its configuration or restart the proxy."
+      "Connections still open after drainTimeout are force-closed. The exit status is 1 if that happens or a request may have been lost. The virtual cluster stays stopped until you run 'sluice start' or restart the proxy without --take-over."
     },
     footer = {
       "",

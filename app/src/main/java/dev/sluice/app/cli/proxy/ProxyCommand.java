@@ -34,7 +34,7 @@ import picocli.CommandLine.Spec;
     name = "proxy",
     description = {
       "Run the proxy in the foreground until Ctrl-C or 'sluice stop'.",
-      "The first SIGINT or SIGTERM starts a graceful shutdown (exit status 0, or 4 if a connection is force-closed); a second one exits immediately. The exit status is 1 if a failed virtual cluster causes the shutdown (see proxy.onVirtualClusterFailure).",
+      "The first SIGINT or SIGTERM starts a graceful shutdown (exit status 0, or 4 if a connection is force-closed or a request may have been lost); a second one exits immediately. The exit status is 1 if a failed virtual cluster causes the shutdown (see proxy.onVirtualClusterFailure).",
       "SIGHUP reloads the configuration, like 'sluice reload'. Without a file, a reload applies the options again and rereads the --upstream-ca file."
     },
     footer = {
@@ -174,6 +174,8 @@ public final class ProxyCommand implements Callable<Integer> {
     if (result.isEmpty() || result.get().byFailurePolicy()) {
       return ExitStatus.FAILURE;
     }
-    return result.get().forcedConnections() > 0 ? ExitStatus.FORCE_CLOSED : ExitStatus.SUCCESS;
+    return result.get().connections().hasCompletedEverything()
+        ? ExitStatus.SUCCESS
+        : ExitStatus.FORCE_CLOSED;
   }
 }

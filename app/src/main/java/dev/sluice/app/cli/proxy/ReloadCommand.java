@@ -8,7 +8,9 @@ import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Terminal;
+import dev.sluice.app.http.Json;
 import dev.sluice.lifecycle.DurationFormat;
+import dev.sluice.lifecycle.quiesce.DrainCounts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +27,7 @@ import picocli.CommandLine.Option;
     description = {
       "Reload the configuration of a running proxy and wait for the result.",
       "To preview a file before you install it, use --dry-run with -c. Relative paths are resolved against the directory of the proxy's own file. Sending a file requires --token-file, and the file cannot refer to environment variables.",
-      "The exit status is 1 if the configuration was rejected or could not be applied to every virtual cluster, if a dry run predicts that, or if a connection was force-closed."
+      "The exit status is 1 if the configuration was rejected or could not be applied to every virtual cluster, if a dry run predicts that, or if a connection was force-closed or a request may have been lost."
     },
     footer = {
       "",
@@ -82,13 +84,11 @@ public final class ReloadCommand implements Callable<Integer> {
     }
     return switch (result.path("outcome").asText()) {
       case "applied", "unchanged" ->
-          ForcedCloses.exitStatus(
+          DrainVerdict.exitStatus(
               "A drain",
-              result
-                  .path("virtualClusters")
-                  .valueStream()
-                  .mapToInt(cluster -> cluster.at("/connections/forceClosed").asInt())
-                  .sum());
+              result.findValues("connections").stream()
+                  .map(counts -> Json.fromTree(counts, DrainCounts.class))
+                  .reduce(DrainCounts.NONE, DrainCounts::plus));
       case "planned" -> wouldFail(result) ? ExitStatus.FAILURE : ExitStatus.SUCCESS;
       default -> ExitStatus.FAILURE;
     };

@@ -102,7 +102,7 @@ final class StatusTable {
     var style =
         switch (state) {
           case "serving", "healthy" -> "green";
-          case "failed", "unreachable" -> "red";
+          case "failed", "unreachable", "refused" -> "red";
           case "draining", "initializing", "degraded" -> "yellow";
           default -> "faint";
         };

@@ -16,7 +16,7 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "stop",
     description =
-        "Gracefully shut down a running proxy and wait for it to exit. The exit status is 1 if a connection is force-closed.",
+        "Gracefully shut down a running proxy and wait for it to exit. The exit status is 1 if a connection is force-closed or a request may have been lost.",
     footer = {"", "Example:", "  sluice stop"})
 public final class StopCommand implements Callable<Integer> {
 
@@ -37,7 +37,7 @@ public final class StopCommand implements Callable<Integer> {
       awaitExit(client, result);
     }
     terminal.out().println("The proxy has stopped.");
-    return ForcedCloses.exitStatus("The shutdown", result.forcedConnections());
+    return DrainVerdict.exitStatus("The shutdown", result.result());
   }
 
   private static void awaitExit(ManagementClient client, ShutdownJson response)

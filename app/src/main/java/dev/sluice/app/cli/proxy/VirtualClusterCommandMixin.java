@@ -53,8 +53,7 @@ final class VirtualClusterCommandMixin {
       throw new CommandFailedException(message);
     }
     var report = status.lastDrain();
-    return ForcedCloses.exitStatus(
-        "Drain of " + name, report == null ? null : report.counts().forceClosed());
+    return DrainVerdict.exitStatus("Drain of " + name, report == null ? null : report.counts());
   }
 
   private void showProgress(ManagementClient client, ProgressLine progress)

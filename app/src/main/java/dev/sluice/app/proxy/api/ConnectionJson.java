@@ -1,5 +1,6 @@
 package dev.sluice.app.proxy.api;
 
+import dev.sluice.lifecycle.quiesce.DrainCounts;
 import dev.sluice.protocol.RemovedApiVersion;
 import dev.sluice.proxy.connection.ConnectionInfo;
 import java.net.Inet6Address;
@@ -47,9 +48,9 @@ public record ConnectionJson(
   /**
    * The number of connections that are being closed.
    *
-   * @param forcedConnections how many were force-closed, if the request has waited for them
+   * @param result how they ended, if the request has waited for them
    */
-  public record Closing(int connections, @Nullable Integer forcedConnections) {}
+  public record Closing(int connections, @Nullable DrainCounts result) {}
 
   static String truncatePrincipal(String name) {
     return name.substring(0, Math.min(name.length(), MAX_PRINCIPAL_LENGTH));

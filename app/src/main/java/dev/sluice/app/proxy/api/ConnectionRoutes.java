@@ -67,9 +67,9 @@ final class ConnectionRoutes {
   }
 
   private static void respondToClose(Context ctx, CloseOperation.Started started, boolean wait) {
-    var forced = wait ? started.forced().toCompletableFuture().join() : null;
+    var counts = wait ? started.counts().toCompletableFuture().join() : null;
     respond(
-        ctx.status(wait ? 200 : 202), new ConnectionJson.Closing(started.connections(), forced));
+        ctx.status(wait ? 200 : 202), new ConnectionJson.Closing(started.connections(), counts));
   }
 
   private CloseOperation.Started close(

@@ -1,11 +1,12 @@
 package dev.sluice.app.proxy.api;
 
+import dev.sluice.lifecycle.quiesce.DrainCounts;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The response to a stop request.
  *
  * @param shutdownTimeout an ISO 8601 duration
- * @param forcedConnections how many were force-closed, if the request has waited for the shutdown
+ * @param result what happened to the connections, if the request has waited for the shutdown
  */
-public record ShutdownJson(String shutdownTimeout, @Nullable Integer forcedConnections) {}
+public record ShutdownJson(String shutdownTimeout, @Nullable DrainCounts result) {}

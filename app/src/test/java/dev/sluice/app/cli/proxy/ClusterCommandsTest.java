@@ -112,7 +112,8 @@ class ClusterCommandsTest {
 
     assertThat(run("drain")).isEqualTo(ExitStatus.FAILURE);
     assertThat(err.toString())
-        .contains("Drain of orders timed out; force-closed 1 connection.")
+        .contains(
+            "Drain of orders timed out; force-closed 1 connection, and 2 requests may have been lost.")
         .contains("orders: 3 of 3 connections remaining");
     assertThat(out.toString().lines())
         .containsExactly(
@@ -311,7 +312,7 @@ class ClusterCommandsTest {
   }
 
   private static String withCleanDrainReport() {
-    return withDrainReport("stopped").replace("\"forceClosed\":1", "\"forceClosed\":0");
+    return withDrainReport("stopped").replace("1,\"lostRequests\":2", "0,\"lostRequests\":0");
   }
 
   private static String withFields(String cluster, String fields) {

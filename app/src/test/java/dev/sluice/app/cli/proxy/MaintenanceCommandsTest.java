@@ -49,7 +49,7 @@ class MaintenanceCommandsTest {
   private static final String FILTERS = "    filters: [ validate ]\n";
 
   private final int port = LoopbackPorts.consecutive(3);
-  private final CompletableFuture<Boolean> requestArrived = new CompletableFuture<>();
+  private final CompletableFuture<Socket> requestArrived = new CompletableFuture<>();
   private final CompletableFuture<Integer> processStatus = new CompletableFuture<>();
   private final StringWriter output = new StringWriter();
 
@@ -93,6 +93,25 @@ class MaintenanceCommandsTest {
     assertThat(run(command)).as("%s", output).isEqualTo(ExitStatus.FAILURE);
 
     assertThat(output.toString()).contains("force-closed 1 connection");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"drain orders", "stop"})
+  void shouldFailWhenBrokerDisconnectsWithRequestInFlight(String command) throws Exception {
+    start(config(false).replaceFirst("drainTimeout: \\w+", "drainTimeout: 20s"));
+    sendRequest();
+
+    var exitStatus = CompletableFuture.supplyAsync(() -> run(command), Thread::startVirtualThread);
+    await()
+        .atMost(TIMEOUT)
+        .until(
+            () ->
+                status().lifecycle().state() instanceof VirtualClusterState.Draining
+                    && status().drain().isPresent());
+    requestArrived.join().close();
+
+    assertThat(exitStatus.join()).as("%s", output).isEqualTo(ExitStatus.FAILURE);
+    assertThat(output.toString()).contains("has completed, but 1 request may have been lost");
   }
 
   @Test
@@ -145,7 +164,7 @@ class MaintenanceCommandsTest {
                     || (run("status") == 0 && output.toString().contains("sluice reload")));
 
     assertThat(status().config().filters()).hasSize(1);
-    assertThat(output.toString()).contains("filter validate");
+    assertThat(output.toString()).contains("virtualClusters[orders].filters");
     assertThat(run("reload")).isEqualTo(ExitStatus.SUCCESS);
     assertThat(status().config().filters()).isEmpty();
   }
@@ -222,7 +241,7 @@ class MaintenanceCommandsTest {
       while (true) {
         var header = RequestHeader.parse(ByteBuffer.wrap(in.readNBytes(in.readInt())));
         if (header.correlationId() == CORRELATION_ID) {
-          requestArrived.complete(true);
+          requestArrived.complete(socket);
           continue;
         }
         var response =

@@ -30,6 +30,11 @@ public record DrainCounts(int kept, int closed, int forceClosed, int lostRequest
         lostRequests + other.lostRequests);
   }
 
+  /** Returns whether no connection was force-closed and no request may have been lost. */
+  public boolean hasCompletedEverything() {
+    return forceClosed == 0 && lostRequests == 0;
+  }
+
   /** Returns the number of connections. */
   public int total() {
     return kept + closed + forceClosed;

@@ -1,16 +1,18 @@
 package dev.sluice.proxy.cluster;
 
+import dev.sluice.lifecycle.quiesce.DrainCounts;
+
 /**
  * The cause and the result of a proxy shutdown.
  *
  * @param byFailurePolicy whether the failure policy stopped the proxy after a virtual cluster
  *     failed permanently
  * @param reason a human-readable reason
- * @param forcedConnections the number of connections that the shutdown has force-closed
+ * @param connections what the shutdown did to the connections
  */
-public record ShutdownResult(boolean byFailurePolicy, String reason, int forcedConnections) {
+public record ShutdownResult(boolean byFailurePolicy, String reason, DrainCounts connections) {
 
-  ShutdownResult plusForced(int connections) {
-    return new ShutdownResult(byFailurePolicy, reason, forcedConnections + connections);
+  ShutdownResult plus(DrainCounts drained) {
+    return new ShutdownResult(byFailurePolicy, reason, connections.plus(drained));
   }
 }

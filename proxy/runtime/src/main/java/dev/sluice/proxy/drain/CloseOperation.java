@@ -26,9 +26,9 @@ public final class CloseOperation {
    * The progress of the operation.
    *
    * @param connections the number of selected connections, including those already closing
-   * @param forced completes when all have ended, with the number that were force-closed
+   * @param counts completes when all have ended
    */
-  public record Started(int connections, CompletionStage<Integer> forced) {}
+  public record Started(int connections, CompletionStage<DrainCounts> counts) {}
 
   private CloseOperation() {}
 
@@ -56,11 +56,15 @@ public final class CloseOperation {
     return new Started(
         ends.size(),
         CompletableFuture.allOf(ends.toArray(CompletableFuture<?>[]::new))
-            .thenApply(_ -> ends.stream().mapToInt(end -> end.resultNow().forceClosed()).sum()));
+            .thenApply(
+                _ ->
+                    ends.stream()
+                        .map(CompletableFuture::resultNow)
+                        .reduce(DrainCounts.NONE, DrainCounts::plus)));
   }
 
   private static void maybeLogIncomplete(ClientConnection connection, DrainCounts counts) {
-    if (counts.forceClosed() > 0 || counts.lostRequests() > 0) {
+    if (!counts.hasCompletedEverything()) {
       var info = connection.info();
       LOG.atWarn()
           .addKeyValue("virtualCluster", connection.virtualCluster())
