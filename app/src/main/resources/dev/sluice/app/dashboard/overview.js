@@ -11,7 +11,7 @@ import { clampOffset, renderCells, renderHead, renderPager, renderToggle, RowHol
 import { combine, formatLatency, formatRate, formatThroughput, sparkline } from "./traffic.js";
 
 const STATES = ["failed", "draining", "initializing", "serving", "stopped"];
-const UPSTREAM_STATUSES = ["unreachable", "degraded", "unknown", "healthy"];
+const UPSTREAM_STATUSES = ["refused", "unreachable", "degraded", "unknown", "healthy"];
 const PAGE_SIZE = 25;
 const MAX_REASONS = 3;
 const MAX_BLOCKERS = 2;

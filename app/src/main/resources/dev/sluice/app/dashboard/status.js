@@ -5,7 +5,7 @@ import { element, escapeControls, formatCount, formatDuration, formatRanges, for
 /** The same period as in `sluice status`. */
 const EXPIRY_WARNING_MS = 14 * 86_400_000;
 
-const UPSTREAM_TONES = { healthy: "good", degraded: "warning", unreachable: "error" };
+const UPSTREAM_TONES = { healthy: "good", degraded: "warning", unreachable: "error", refused: "error" };
 
 const SWITCHOVER_TONES = { pausing: "warning", paused: "warning", moved: "good" };
 

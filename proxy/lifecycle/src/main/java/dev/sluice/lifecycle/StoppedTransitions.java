@@ -31,7 +31,7 @@ final class StoppedTransitions {
               Code.STOPPED_IS_FINAL,
               "The virtual cluster is stopped ("
                   + state.stopReason().label().replace('_', ' ')
-                  + "). Start it, or change its configuration and reload.");
+                  + "). Start it first.");
       case DrainRequested _, RemovalRequested _, ShutdownRequested _ ->
           ignored(Code.NO_CHANGE, "Already stopped.");
       case ConnectionsAllowed _,

@@ -46,6 +46,23 @@ public record VirtualClusterLifecycle(
     return start(name, setup, barrier, at, Optional.empty());
   }
 
+  /** Returns the lifecycle of a cluster that an operator drained before this process took over. */
+  public static VirtualClusterLifecycle drained(String name, Instant at) {
+    var reason =
+        new TransitionReason(TransitionReason.Code.DRAINED, "Drained in the previous process.");
+    var state = new Stopped(1, StopReason.DRAINED, Optional.empty());
+    return new VirtualClusterLifecycle(
+        name,
+        state,
+        at,
+        reason,
+        TransitionHistory.EMPTY,
+        1,
+        false,
+        Optional.empty(),
+        Optional.empty());
+  }
+
   /**
    * Starts a new lifecycle under the same name.
    *

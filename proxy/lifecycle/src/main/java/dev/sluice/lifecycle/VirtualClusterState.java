@@ -121,8 +121,8 @@ public sealed interface VirtualClusterState {
     record Fresh() implements Setup {}
 
     /**
-     * A reload starts a cluster that was not running. If that fails, the cluster returns to where
-     * it was, and the failure policy does not apply.
+     * A reload or an operator starts a cluster that was not running. If that fails, the cluster
+     * returns to where it was, and the failure policy does not apply.
      *
      * @param onFailure why the cluster was not running
      */

@@ -5,7 +5,10 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import dev.sluice.lifecycle.ProxyState;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterLifecycle;
+import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Setup;
+import dev.sluice.lifecycle.quiesce.DrainCounts;
+import dev.sluice.proxy.cluster.ClusterRegistries;
 import dev.sluice.proxy.cluster.CommandOutcome;
 import dev.sluice.proxy.cluster.CommandRejections;
 import dev.sluice.proxy.cluster.DryRun;
@@ -23,6 +26,7 @@ import dev.sluice.proxy.connection.ConnectionInfo;
 import dev.sluice.proxy.drain.CloseOperation;
 import dev.sluice.proxy.listener.ListenerRegistries;
 import dev.sluice.proxy.memory.MemoryManager;
+import dev.sluice.proxy.memory.SetupPool;
 import dev.sluice.proxy.metrics.ProxyMetrics;
 import dev.sluice.proxy.metrics.TrafficTotals;
 import dev.sluice.proxy.net.ControlExecutor;
@@ -31,19 +35,21 @@ import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.Transport;
 import dev.sluice.proxy.reload.ReloadQueue;
 import dev.sluice.proxy.reload.ReloadReport;
-import dev.sluice.proxy.upstream.ClusterIdRegistry;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
@@ -102,20 +108,23 @@ public final class Proxy {
             registry,
             new ProxyMetrics(registry, config.network()),
             MemoryManager.forJvm(),
+            new SetupPool(config.network().maxLoginPorts()),
             clock,
             new AtomicLong()::incrementAndGet);
     this.listenerContext = new ListenerRegistries();
     inherited.ifPresent(state -> listenerContext.sockets().inherit(state.sockets()));
-    var clusterIds = new ClusterIdRegistry();
-    inherited.ifPresent(state -> clusterIds.inherit(state.clusterIds()));
+    var registries = new ClusterRegistries();
+    inherited.ifPresent(state -> registries.clusterIds().inherit(state.clusterIds()));
+    inherited.ifPresent(state -> registries.crls().inherit(state.crls()));
     this.clusterManager =
         new VirtualClusterManager(
             config,
             context,
             listenerContext,
             listeners,
-            clusterIds,
+            registries,
             inherited.map(TakeOverControl.State::routing),
+            inherited.map(state -> Set.copyOf(state.drained())).orElse(Set.of()),
             this::terminate);
     this.reloads = new ReloadQueue(clusterManager, context);
     this.shutdownDelay = config.shutdown().delay();
@@ -247,6 +256,11 @@ public final class Proxy {
     return clusterManager.clusters().values().stream().map(VirtualCluster::lifecycle).toList();
   }
 
+  /** Returns the configurations that the virtual clusters run, or have failed or stopped with. */
+  public List<VirtualClusterConfig> configs() {
+    return clusterManager.clusters().values().stream().map(VirtualCluster::config).toList();
+  }
+
   /** Returns the overall state, derived from the states of the virtual clusters. */
   public ProxyState state() {
     return ProxyState.of(lifecycles());
@@ -259,14 +273,20 @@ public final class Proxy {
   }
 
   /**
-   * Starts a stopped virtual cluster with its last configuration, or retries a failed one now.
+   * Starts a stopped virtual cluster with its last configuration, or retries a failed one now. A
+   * stopped one that cannot start stays stopped, so the failure policy does not apply.
    *
    * @return the result, which is a rejection in any other state; empty if the cluster does not
    *     exist. The stage fails if the proxy has shut down.
    */
   public Optional<CompletionStage<TransitionResult>> start(String name) {
     return submitCommand(
-        name, cluster -> completedFuture(clusterManager.start(cluster.config(), Setup.FRESH)));
+        name,
+        cluster ->
+            completedFuture(
+                clusterManager.start(
+                    cluster.config(),
+                    new Setup.Tentative(VirtualClusterState.StopReason.DRAINED))));
   }
 
   /**
@@ -362,6 +382,28 @@ public final class Proxy {
     return controlExecutor.compose(() -> reloads.submit(virtualClusters));
   }
 
+  /**
+   * Loads changed keys, certificates and credentials into the configurations that are running. Each
+   * virtual cluster waits only for its own operation in progress, if any.
+   *
+   * @param digests the current digest of each file; a file that is missing here counts as unchanged
+   * @return the report for the virtual clusters whose files have changed; fails if the proxy has
+   *     shut down
+   */
+  public CompletionStage<ReloadReport> renew(Map<Path, String> digests) {
+    return controlExecutor.compose(() -> reloads.renew(digests));
+  }
+
+  /**
+   * Applies the newer CRLs of all virtual clusters without a reload, and closes the connections
+   * that they revoke. A CRL that is invalid or older is ignored, and fails the next {@link #renew}.
+   */
+  public CompletionStage<Void> reloadCrls() {
+    return CompletableFuture.runAsync(
+        () -> clusterManager.clusters().values().forEach(VirtualCluster::reloadCrls),
+        task -> Thread.ofVirtual().name("crl-loader").start(task));
+  }
+
   /** Returns what {@link #reload} would do, without making changes. */
   public CompletionStage<ReloadReport> planReload(List<VirtualClusterConfig> virtualClusters) {
     return controlExecutor.compose(() -> reloads.dryRun(virtualClusters));
@@ -384,7 +426,9 @@ public final class Proxy {
   public CompletionStage<ShutdownResult> stop(String reason, Duration delay) {
     try {
       controlExecutor.execute(
-          () -> clusterManager.requestShutdown(new ShutdownResult(false, reason, 0), delay));
+          () ->
+              clusterManager.requestShutdown(
+                  new ShutdownResult(false, reason, DrainCounts.NONE), delay));
     } catch (RejectedExecutionException _) {
       // The proxy has already shut down.
     }

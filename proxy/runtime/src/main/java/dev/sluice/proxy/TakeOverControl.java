@@ -7,6 +7,7 @@ import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.listener.ListeningSockets;
 import dev.sluice.proxy.net.ControlExecutor;
 import dev.sluice.proxy.reload.ReloadQueue;
+import dev.sluice.proxy.tls.AppliedCrls;
 import io.netty.channel.unix.FileDescriptor;
 import java.util.List;
 import java.util.Map;
@@ -28,11 +29,15 @@ public final class TakeOverControl {
    * @param routing one entry for each serving virtual cluster
    * @param clusterIds the Kafka clusters of all virtual clusters, including stopped and removed
    *     ones
+   * @param crls the CRLs that they have applied
+   * @param drained the virtual clusters that an operator has stopped
    */
   public record State(
       List<FileDescriptor> sockets,
       List<RoutingSnapshot> routing,
-      Map<String, String> clusterIds) {}
+      Map<String, String> clusterIds,
+      Map<String, AppliedCrls> crls,
+      List<String> drained) {}
 
   private final ControlExecutor executor;
   private final VirtualClusterManager clusters;
@@ -65,7 +70,15 @@ public final class TakeOverControl {
             return Optional.empty();
           }
           return Optional.of(
-              new State(sockets.descriptors(), currentRouting(), clusters.clusterIds().snapshot()));
+              new State(
+                  sockets.descriptors(),
+                  currentRouting(),
+                  clusters.registries().clusterIds().snapshot(),
+                  clusters.registries().crls().snapshot(),
+                  all.stream()
+                      .filter(cluster -> cluster.state() instanceof VirtualClusterState.Stopped)
+                      .map(cluster -> cluster.config().name())
+                      .toList()));
         });
   }
 

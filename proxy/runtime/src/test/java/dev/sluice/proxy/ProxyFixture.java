@@ -117,7 +117,8 @@ public final class ProxyFixture implements AutoCloseable {
             new ProxyConfig(
                 TestLimits.NETWORK, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster)),
             (_, _, _) -> {},
-            Optional.of(new TakeOverControl.State(List.of(), routing, clusterIds)),
+            Optional.of(
+                new TakeOverControl.State(List.of(), routing, clusterIds, Map.of(), List.of())),
             Clock.systemUTC());
     var takeOver = fixture.proxy.takeOver();
     takeOver

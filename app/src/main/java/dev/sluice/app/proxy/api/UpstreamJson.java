@@ -37,7 +37,7 @@ public record UpstreamJson(
 
   static UpstreamJson of(UpstreamHealth health, DiscoveryStatus discovery) {
     return new UpstreamJson(
-        Json.label(health.status()),
+        discovery.overlap().isPresent() ? "refused" : Json.label(health.status()),
         discovery.clusterId().orElse(null),
         health.brokers().stream().map(Broker::of).toList(),
         discovery.error().orElse(null));

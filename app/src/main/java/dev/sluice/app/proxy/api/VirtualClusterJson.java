@@ -16,6 +16,7 @@ import dev.sluice.proxy.cluster.CommandOutcome;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.drain.DrainReport;
+import dev.sluice.proxy.upstream.DiscoveryStatus;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
@@ -59,6 +60,15 @@ public record VirtualClusterJson(
      * Replaces the last event of a healthy cluster, which would otherwise be shown indefinitely.
      */
     private static final Reason SERVING = new Reason("serving", "Accepting connections.");
+
+    /** Without discovery credentials, an overlap of tenants shows only after the first login. */
+    static Reason serving(DiscoveryStatus discovery) {
+      return discovery
+          .overlap()
+          .map(
+              overlap -> new Reason("tenant_overlap", "Refusing all clients: the " + overlap + "."))
+          .orElse(SERVING);
+    }
 
     static Reason of(TransitionReason reason) {
       return new Reason(reason.code().label(), reason.message());
@@ -166,7 +176,9 @@ public record VirtualClusterJson(
         snapshot.name(),
         state.kind().label(),
         snapshot.since(),
-        serving && !state.isReloading() ? Reason.SERVING : Reason.of(snapshot.reason()),
+        serving && !state.isReloading()
+            ? Reason.serving(status.discovery())
+            : Reason.of(snapshot.reason()),
         snapshot.generation(),
         status.configHash().isPresent() ? status.configHash().getAsLong() : null,
         gateways.stream().map(GatewayJson::bootstrapAddress).toList(),

@@ -5,11 +5,12 @@ import static dev.sluice.proxy.net.NettyFutures.toStage;
 import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.memory.MemoryManager;
+import dev.sluice.proxy.memory.SetupPool;
 import dev.sluice.proxy.metrics.ProxyMetrics;
+import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.net.Transport;
-import dev.sluice.proxy.upstream.ClusterIdRegistry;
 import dev.sluice.proxy.upstream.UpstreamCluster;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -47,16 +48,23 @@ public final class ClusterIdLookup {
             registry,
             new ProxyMetrics(registry, networkConfig),
             MemoryManager.forJvm(),
+            new SetupPool(0),
             Clock.systemUTC(),
             () -> 0);
-    var identity = new ClusterIdRegistry().open(config);
+    var registries = new ClusterRegistries();
+    var identity = registries.clusterIds().open(config);
+    var probes = registries.probes().subscribe(config, System.nanoTime());
     Function<TlsContexts, CompletableFuture<Void>> discover =
         tls ->
             toStage(
                 new UpstreamCluster(
-                        config, identity, List.of(), tls, Optional.empty(), proxy, _ -> {})
+                        config, identity, List.of(), tls, Optional.empty(), probes, proxy, _ -> {})
                     .discover(TIMEOUT, Optional.empty()));
-    return TlsContextsFactory.loadAsync(config, proxy)
+    return toStage(
+            NettyFutures.runBlocking(
+                "tls-loader",
+                proxy.controlExecutor(),
+                () -> TlsContextsFactory.load(config, Optional.empty(), registries.crls())))
         .thenComposeAsync(discover, proxy.controlExecutor())
         .handle((_, failure) -> failure == null ? identity.clusterId() : Optional.<String>empty())
         .whenComplete((_, _) -> eventLoops.shutdownGracefully(0, 0, TimeUnit.SECONDS));

@@ -50,9 +50,12 @@ public enum ConfigSection {
   public static Set<ConfigSection> differences(
       VirtualClusterConfig current, VirtualClusterConfig next) {
 
+    if (current.equals(next)) {
+      return Set.of();
+    }
     var changed = EnumSet.allOf(ConfigSection.class);
     changed.removeIf(section -> section.valueIn(current).equals(section.valueIn(next)));
-    return (changed.isEmpty() && !current.equals(next)) ? Set.of(OTHER) : changed;
+    return changed.isEmpty() ? Set.of(OTHER) : changed;
   }
 
   private Object valueIn(VirtualClusterConfig config) {

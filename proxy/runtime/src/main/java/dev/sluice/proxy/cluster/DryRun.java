@@ -3,14 +3,15 @@ package dev.sluice.proxy.cluster;
 import static dev.sluice.proxy.net.NettyFutures.toStage;
 
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ClientConnection;
 import dev.sluice.proxy.connection.quiesce.ConnectionImpact;
 import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
-import dev.sluice.proxy.upstream.ClusterIdRegistry;
-import dev.sluice.proxy.upstream.UpstreamCluster;
+import io.netty.util.concurrent.Future;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -52,25 +53,32 @@ public final class DryRun {
     return CommandRejections.checkRestart(cluster.state())
         .map(rejection -> reject(rejection.reason().message()))
         .orElseGet(
-            () -> replaceGeneration(cluster.config(), mode == RestartMode.CLOSE_CONNECTIONS));
+            () ->
+                replaceGeneration(
+                    cluster.config(), mode == RestartMode.CLOSE_CONNECTIONS, Set.of()));
   }
 
-  /** Predicts {@link VirtualCluster#reconfigure}. The virtual cluster must be serving. */
-  public CompletionStage<DryRunResult> reconfigure(VirtualClusterConfig config) {
-    return replaceGeneration(config, false);
+  /**
+   * Predicts {@link VirtualCluster#reconfigure}. The virtual cluster must be serving.
+   *
+   * @param replaced the virtual clusters that the reload changes or removes first
+   */
+  public CompletionStage<DryRunResult> reconfigure(
+      VirtualClusterConfig config, Set<String> replaced) {
+    return replaceGeneration(config, false, replaced);
   }
 
   private CompletionStage<DryRunResult> replaceGeneration(
-      VirtualClusterConfig config, boolean closeConnections) {
+      VirtualClusterConfig config, boolean closeConnections, Set<String> replaced) {
     var generations = cluster.generations();
     var current = generations.get(cluster.lifecycle().generation());
-    int number = cluster.lifecycle().nextGeneration();
+
     var chosen = cluster.switchover().choose(config, true);
     return toStage(
             NettyFutures.then(
                 chosen,
                 proxy.controlExecutor(),
-                it -> generations.prepareDryRun(number, it, current)))
+                it -> prepare(it, generations.resources(), Optional.of(current), replaced)))
         .handle(
             (next, failure) ->
                 failure != null
@@ -97,21 +105,56 @@ public final class DryRun {
   }
 
   /**
-   * Checks a virtual cluster that a reload would start. The result is empty unless its bootstrap
-   * servers cannot be resolved, its TLS files cannot be used, or a switchover rules it out.
+   * Checks a virtual cluster that is not serving, as its start would.
+   *
+   * @param replaced the virtual clusters that are changed or removed first
+   * @return whether a broker has reported the expected cluster ID, without which the tenant may not
+   *     have been checked either; fails with the reason why the start would
    */
-  public static CompletionStage<Optional<DryRunResult>> start(
-      VirtualClusterConfig requested, ClusterIdRegistry clusterIds, ProxyContext proxy) {
-    return toStage(SwitchoverController.predict(requested, clusterIds, proxy))
-        .thenCompose(
-            config ->
-                toStage(UpstreamCluster.resolveBootstrapServers(config, proxy))
-                    .thenCompose(_ -> TlsContextsFactory.loadAsync(config, proxy)))
-        .handle(
-            (_, failure) ->
-                Optional.ofNullable(failure)
-                    .map(Throwable::getCause)
-                    .map(cause -> new DryRunResult.Rejected(String.valueOf(cause.getMessage()))));
+  public static CompletionStage<Boolean> start(
+      VirtualClusterConfig requested,
+      Set<String> replaced,
+      ClusterRegistries registries,
+      ProxyContext proxy) {
+    var resources = GenerationFactory.ClusterResources.temporary(requested, registries, proxy);
+    var control = proxy.controlExecutor();
+    var prepared =
+        NettyFutures.then(
+            SwitchoverController.predict(requested, registries.clusterIds(), proxy),
+            control,
+            config -> prepare(config, resources, Optional.empty(), replaced));
+    return toStage(
+        NettyFutures.map(
+            prepared,
+            control,
+            generation -> {
+              generation.release();
+              return generation.upstream().isConfirmed();
+            }));
+  }
+
+  /** Prepares a generation without filters or ports, which the caller must release. */
+  private static Future<Generation> prepare(
+      VirtualClusterConfig config,
+      GenerationFactory.ClusterResources resources,
+      Optional<Generation> serving,
+      Set<String> replaced) {
+    var control = resources.proxy().controlExecutor();
+    var gateways = config.gateways().stream().map(NodeAddressMapping::new).toList();
+    var factory =
+        new GenerationFactory(
+            0, config, gateways, resources, serving, serving.map(Generation::routing), true);
+    return NettyFutures.then(
+        factory.start(),
+        control,
+        generation -> {
+          var overlap = generation.upstream().identity().findOverlap(replaced);
+          if (overlap.isPresent()) {
+            generation.release();
+            return control.newFailedFuture(GenerationFactory.tenantOverlap(overlap.get()));
+          }
+          return control.newSucceededFuture(generation);
+        });
   }
 
   /** Evaluates the function for each connection that is not closing yet, on its event loop. */

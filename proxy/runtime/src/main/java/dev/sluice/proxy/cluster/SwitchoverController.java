@@ -108,6 +108,9 @@ final class SwitchoverController {
       if (previous != null) {
         previous.close();
       }
+      if (monitor == null) {
+        gauges.clear();
+      }
       metrics.apiUsage().setEnabled(monitor != null && clusterIds.findCommit(config).isEmpty());
     }
     var current = monitor;
@@ -268,11 +271,17 @@ final class SwitchoverController {
     return current.read().addListener(_ -> reconcile());
   }
 
+  /** Like {@link #sync}, for the periodic check. Does nothing without a switchover. */
+  void poll() {
+    if (monitor != null) {
+      var _ = sync();
+    }
+  }
+
   /** Takes the next step towards what the markers say. Idempotent. */
   void reconcile() {
     var current = monitor;
     if (current == null) {
-      gauges.clear();
       return;
     }
     if (!current.isClosed()) {

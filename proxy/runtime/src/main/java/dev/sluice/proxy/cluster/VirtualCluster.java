@@ -13,6 +13,7 @@ import dev.sluice.lifecycle.VirtualClusterState.DrainPurpose;
 import dev.sluice.lifecycle.VirtualClusterState.GenerationChange;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Setup;
+import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.ConfigHash;
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.LimitType;
@@ -24,8 +25,6 @@ import dev.sluice.proxy.connection.ClientConnection;
 import dev.sluice.proxy.connection.ConnectionInfo;
 import dev.sluice.proxy.connection.quiesce.ConnectionImpact;
 import dev.sluice.proxy.connection.quiesce.Successor;
-import dev.sluice.proxy.connection.setup.ConnectionLimiter;
-import dev.sluice.proxy.connection.state.ReconnectBarrier;
 import dev.sluice.proxy.drain.CloseOperation;
 import dev.sluice.proxy.drain.DrainManager;
 import dev.sluice.proxy.drain.DrainOperation;
@@ -37,7 +36,6 @@ import dev.sluice.proxy.metrics.BrokerPortMetrics;
 import dev.sluice.proxy.metrics.CertificateMetrics;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.metrics.LogRateLimiter;
-import dev.sluice.proxy.metrics.RemovedApiVersionLogger;
 import dev.sluice.proxy.metrics.TrafficTotals;
 import dev.sluice.proxy.metrics.VirtualClusterMetrics;
 import dev.sluice.proxy.net.ProxyContext;
@@ -58,7 +56,9 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -92,6 +92,7 @@ public final class VirtualCluster {
   private final BrokerPortMetrics portMetrics;
   private final UpstreamHealthMonitor healthMonitor;
   private final LogRateLimiter<DisconnectCause> logLimiter;
+  private final ClusterIdRegistry clusterIds;
   private final ListenerManager listenerManager;
   private final GenerationManager generations;
   private final DrainManager drainManager;
@@ -109,6 +110,7 @@ public final class VirtualCluster {
   private boolean restarting;
 
   private boolean reserved;
+  private Map<Integer, Endpoint> brokersInMetrics = Map.of();
   private long loggedMemoryWaits;
   private Instant nextMemoryWarning = Instant.MIN;
 
@@ -124,7 +126,7 @@ public final class VirtualCluster {
       ProxyConfig proxyConfig,
       ProxyContext proxy,
       ListenerRegistries listenerContext,
-      ClusterIdRegistry clusterIds,
+      ClusterRegistries registries,
       LifecycleListener listener) {
     this.proxyConfig = proxyConfig;
     this.proxy = proxy;
@@ -134,30 +136,23 @@ public final class VirtualCluster {
             proxy.meterRegistry(), config.name(), this::connectionCount, this::limits);
     this.memory = proxy.memoryManager().register(config.limits().maxMemory());
     metrics.registerMemory(memory);
-    this.logLimiter =
-        new LogRateLimiter<>(
-            DisconnectCause.class, proxy.config().logRateLimitInterval(), System::nanoTime);
+
     this.certificateMetrics = new CertificateMetrics(proxy.meterRegistry(), config.name());
     this.portMetrics = new BrokerPortMetrics(proxy.meterRegistry(), config.name());
     this.healthMonitor = new UpstreamHealthMonitor(config.name(), proxy);
     this.listenerManager = new ListenerManager(config.name(), proxy, listenerContext);
-    this.generations =
-        new GenerationManager(
-            new GenerationFactory.ClusterResources(
-                proxy,
-                listenerManager,
-                metrics,
-                memory,
-                logLimiter,
-                new RemovedApiVersionLogger(System::nanoTime),
-                new ReconnectBarrier(),
-                new ConnectionLimiter(),
-                clusterIds));
+    var resources =
+        GenerationFactory.ClusterResources.create(
+            proxy, listenerManager, metrics, memory, registries);
+    this.logLimiter = resources.logLimiter();
+    this.clusterIds = registries.clusterIds();
+    this.generations = new GenerationManager(resources);
     this.drainManager = new DrainManager(config.name(), proxy, metrics);
     this.timers = new VirtualClusterTimers(proxy);
     this.latestConfig = config;
     this.snapshot = new Snapshot(initial, config, ConfigHash.of(config, proxyConfig));
     this.switchover = new SwitchoverController(this, clusterIds, metrics, proxy);
+    updateTenantReservation();
   }
 
   public VirtualClusterLifecycle lifecycle() {
@@ -252,7 +247,7 @@ public final class VirtualCluster {
     generations.checkTimeouts();
     generations.releaseSwitched();
     healthMonitor.poll();
-    var _ = switchover.sync();
+    switchover.poll();
     updatePortMetrics();
     maybeLogBackpressure();
     logLimiter.flushSuppressed(
@@ -281,10 +276,23 @@ public final class VirtualCluster {
 
   /** Starts probing the brokers of a generation that is prepared but does not serve yet. */
   public void startHealthChecks() {
-    healthMonitor.start(generations.get(lifecycle().generation()).upstream());
+    generations
+        .find(lifecycle().generation())
+        .map(Generation::upstream)
+        .ifPresent(healthMonitor::start);
   }
 
+  @SuppressWarnings("ReferenceEquality") // The map is replaced when it changes, which is rare.
   private void updatePortMetrics() {
+    var brokers =
+        generations
+            .find(lifecycle().generation())
+            .map(it -> it.upstream().brokers().addresses())
+            .orElse(Map.of());
+    if (brokers == brokersInMetrics) {
+      return;
+    }
+    brokersInMetrics = brokers;
     var advertised = new HashMap<>(generations.advertisedBrokers(lifecycle().generation()));
     config().gateways().stream()
         .filter(gateway -> !gateway.hasAutomaticPorts())
@@ -312,12 +320,25 @@ public final class VirtualCluster {
     return apply(lifecycle().restart(setup, barrier, proxy.clock().instant()), config);
   }
 
-  /**
-   * Gives a stopped virtual cluster its configuration back, after it could not start with another.
-   */
-  public void restoreConfig(VirtualClusterConfig config) {
+  /** Replaces the configuration that a drained virtual cluster is going to start with. */
+  public void reconfigureDrained(VirtualClusterConfig config) {
     snapshot = new Snapshot(lifecycle(), config, ConfigHash.of(config, proxyConfig));
     switchover.followConfig();
+    updateTenantReservation();
+  }
+
+  private void updateTenantReservation() {
+    if (state() instanceof VirtualClusterState.Stopped(_, var reason, _)
+        && reason == VirtualClusterState.StopReason.DRAINED) {
+      clusterIds.reserveTenant(config());
+    } else if (state() instanceof Serving) {
+      clusterIds.releaseTenant(config().name());
+    }
+  }
+
+  /** Applies newer CRLs at once, in any state. Thread-safe and blocking. */
+  public void reloadCrls() {
+    generations.reloadCrls();
   }
 
   /** Returns the event that starts an operator's drain now. */
@@ -332,15 +353,12 @@ public final class VirtualCluster {
 
   /**
    * Applies a new configuration. A serving virtual cluster keeps serving while the next generation
-   * is prepared. One that is initializing or has failed starts over. The pause of a switchover ends
-   * first.
+   * is prepared. One that is initializing or has failed starts over.
    *
    * @return the result of the commit, of the failed preparation or of the new start, or a rejection
    */
   public CompletionStage<TransitionResult> reconfigure(VirtualClusterConfig config) {
-    if (config().switchover().isPresent() && state().isReloading()) {
-      return awaitState(it -> !it.state().isReloading()).thenCompose(_ -> reconfigure(config));
-    }
+
     return state() instanceof Serving
         ? replaceGeneration(config, Optional.empty())
         : CompletableFuture.completedFuture(submit(config));
@@ -407,6 +425,7 @@ public final class VirtualCluster {
     if (!reserved && state() instanceof VirtualClusterState.Failed failed) {
       failed.retryDecision().nextRetry().ifPresent(this::scheduleRetry);
     }
+    wakeWaiters();
   }
 
   public boolean isReserved() {
@@ -426,14 +445,13 @@ public final class VirtualCluster {
   private TransitionResult apply(
       VirtualClusterLifecycle.Update update, VirtualClusterConfig config) {
     var before = lifecycle();
-    snapshot = new Snapshot(update.snapshot(), config, ConfigHash.of(config, proxyConfig));
+    long hash = config.equals(config()) ? snapshot.configHash : ConfigHash.of(config, proxyConfig);
+    snapshot = new Snapshot(update.snapshot(), config, hash);
     switchover.followConfig();
+    updateTenantReservation();
     proxy.memoryManager().reconfigure(memory, config.limits().maxMemory());
     listener.onTransition(before, update.snapshot(), update.result());
-    if (!waiters.isEmpty()) {
-      // Deferred so that a waiter sees the effects of the actions.
-      proxy.controlExecutor().execute(this::completeWaiters);
-    }
+    wakeWaiters();
     update.result().actions().forEach(this::execute);
     return update.result();
   }
@@ -447,6 +465,21 @@ public final class VirtualCluster {
     var future = new CompletableFuture<VirtualClusterLifecycle>();
     waiters.add(new Waiter(condition, future));
     return future;
+  }
+
+  private void wakeWaiters() {
+    if (!waiters.isEmpty()) {
+      // Deferred so that a waiter sees the effects of the actions.
+      proxy.controlExecutor().execute(this::completeWaiters);
+    }
+  }
+
+  /** Runs an action once a condition holds, before anything else can change that. */
+  public <T> CompletionStage<T> when(
+      BooleanSupplier condition, Supplier<CompletionStage<T>> action) {
+    return condition.getAsBoolean()
+        ? action.get()
+        : awaitState(_ -> condition.getAsBoolean()).thenCompose(_ -> when(condition, action));
   }
 
   private void completeWaiters() {
@@ -484,7 +517,8 @@ public final class VirtualCluster {
             _ -> toStage(drainManager.combineWithPendingReports(listenerManager.closeFuture())));
   }
 
-  void removeMetrics() {
+  void onRemoved() {
+    clusterIds.releaseTenant(config().name());
     metrics.remove();
     proxy.memoryManager().deregister(memory);
     portMetrics.update(Map.of());

@@ -14,6 +14,7 @@ import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Setup;
 import dev.sluice.lifecycle.VirtualClusterState.StopReason;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
+import dev.sluice.lifecycle.quiesce.DrainCounts;
 import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.VirtualClusterConfig;
@@ -21,7 +22,6 @@ import dev.sluice.proxy.drain.DrainReport;
 import dev.sluice.proxy.listener.ListenerRegistries;
 import dev.sluice.proxy.net.ControlExecutor;
 import dev.sluice.proxy.net.ProxyContext;
-import dev.sluice.proxy.upstream.ClusterIdRegistry;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -55,7 +56,7 @@ public final class VirtualClusterManager {
   private final ProxyContext proxy;
   private final ListenerRegistries listenerContext;
   private final Runnable onShutdownComplete;
-  private final ClusterIdRegistry clusterIds;
+  private final ClusterRegistries registries;
   private final List<LifecycleListener> listeners = new CopyOnWriteArrayList<>();
   private final Map<String, VirtualClusterLifecycle> removedLifecycles = new LinkedHashMap<>();
 
@@ -79,6 +80,7 @@ public final class VirtualClusterManager {
    * Creates the virtual clusters without starting them.
    *
    * @param inherited the routing of the previous process, if this one takes over from it
+   * @param drained the virtual clusters that were drained in that process, and stay so
    * @param onShutdownComplete called during shutdown, possibly more than once, when all clusters
    *     have stopped and released their resources
    */
@@ -87,10 +89,11 @@ public final class VirtualClusterManager {
       ProxyContext proxy,
       ListenerRegistries listenerContext,
       List<LifecycleListener> initialListeners,
-      ClusterIdRegistry clusterIds,
+      ClusterRegistries registries,
       Optional<List<RoutingSnapshot>> inherited,
+      Set<String> drained,
       Runnable onShutdownComplete) {
-    this.clusterIds = clusterIds;
+    this.registries = registries;
     this.config = config;
     this.proxy = proxy;
     this.listenerContext = listenerContext;
@@ -102,12 +105,20 @@ public final class VirtualClusterManager {
 
     var initialClusters = new LinkedHashMap<String, VirtualCluster>();
     for (var clusterConfig : config.virtualClusters()) {
-      clusterIds.changeWarning(clusterConfig).ifPresent(warning -> LOG.atWarn().log("{}", warning));
+      registries
+          .clusterIds()
+          .changeWarning(clusterConfig)
+          .ifPresent(warning -> LOG.atWarn().log("{}", warning));
+      var name = clusterConfig.name();
       var cluster =
-          createCluster(clusterConfig, newLifecycle(clusterConfig.name(), Setup.FRESH).snapshot());
+          createCluster(
+              clusterConfig,
+              drained.contains(name)
+                  ? VirtualClusterLifecycle.drained(name, proxy.clock().instant())
+                  : newLifecycle(name, Setup.FRESH).snapshot());
       inherited.ifPresent(
           routing -> cluster.generations().inherit(new InheritedRouting(clusterConfig, routing)));
-      initialClusters.put(clusterConfig.name(), cluster);
+      initialClusters.put(name, cluster);
     }
     clusters = initialClusters;
   }
@@ -121,8 +132,8 @@ public final class VirtualClusterManager {
     return Optional.ofNullable(clusters.get(name));
   }
 
-  public ClusterIdRegistry clusterIds() {
-    return clusterIds;
+  public ClusterRegistries registries() {
+    return registries;
   }
 
   public List<LifecycleListener> listeners() {
@@ -145,7 +156,9 @@ public final class VirtualClusterManager {
   }
 
   public void start() {
-    clusters.values().forEach(cluster -> cluster.initialize(false));
+    clusters.values().stream()
+        .filter(cluster -> !(cluster.state() instanceof Stopped))
+        .forEach(cluster -> cluster.initialize(false));
     if (takingOver) {
       maybeCompleteStartupOrShutdown(); // There may be no virtual clusters.
     }
@@ -176,7 +189,7 @@ public final class VirtualClusterManager {
   private VirtualCluster createCluster(
       VirtualClusterConfig cluster, VirtualClusterLifecycle initial) {
     return new VirtualCluster(
-        cluster, initial, config, proxy, listenerContext, clusterIds, this::onTransition);
+        cluster, initial, config, proxy, listenerContext, registries, this::onTransition);
   }
 
   private Barrier currentBarrier() {
@@ -242,7 +255,7 @@ public final class VirtualClusterManager {
       removedLifecycles.remove(removedLifecycles.keySet().iterator().next());
     }
 
-    cluster.removeMetrics();
+    cluster.onRemoved();
     notifyListeners(name, listener -> listener.onRemoved(name));
   }
 
@@ -294,11 +307,15 @@ public final class VirtualClusterManager {
       var reason =
           subject
               + ", which stops the proxy because proxy.onVirtualClusterFailure.serve is 'none' (use 'remaining' to keep it running): ";
-      requestShutdown(new ShutdownResult(true, reason + cause, 0), config.shutdown().delay());
+      requestShutdown(
+          new ShutdownResult(true, reason + cause, DrainCounts.NONE), config.shutdown().delay());
     }
   }
 
   private void maybeCompleteStartupOrShutdown() {
+    if (barrierOpened && !isShuttingDown()) {
+      return;
+    }
     var states = clusters.values().stream().map(VirtualCluster::state).toList();
     if (isShuttingDown()) {
       if (states.stream().allMatch(VirtualClusterState.Stopped.class::isInstance)) {
@@ -373,7 +390,7 @@ public final class VirtualClusterManager {
   }
 
   private void onDrained(DrainReport report) {
-    shutdownResult = shutdownResult().orElseThrow().plusForced(report.counts().forceClosed());
+    shutdownResult = shutdownResult().orElseThrow().plus(report.counts());
   }
 
   private void completeShutdownWhenReleased() {

@@ -22,15 +22,14 @@ import dev.sluice.proxy.reload.ReloadReport.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,7 +43,8 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>An unchanged virtual cluster receives no event.
  *   <li>A failed preparation changes nothing: a serving virtual cluster keeps its configuration, a
- *       stopped one stays stopped, and a new one is not added.
+ *       new one is not added, and one that was to be renamed keeps its name.
+ *   <li>A drained virtual cluster stays drained.
  *   <li>One virtual cluster's failure does not affect the others.
  * </ul>
  *
@@ -54,17 +54,30 @@ final class Reload {
 
   private static final Logger LOG = LoggerFactory.getLogger(Reload.class);
 
+  private static final String STAYS_DRAINED = " It stays drained until you run 'sluice start'.";
+
   private final VirtualClusterManager clusters;
+  private final ProxyContext proxy;
   private final ReloadPlan plan;
   private final Optional<String> portSwap;
   private final List<String> warnings = new ArrayList<>();
   private final Map<String, CompletableFuture<ClusterReport>> results = new TreeMap<>();
+
+  /** Why an added virtual cluster that replaces another could not start, if it could not. */
+  private final Map<String, CompletableFuture<Optional<String>>> startChecks = new HashMap<>();
+
   private final long startNanos = System.nanoTime();
 
-  Reload(VirtualClusterManager clusters, List<VirtualClusterConfig> configs) {
+  /** Creates a reload that leaves all virtual clusters outside the scope alone. */
+  Reload(
+      VirtualClusterManager clusters,
+      Collection<VirtualCluster> scope,
+      List<VirtualClusterConfig> configs,
+      ProxyContext proxy) {
     this.clusters = clusters;
+    this.proxy = proxy;
     var existing =
-        clusters.clusters().values().stream()
+        scope.stream()
             .map(cluster -> new ReloadPlan.Existing(cluster.config(), cluster.state()))
             .toList();
     this.plan = new ReloadPlan(existing, configs);
@@ -73,7 +86,15 @@ final class Reload {
       results.put(change.name(), new CompletableFuture<>());
       plan.renamedTo(change).ifPresent(name -> warnings.add(renameWarning(change.name(), name)));
     }
-    configs.forEach(config -> clusters.clusterIds().changeWarning(config).ifPresent(warnings::add));
+    for (var change : plan.changes()) {
+      if (change.kind() != Kind.UNCHANGED && change.kind() != Kind.REMOVED) {
+        clusters
+            .registries()
+            .clusterIds()
+            .changeWarning(plan.config(change.name()))
+            .ifPresent(warnings::add);
+      }
+    }
   }
 
   private static String renameWarning(String from, String to) {
@@ -99,7 +120,9 @@ final class Reload {
                 .thenAccept(this::complete);
       }
     }
-    return allOf(results.values()).thenApply(this::finish);
+    return allOf(results.values())
+        .thenCompose(reports -> allOf(reports.stream().map(this::restoreIfNotReplaced).toList()))
+        .thenApply(reports -> ReloadReport.of(reports, warnings));
   }
 
   /** Ends the reload at once, because the proxy shuts down. */
@@ -108,41 +131,121 @@ final class Reload {
     plan.changes().forEach(change -> complete(report(change, Outcome.ABORTED, message)));
   }
 
-  /** Changes one virtual cluster. Its state may differ from the plan's, if it waited for ports. */
+  /** Changes one virtual cluster. Its state may differ from the plan's, if it has had to wait. */
   private CompletionStage<ClusterReport> apply(ClusterChange change) {
-    var name = change.name();
     if (change.kind() == Kind.ADDED) {
-      var added = clusters.start(plan.config(name), new Setup.Tentative(StopReason.REMOVED));
-      return awaitReport(change, clusters.cluster(name).orElseThrow(), added);
+      return add(change);
     }
-    var cluster = clusters.cluster(name).orElseThrow();
+    var cluster = clusters.cluster(change.name()).orElseThrow();
     if (change.kind() == Kind.REMOVED) {
-      return awaitReport(change, cluster, clusters.remove(cluster));
+      return remove(change, cluster);
     }
-    if (change.kind() == Kind.RETRIED) {
-      return awaitReport(change, cluster, clusters.start(plan.config(name), Setup.FRESH));
-    }
-    if (cluster.state() instanceof Stopped) {
-      return startDrained(change, cluster);
-    }
-    return cluster
-        .reconfigure(plan.config(name))
-        .thenCompose(result -> awaitReport(change, cluster, result));
+    // A restart, a renewal or the pause of a switchover ends first.
+    return cluster.when(() -> !cluster.state().isReloading(), () -> reconfigure(change, cluster));
   }
 
-  private CompletionStage<ClusterReport> startDrained(
-      ClusterChange change, VirtualCluster cluster) {
-    var previous = cluster.config();
+  private CompletionStage<ClusterReport> add(ClusterChange change) {
+    var name = change.name();
+    var check = startChecks.getOrDefault(name, CompletableFuture.completedFuture(Optional.empty()));
+    if (check.isDone() && check.resultNow().isPresent()) {
+      return CompletableFuture.completedFuture(
+          report(change, Outcome.FAILED, "Not added: " + check.resultNow().get()));
+    }
+    var added = clusters.start(plan.config(name), new Setup.Tentative(StopReason.REMOVED));
+    return awaitReport(change, clusters.cluster(name).orElseThrow(), added);
+  }
+
+  /**
+   * A virtual cluster that is renamed has to release its ports first, so its successor is checked
+   * before that.
+   */
+  private CompletionStage<ClusterReport> remove(ClusterChange change, VirtualCluster cluster) {
+    var successor = plan.successorOf(change);
+    if (successor.isEmpty()) {
+      return awaitReport(change, cluster, clusters.remove(cluster));
+    }
+    return startChecks
+        .computeIfAbsent(
+            successor.get().name(),
+            _ ->
+                checkStart(successor.get())
+                    .handle((_, failure) -> Optional.ofNullable(failure).map(Throwable::getMessage))
+                    .toCompletableFuture())
+        .thenCompose(
+            failure ->
+                failure.isPresent()
+                    ? CompletableFuture.completedFuture(notReplaced(change, successor.get()))
+                    : awaitReport(change, cluster, clusters.remove(cluster)));
+  }
+
+  private ClusterReport notReplaced(ClusterChange change, ClusterChange successor) {
+    return report(
+        change,
+        Outcome.FAILED,
+        "Not removed, because %s cannot take its place.".formatted(successor.name()));
+  }
+
+  /**
+   * Starts a removed virtual cluster again if its successor has failed in a way that no check
+   * showed.
+   */
+  private CompletableFuture<ClusterReport> restoreIfNotReplaced(ClusterReport removal) {
+    var change = removal.change();
+    var successor =
+        plan.successorOf(change)
+            .filter(it -> resultOf(it.name()).resultNow().outcome() == Outcome.FAILED);
+    if (removal.outcome() != Outcome.APPLIED || successor.isEmpty() || clusters.isShuttingDown()) {
+      return CompletableFuture.completedFuture(removal);
+    }
     var started =
-        clusters.start(plan.config(change.name()), new Setup.Tentative(StopReason.DRAINED));
-    return awaitReport(change, cluster, started)
+        clusters.start(plan.previousConfig(change.name()), new Setup.Tentative(StopReason.REMOVED));
+    return clusters
+        .cluster(change.name())
+        .orElseThrow()
+        .awaitOutcome(started)
         .thenApply(
-            report -> {
-              if (report.outcome() == Outcome.FAILED) {
-                cluster.restoreConfig(previous);
+            outcome -> {
+              var lifecycle = outcome.status().lifecycle();
+              var name = successor.get().name();
+              var message =
+                  lifecycle.state() instanceof Stopped
+                      ? "Removed, and cannot start again although %s has failed: %s"
+                          .formatted(name, lifecycle.reason().message())
+                      : "Drained and started again, because %s cannot take its place."
+                          .formatted(name);
+              return new ClusterReport(
+                  change, Outcome.FAILED, message, elapsed(), removal.drain(), Optional.empty());
+            })
+        .toCompletableFuture();
+  }
+
+  private CompletionStage<ClusterReport> reconfigure(ClusterChange change, VirtualCluster cluster) {
+    var config = plan.config(change.name());
+    if (change.kind() == Kind.RETRIED) {
+      return awaitReport(change, cluster, clusters.start(config, Setup.FRESH));
+    }
+    if (!(cluster.state() instanceof Stopped)) {
+      return cluster
+          .reconfigure(config)
+          .thenCompose(result -> awaitReport(change, cluster, result));
+    }
+    return checkStart(change)
+        .handle(
+            (_, failure) -> {
+              if (failure != null) {
+                return report(
+                    change,
+                    Outcome.FAILED,
+                    "Kept the previous configuration: " + failure.getMessage());
               }
-              return report;
+              cluster.reconfigureDrained(config);
+              return report(change, Outcome.APPLIED, change.message() + STAYS_DRAINED);
             });
+  }
+
+  private CompletionStage<Boolean> checkStart(ClusterChange change) {
+    return DryRun.start(
+        plan.config(change.name()), change.portOwners(), clusters.registries(), proxy);
   }
 
   /** Waits until the virtual cluster has settled and has released its previous ports. */
@@ -205,27 +308,11 @@ final class Reload {
     resultOf(name).complete(report);
   }
 
-  private ReloadReport finish(List<ClusterReport> reports) {
-    clusters.reorder(plan.configs().stream().map(VirtualClusterConfig::name).toList());
-    var outcomes = reports.stream().map(ClusterReport::outcome).collect(Collectors.toSet());
-    return new ReloadReport(overall(outcomes), reports, warnings, Optional.empty());
-  }
-
-  private static Outcome overall(Set<Outcome> outcomes) {
-    if (outcomes.contains(Outcome.ABORTED)) {
-      return Outcome.ABORTED;
-    }
-    if (outcomes.contains(Outcome.FAILED)) {
-      return outcomes.contains(Outcome.APPLIED) ? Outcome.PARTIALLY_APPLIED : Outcome.FAILED;
-    }
-    return outcomes.contains(Outcome.APPLIED) ? Outcome.APPLIED : Outcome.UNCHANGED;
-  }
-
   /** Predicts the changes and their impact on clients, without making them. */
-  CompletionStage<ReloadReport> dryRun(ProxyContext proxy, String configHash) {
+  CompletionStage<ReloadReport> dryRun(String configHash) {
     var predictions =
         plan.changes().stream()
-            .map(change -> predict(change, proxy).thenApply(result -> planned(change, result)))
+            .map(this::predict)
             .map(CompletionStage::toCompletableFuture)
             .toList();
     return allOf(predictions)
@@ -244,13 +331,12 @@ final class Reload {
             });
   }
 
-  private CompletionStage<Optional<DryRunResult>> predict(
-      ClusterChange change, ProxyContext proxy) {
+  private CompletionStage<ClusterReport> predict(ClusterChange change) {
     if (change.kind() == Kind.UNCHANGED) {
-      return CompletableFuture.completedFuture(Optional.empty());
+      return CompletableFuture.completedFuture(report(change, Outcome.UNCHANGED, change.message()));
     }
     if (portSwap.isPresent()) {
-      return CompletableFuture.completedFuture(portSwap.map(DryRunResult.Rejected::new));
+      return CompletableFuture.completedFuture(report(change, Outcome.FAILED, portSwap.get()));
     }
     var cluster = clusters.cluster(change.name());
     if (change.kind() == Kind.REMOVED) {
@@ -258,24 +344,44 @@ final class Reload {
           plan.renamedTo(change)
               .map(name -> ConnectionImpact.reconnect("the virtual cluster is renamed to " + name))
               .orElse(ConnectionImpact.disconnect("the virtual cluster is removed"));
-      return new DryRun(cluster.orElseThrow(), proxy).stop(impact).thenApply(Optional::of);
+      return new DryRun(cluster.orElseThrow(), proxy)
+          .stop(impact)
+          .thenApply(result -> planned(change, result));
     }
     var config = plan.config(change.name());
-    return cluster.isPresent() && cluster.get().state() instanceof Serving
-        ? new DryRun(cluster.get(), proxy).reconfigure(config).thenApply(Optional::of)
-        : DryRun.start(config, clusters.clusterIds(), proxy);
+    if (cluster.isPresent() && cluster.get().state() instanceof Serving) {
+      return new DryRun(cluster.get(), proxy)
+          .reconfigure(config, change.portOwners())
+          .thenApply(result -> planned(change, result));
+    }
+    return checkStart(change)
+        .handle(
+            (confirmed, failure) -> {
+              if (failure != null) {
+                return report(change, Outcome.FAILED, String.valueOf(failure.getMessage()));
+              }
+              var message = change.message();
+              if (cluster.isPresent() && cluster.get().state() instanceof Stopped) {
+                message += STAYS_DRAINED;
+              }
+              if (!confirmed && (config.clusterId().isPresent() || !config.filters().isEmpty())) {
+                message +=
+                    " Its clusterId and prefix are unchecked, because no broker has reported its cluster ID.";
+              }
+              return report(change, Outcome.PLANNED, message);
+            });
   }
 
-  private ClusterReport planned(ClusterChange change, Optional<DryRunResult> result) {
-    var outcome = change.kind() == Kind.UNCHANGED ? Outcome.UNCHANGED : Outcome.PLANNED;
-    var message = change.message();
-    if (result.orElse(null) instanceof DryRunResult.Rejected(var reason)) {
-      outcome = Outcome.FAILED;
-      message = reason;
-    } else if (result.orElse(null) instanceof DryRunResult.Planned(var decision, _)) {
-      message = decision.map(SwitchDecision::message).orElse(message);
-    }
-    return new ClusterReport(change, outcome, message, elapsed(), Optional.empty(), result);
+  private ClusterReport planned(ClusterChange change, DryRunResult result) {
+    var message =
+        switch (result) {
+          case DryRunResult.Rejected(var reason) -> reason;
+          case DryRunResult.Planned(var decision, _) ->
+              decision.map(SwitchDecision::message).orElse(change.message());
+        };
+    var outcome = result instanceof DryRunResult.Rejected ? Outcome.FAILED : Outcome.PLANNED;
+    return new ClusterReport(
+        change, outcome, message, elapsed(), Optional.empty(), Optional.of(result));
   }
 
   private ClusterReport report(ClusterChange change, Outcome outcome, String message) {

@@ -6,7 +6,9 @@ import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.lifecycle.listener.BindAddress;
+import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.cluster.ConfigSection;
+import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.VirtualClusterConfig;
@@ -115,9 +117,32 @@ final class ReloadPlan {
     return Objects.requireNonNull(desired.get(name), name);
   }
 
-  /** Returns the desired configurations, in the order of the file. */
-  List<VirtualClusterConfig> configs() {
-    return List.copyOf(desired.values());
+  /** Returns the configuration that an existing virtual cluster had before the reload. */
+  VirtualClusterConfig previousConfig(String name) {
+    return Objects.requireNonNull(existing.get(name), name).config();
+  }
+
+  /**
+   * Returns the addition that takes over the ports or an address of a removed, serving virtual
+   * cluster.
+   */
+  Optional<ClusterChange> successorOf(ClusterChange change) {
+    var removed = existing.get(change.name());
+    if (change.kind() != Kind.REMOVED || removed == null || !(removed.state() instanceof Serving)) {
+      return Optional.empty();
+    }
+    return changes.values().stream()
+        .filter(other -> other.kind() == Kind.ADDED)
+        .filter(
+            added ->
+                added.portOwners().contains(change.name())
+                    || !Collections.disjoint(
+                        addresses(config(added.name())), addresses(removed.config())))
+        .findFirst();
+  }
+
+  private static List<Endpoint> addresses(VirtualClusterConfig config) {
+    return config.gateways().stream().map(GatewayConfig::bootstrapAddress).toList();
   }
 
   /** Returns an added virtual cluster with the gateways and target of a removed one, if any. */

@@ -1,13 +1,21 @@
 package dev.sluice.proxy.reload;
 
+import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.proxy.cluster.VirtualCluster;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
+import dev.sluice.proxy.tls.FileReference;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +31,10 @@ public final class ReloadQueue {
   private final ProxyContext proxy;
   private @Nullable Reload running;
   private @Nullable Request waiting;
-  private boolean suspended;
+
+  /** Incomplete while reloads are suspended. */
+  private CompletableFuture<Boolean> resumed = CompletableFuture.completedFuture(true);
+
   private boolean portsHandedOver;
 
   /** The request of the last dry run and its name. A real hash would expose secrets to guessing. */
@@ -50,7 +61,7 @@ public final class ReloadQueue {
 
   private void startNext() {
     var request = waiting;
-    if (request == null || running != null || suspended) {
+    if (request == null || running != null || !resumed.isDone()) {
       return;
     }
     waiting = null;
@@ -58,16 +69,74 @@ public final class ReloadQueue {
       request.result().complete(ReloadReport.notRun(Outcome.ABORTED));
       return;
     }
-    running = new Reload(clusters, request.configs());
+    running = new Reload(clusters, clusters.clusters().values(), request.configs(), proxy);
     var _ =
         running
             .run()
             .thenAccept(
                 report -> {
+                  clusters.reorder(
+                      request.configs().stream().map(VirtualClusterConfig::name).toList());
                   running = null;
                   request.result().complete(report);
                   startNext();
                 });
+  }
+
+  /**
+   * Reloads each running virtual cluster whose files have changed, with the settings that it has.
+   * This bypasses the queue, because a reload of other virtual clusters can last as long as their
+   * drains.
+   */
+  public CompletionStage<ReloadReport> renew(Map<Path, String> digests) {
+    UnaryOperator<FileReference> current =
+        file -> new FileReference(file.path(), digests.getOrDefault(file.path(), file.digest()));
+    var reports = new ArrayList<ReloadReport>();
+    var renewals =
+        clusters.clusters().values().stream()
+            .filter(cluster -> isOutdated(cluster, current))
+            .map(
+                cluster ->
+                    cluster.when(
+                        () -> !cluster.isReserved() && !cluster.state().isReloading(),
+                        () -> renew(cluster, current)))
+            .map(renewal -> renewal.thenAccept(reports::add).toCompletableFuture())
+            .toArray(CompletableFuture<?>[]::new);
+    return CompletableFuture.allOf(renewals)
+        .thenApply(
+            _ ->
+                reports.stream().anyMatch(report -> report.outcome() == Outcome.ABORTED)
+                    ? ReloadReport.notRun(Outcome.ABORTED)
+                    : ReloadReport.of(
+                        reports.stream()
+                            .flatMap(report -> report.clusters().stream())
+                            .sorted(Comparator.comparing(cluster -> cluster.change().name()))
+                            .toList(),
+                        List.of()));
+  }
+
+  /** A virtual cluster that is stopping reads its files when it starts again. */
+  private static boolean isOutdated(VirtualCluster cluster, UnaryOperator<FileReference> current) {
+    var state = cluster.state();
+    boolean stopping =
+        state instanceof VirtualClusterState.Stopped
+            || (state instanceof VirtualClusterState.Draining && !state.isReloading());
+    return !stopping && !cluster.config().withFiles(current).equals(cluster.config());
+  }
+
+  private CompletionStage<ReloadReport> renew(
+      VirtualCluster cluster, UnaryOperator<FileReference> current) {
+    if (portsHandedOver || clusters.isShuttingDown()) {
+      return CompletableFuture.completedFuture(ReloadReport.notRun(Outcome.ABORTED));
+    }
+    if (!resumed.isDone()) {
+      return resumed.thenCompose(_ -> renew(cluster, current));
+    }
+    return isOutdated(cluster, current)
+        ? new Reload(
+                clusters, List.of(cluster), List.of(cluster.config().withFiles(current)), proxy)
+            .run()
+        : CompletableFuture.completedFuture(ReloadReport.notRun(Outcome.UNCHANGED));
   }
 
   /** Returns what a reload would do. Does not wait for other reloads. */
@@ -76,7 +145,7 @@ public final class ReloadQueue {
       plannedConfigs = configs;
       plannedHash = UUID.randomUUID().toString();
     }
-    return new Reload(clusters, configs).dryRun(proxy, plannedHash);
+    return new Reload(clusters, clusters.clusters().values(), configs, proxy).dryRun(plannedHash);
   }
 
   /**
@@ -85,16 +154,16 @@ public final class ReloadQueue {
    * @return false if a reload is running, or reloads are suspended already
    */
   public boolean trySuspend() {
-    if (running != null || suspended) {
+    if (running != null || !resumed.isDone()) {
       return false;
     }
-    suspended = true;
+    resumed = new CompletableFuture<>();
     return true;
   }
 
   /** Starts the reload that has waited since {@link #trySuspend}, if any. Idempotent. */
   public void resume() {
-    suspended = false;
+    resumed.complete(true);
     startNext();
   }
 
@@ -106,7 +175,7 @@ public final class ReloadQueue {
 
   /** Returns whether a take-over rules out changes to the virtual clusters. */
   public boolean isSuspended() {
-    return suspended || portsHandedOver;
+    return !resumed.isDone() || portsHandedOver;
   }
 
   private void onShutdown() {

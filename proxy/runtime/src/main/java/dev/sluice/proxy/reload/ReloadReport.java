@@ -6,6 +6,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The result of a reload.
@@ -68,6 +70,21 @@ public record ReloadReport(
       Duration duration,
       Optional<DrainReport> drain,
       Optional<DryRunResult> dryRun) {}
+
+  static ReloadReport of(List<ClusterReport> clusters, List<String> warnings) {
+    var outcomes = clusters.stream().map(ClusterReport::outcome).collect(Collectors.toSet());
+    return new ReloadReport(overall(outcomes), clusters, warnings, Optional.empty());
+  }
+
+  private static Outcome overall(Set<Outcome> outcomes) {
+    if (outcomes.contains(Outcome.ABORTED)) {
+      return Outcome.ABORTED;
+    }
+    if (outcomes.contains(Outcome.FAILED)) {
+      return outcomes.contains(Outcome.APPLIED) ? Outcome.PARTIALLY_APPLIED : Outcome.FAILED;
+    }
+    return outcomes.contains(Outcome.APPLIED) ? Outcome.APPLIED : Outcome.UNCHANGED;
+  }
 
   static ReloadReport notRun(Outcome outcome) {
     return new ReloadReport(outcome, List.of(), List.of(), Optional.empty());

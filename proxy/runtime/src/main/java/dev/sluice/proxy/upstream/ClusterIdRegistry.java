@@ -47,6 +47,11 @@ public final class ClusterIdRegistry {
   /** The cluster IDs in which generations have been allowed to serve their tenants. */
   private final Map<ClusterIdentity, String> claims = new HashMap<>();
 
+  /**
+   * The drained virtual clusters by name. Their data is still there, so they keep their tenants.
+   */
+  private final Map<String, VirtualClusterConfig> drained = new HashMap<>();
+
   /** Returns what a process that takes over must {@link #inherit}. The keys are opaque. */
   public synchronized Map<String, String> snapshot() {
     return new LinkedHashMap<>(clusterIds);
@@ -202,6 +207,9 @@ public final class ClusterIdRegistry {
    * this one's have been initialized, so that the order of the configuration decides between them.
    */
   public synchronized CompletionStage<Void> afterEarlierTenants(ClusterIdentity identity) {
+    if (identity.config().filters().isEmpty()) {
+      return CompletableFuture.allOf();
+    }
     return CompletableFuture.allOf(
         open.stream()
             .takeWhile(other -> !other.equals(identity))
@@ -213,14 +221,19 @@ public final class ClusterIdRegistry {
   }
 
   /** Describes how a generation's tenant would overlap with another in a Kafka cluster. */
-  synchronized Optional<String> findOverlap(VirtualClusterConfig config, String clusterId) {
+  synchronized Optional<String> findOverlap(
+      VirtualClusterConfig config, String clusterId, Set<String> ignored) {
     if (config.filters().isEmpty()) {
       return Optional.empty();
     }
     var neighbors =
-        claims.entrySet().stream()
-            .filter(claim -> claim.getValue().equals(clusterId))
-            .map(claim -> claim.getKey().config())
+        Stream.concat(
+                claims.entrySet().stream()
+                    .filter(claim -> claim.getValue().equals(clusterId))
+                    .map(claim -> claim.getKey().config()),
+                drained.values().stream()
+                    .filter(other -> find(other).equals(Optional.of(clusterId))))
+            .filter(other -> !ignored.contains(other.name()))
             .toList();
     // A filter that is already in use exposes nothing new, even if a reload renames it.
     var inUse =
@@ -238,12 +251,22 @@ public final class ClusterIdRegistry {
         .findFirst();
   }
 
+  /** Keeps a virtual cluster's tenant for it while it has no generation. */
+  public synchronized void reserveTenant(VirtualClusterConfig config) {
+    drained.put(config.name(), config);
+  }
+
+  /** Ends {@link #reserveTenant}, if it applies. */
+  public synchronized void releaseTenant(String virtualCluster) {
+    drained.remove(virtualCluster);
+  }
+
   /** Lets a generation serve its tenant in a Kafka cluster, or returns why it must not. */
   synchronized Optional<String> claim(ClusterIdentity identity, String clusterId) {
     if (clusterId.equals(claims.get(identity))) {
       return Optional.empty();
     }
-    var overlap = findOverlap(identity.config(), clusterId);
+    var overlap = findOverlap(identity.config(), clusterId, Set.of());
     if (overlap.isEmpty() && open.contains(identity)) {
       claims.put(identity, clusterId);
     }

@@ -153,7 +153,9 @@ public final class ClusterIdentity {
 
   /** Records what the bootstrap servers report. While no ID is known, they must all agree. */
   synchronized void compare(Map<InetSocketAddress, String> clusterIds) {
-    boolean disagree = clusterId == null && Set.copyOf(clusterIds.values()).size() > 1;
+    if (clusterId != null || disagreement != null || Set.copyOf(clusterIds.values()).size() <= 1) {
+      return;
+    }
     var reason =
         clusterIds.entrySet().stream()
             .map(
@@ -167,13 +169,10 @@ public final class ClusterIdentity {
             .collect(
                 Collectors.joining(
                     ", ", "the bootstrap servers belong to different Kafka clusters (", ")"));
-    if (disagree && disagreement == null) {
-      disagreement =
-          reason; // Stays when one of them goes down, which says nothing about the other.
-      LOG.atError()
-          .addKeyValue("virtualCluster", config.name())
-          .log("Refusing all brokers: {}", reason);
-    }
+    disagreement = reason; // Stays when one of them goes down, which says nothing about the other.
+    LOG.atError()
+        .addKeyValue("virtualCluster", config.name())
+        .log("Refusing all brokers: {}", reason);
   }
 
   /** Returns why the bootstrap servers cannot be used, if they disagree. */
@@ -181,9 +180,23 @@ public final class ClusterIdentity {
     return clusterId == null ? Optional.ofNullable(disagreement) : Optional.empty();
   }
 
-  /** Describes how this generation's tenant would overlap with another, without claiming it. */
-  public Optional<String> findOverlap() {
-    return clusterId().flatMap(id -> registry.findOverlap(config, id));
+  /**
+   * Describes how this generation's tenant would overlap with another, without claiming it.
+   *
+   * @param ignored the names of virtual clusters that do not count
+   */
+  public Optional<String> findOverlap(Set<String> ignored) {
+    return clusterId().flatMap(id -> registry.findOverlap(config, id, ignored));
+  }
+
+  /** Returns why the last {@link #claim} failed, unless the other tenant has left since. */
+  public Optional<String> overlap() {
+    return overlap == null ? Optional.empty() : claim();
+  }
+
+  /** Returns whether this identity would make a probe avoid or fail any address. */
+  boolean refusesAnyAddress() {
+    return !foreignAddresses.isEmpty() || disagreement().isPresent();
   }
 
   /**
@@ -197,9 +210,7 @@ public final class ClusterIdentity {
 
   /** Returns why a connection to the address was last refused, unless that has changed since. */
   Optional<String> refusal(InetSocketAddress address) {
-    return Optional.ofNullable(foreignAddresses.get(address))
-        .or(this::disagreement)
-        .or(() -> overlap == null ? Optional.empty() : claim());
+    return Optional.ofNullable(foreignAddresses.get(address)).or(this::disagreement);
   }
 
   /** Called when nothing responds at an address, so that it may belong to any cluster next. */

@@ -9,6 +9,11 @@ import java.util.Optional;
  *     true across reloads and Kafka outages, until the virtual cluster stops.
  * @param error why the last attempt with credentials failed; contains no secret
  * @param clusterId the ID of the Kafka cluster that the virtual cluster belongs to, if it is known
+ * @param overlap how its tenant overlaps with another one in that cluster, so that all clients are
+ *     refused
  */
 public record DiscoveryStatus(
-    boolean complete, Optional<String> error, Optional<String> clusterId) {}
+    boolean complete,
+    Optional<String> error,
+    Optional<String> clusterId,
+    Optional<String> overlap) {}

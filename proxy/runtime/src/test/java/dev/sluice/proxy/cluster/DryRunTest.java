@@ -167,8 +167,7 @@ class DryRunTest {
 
     var report = awaitResult(proxy.proxy().planReload(List.of(next)));
 
-    assertThat(report.clusters().getFirst().dryRun())
-        .containsInstanceOf(DryRunResult.Rejected.class);
+    assertThat(report.clusters().getFirst().outcome()).isEqualTo(ReloadReport.Outcome.FAILED);
     assertThat(report.warnings())
         .singleElement()
         .asString()

@@ -87,7 +87,8 @@ class ExceptionIsolationTest {
             TestLimits.NEVER,
             TestLimits.NEVER,
             TestLimits.NEVER,
-            timeout);
+            timeout,
+            NetworkConfig.DEFAULT.maxLoginPorts());
     try (var broker = StubBroker.echo();
         var proxy =
             ProxyFixture.serving(broker, ProxyFixture.Options.DEFAULT.withNetwork(network))) {

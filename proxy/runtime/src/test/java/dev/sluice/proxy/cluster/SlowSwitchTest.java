@@ -93,7 +93,8 @@ class SlowSwitchTest {
       switch (mode) {
         case "in place" -> reload(proxy, ScriptedFilter.addTo(config, filter, newFilter()));
         case "handover" -> reload(proxy, config.withGateways(List.of(moved)));
-        case "drain" -> reload(proxy, ScriptedFilter.addTo(config, newFilter().rewritingNames()));
+        case "drain" ->
+            reload(proxy, ScriptedFilter.addTo(config, filter, newFilter().rewritingNames()));
         default -> ProxyOperations.awaitResult(proxy.proxy().drain(NAME));
       }
 

@@ -115,8 +115,8 @@ class SwitchoverControllerTest {
       }
       assertThat(target.received).containsExactly(3);
       assertThat(awaitPhase(proxy, InstancePhase.MOVED).serving()).isEqualTo(Serve.TARGET);
-      assertThat(proxy.clusterManager().clusterIds().find(config)).contains("new");
-      assertThat(proxy.clusterManager().clusterIds().changeWarning(config)).isEmpty();
+      assertThat(proxy.clusterManager().registries().clusterIds().find(config)).contains("new");
+      assertThat(proxy.clusterManager().registries().clusterIds().changeWarning(config)).isEmpty();
       assertThat(target.topics).hasSize(3);
     }
   }
@@ -200,7 +200,7 @@ class SwitchoverControllerTest {
       assertThat(reload(proxy, config).warnings()).isEmpty();
       assertServedBy(target, proxy);
       routing = awaitResult(proxy.proxy().takeOver().routing());
-      clusterIds = proxy.clusterManager().clusterIds().snapshot();
+      clusterIds = proxy.clusterManager().registries().clusterIds().snapshot();
     }
     try (var next = ProxyFixture.takingOver(config, routing, clusterIds)) {
       assertServedBy(target, next);

@@ -2,15 +2,18 @@ package dev.sluice.proxy.reload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.filter.ApiSelector;
 import dev.sluice.lifecycle.TransitionReason;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.localcluster.ports.FreePorts;
+import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
+import dev.sluice.proxy.ScriptedFilter;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.VirtualClusterConfigs;
@@ -24,6 +27,8 @@ import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests reloads of a running proxy with two virtual clusters. */
 class ReloadTest {
@@ -60,16 +65,18 @@ class ReloadTest {
   }
 
   @Test
-  void shouldStartDrainedClusterOnlyWhenItIsEdited() {
+  void shouldKeepClusterDrainedWhenItIsEdited() {
     try (var proxy = startProxy()) {
       var config = drain(proxy);
-
       assertThat(reload(proxy, config, otherCluster).outcome()).isEqualTo(Outcome.UNCHANGED);
+
       var report = reload(proxy, withDrainTimeout(config, 3), otherCluster).clusters().getFirst();
 
-      assertThat(report.change().kind()).isEqualTo(ClusterChange.Kind.CHANGED);
       assertThat(report.outcome()).isEqualTo(Outcome.APPLIED);
-      assertThat(proxy.status().lifecycle().state()).isInstanceOf(Serving.class);
+      assertThat(report.message()).contains("stays drained");
+      assertThat(proxy.status().lifecycle().state())
+          .isInstanceOf(VirtualClusterState.Stopped.class);
+      assertThat(proxy.status().config().drainTimeout()).hasSeconds(3);
     }
   }
 
@@ -95,13 +102,14 @@ class ReloadTest {
   }
 
   @Test
-  void shouldLeaveDrainedClusterAsItWasWhenItCannotStart() throws Exception {
-    try (var proxy = startProxy();
-        var _ = ProxyFixture.occupyPort(firstPort + 1)) {
+  void shouldLeaveDrainedClusterAsItWasWhenItCouldNotStart() {
+    try (var proxy = startProxy()) {
       var config = drain(proxy);
-      var conflicting = ProxyFixture.clusterConfig(ProxyFixture.NAME, broker.endpoint(), firstPort);
+      var mistyped =
+          ProxyFixture.clusterConfig(
+              ProxyFixture.NAME, new Endpoint("typo.temporary.test", 9092), firstPort);
 
-      assertThat(reload(proxy, conflicting, otherCluster).outcome()).isEqualTo(Outcome.FAILED);
+      assertThat(reload(proxy, mistyped, otherCluster).outcome()).isEqualTo(Outcome.FAILED);
 
       assertThat(proxy.status().lifecycle().state())
           .isInstanceOf(VirtualClusterState.Stopped.class);
@@ -135,6 +143,35 @@ class ReloadTest {
       assertThat(proxy.proxy().virtualCluster("uno").orElseThrow().lifecycle().state())
           .isInstanceOf(Serving.class);
       reload(proxy, config, otherCluster);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void shouldKeepServingOldClusterWhenRenameFails(boolean predictable) throws Exception {
+    try (var proxy = startProxy();
+        var client = proxy.connect()) {
+      client.write(KafkaFrames.heartbeat(1)).readFrame();
+      var config = proxy.status().config();
+      var servers =
+          predictable
+              ? List.of(new Endpoint("typo.temporary.test", 9092))
+              : config.bootstrapServers();
+      var renamed =
+          ScriptedFilter.addTo(
+              VirtualClusterConfigs.create(
+                  "uno", config.drainTimeout(), servers, config.gateways(), config.limits()),
+              new ScriptedFilter(ApiSelector.NONE).failOnInitialize("broken"));
+
+      var report = reload(proxy, renamed, otherCluster);
+
+      assertThat(report.outcome()).isEqualTo(Outcome.FAILED);
+      assertThat(proxy.proxy().virtualCluster("uno")).isEmpty();
+      assertThat(proxy.status().config()).isEqualTo(config);
+      ProxyFixture.assertEchoedAt(proxy.bootstrap());
+      assertThat(client.write(KafkaFrames.heartbeat(2)).awaitData())
+          .as("kept")
+          .isEqualTo(predictable);
     }
   }
 

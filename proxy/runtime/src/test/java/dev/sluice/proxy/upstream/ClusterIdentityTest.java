@@ -14,6 +14,7 @@ import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MetadataProbeCodec;
+import dev.sluice.proxy.ConfigOverrides;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ScriptedFilter;
@@ -24,6 +25,7 @@ import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.reload.ReloadReport;
+import dev.sluice.proxy.reload.ReloadReport.Outcome;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -393,6 +395,24 @@ class ClusterIdentityTest {
       try (var client = proxy.connect()) {
         client.write(KafkaFrames.heartbeat(1)).assertReset();
       }
+    }
+  }
+
+  @Test
+  void shouldCheckClusterIdOfAddedVirtualClusterInDryRun() {
+    try (var proxy = serving(config(own))) {
+      var added =
+          ProxyFixture.clusterConfig("added", other.broker.endpoint(), FreePorts.allocateRange(3));
+
+      var plan =
+          awaitResult(
+              proxy
+                  .proxy()
+                  .planReload(
+                      List.of(config(own), ConfigOverrides.withClusterId(added, "own-id"))));
+
+      assertThat(plan.clusters().getFirst().outcome()).isEqualTo(Outcome.FAILED);
+      assertThat(plan.clusters().getFirst().message()).contains("own-id", "other-id");
     }
   }
 

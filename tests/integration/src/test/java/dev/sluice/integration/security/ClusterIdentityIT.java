@@ -182,10 +182,24 @@ class ClusterIdentityIT {
         try {
           await().atMost(TIMEOUT).until(() -> topics.isDone() || refusedConnections("sasl") > 0);
           assertThat(topics.isDone()).as("the second tenant was served").isFalse();
+          await()
+              .atMost(TIMEOUT)
+              .untilAsserted(() -> assertThat(run(0, "status")).contains("refused", "overlap"));
         } finally {
           inner.close(Duration.ZERO);
         }
       }
+
+      // A drained tenant keeps its prefix, and a dry run finds the overlap of an added one.
+      run(0, "drain plain");
+      var config = dir.resolve("proxy.yaml");
+      var alias = address(first, "plain").replaceFirst("^[^:]+", "[::ffff:127.0.0.1]");
+      Files.writeString(
+          config,
+          Files.readString(config)
+              .replace("name: sasl", "name: added")
+              .replace(address(first, "sasl"), alias));
+      assertThat(run(1, "reload --dry-run")).contains("overlap");
     }
   }
 
@@ -262,7 +276,8 @@ class ClusterIdentityIT {
 
   private String run(int exitStatus, String command) throws Exception {
     try (var process =
-        SluiceProcess.start(command, "--management-url", "http://127.0.0.1:" + managementPort)) {
+        SluiceProcess.start(
+            (command + " --management-url http://127.0.0.1:" + managementPort).split(" ", -1))) {
       assertThat(process.awaitExit()).as(process::output).isEqualTo(exitStatus);
       return process.output();
     }
