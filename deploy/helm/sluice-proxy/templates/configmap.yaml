@@ -6,4 +6,6 @@ metadata:
   labels: {{- include "sluice-proxy.labels" . | nindent 4 }}
 data:
   proxy.yaml: |
-    {{- include "sluice-proxy.config" . | nindent 4 }}
+    {{- $config := include "sluice-proxy.config" . }}
+    # sha256: {{ printf "%s\n" $config | sha256sum }}
+    {{- $config | nindent 4 }}

@@ -2,6 +2,7 @@ package dev.sluice.app;
 
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.proxy.config.ManagementConfig;
+import dev.sluice.app.proxy.config.ProtectedKeys;
 import dev.sluice.app.proxy.config.ProxyConfigLoader;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.config.ReloadConfig;
@@ -27,7 +28,8 @@ public final class TestReloaders {
             ManagementConfig.DEFAULT,
             new ProxyConfig(NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of()),
             Optional.empty(),
-            ReloadConfig.DEFAULT);
+            ReloadConfig.DEFAULT,
+            ProtectedKeys.NONE);
     var configFile = new ReloadableConfigFile(loader, Optional.empty());
     return new ConfigReloader(proxy, configFile, config, Clock.systemUTC());
   }

@@ -18,7 +18,7 @@ import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.app.proxy.reload.ReloadableConfigFile;
 import dev.sluice.lifecycle.ProxyState;
 import dev.sluice.lifecycle.TransitionResult;
-import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.localcluster.tls.TestCertificateAuthority;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.config.RoutingSnapshot;
@@ -44,9 +44,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -59,6 +61,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs both sides of a take-over in one JVM, with real sockets. It is in this module because it
@@ -278,6 +282,70 @@ class TakeOverTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"", "shutdown: { closePortsFirst: true }\n"})
+  void shouldRefuseChangeThatHasNotBeenConfirmed(String processSetting) throws Exception {
+    var definitions =
+        "filterDefinitions: [ { name: tenant, type: TopicPrefix, config: { prefix: a. } } ]\n";
+    var unfiltered = definitions + yaml("", cluster("orders", orders));
+    var filtered = "defaultFilters: [ tenant ]\n" + unfiltered;
+    var file = Files.writeString(dir.resolve("proxy.yaml"), filtered);
+    var old = start(((Accepted) loader.load(file)).config());
+
+    Files.writeString(file, processSetting + unfiltered);
+    assertThatThrownBy(() -> complete(begin(file)))
+        .isInstanceOf(TakeOverException.class)
+        .hasMessageContainingAll("defaultFilters", "sluice reload");
+    assertThat(old.proxy().isStopping()).isFalse();
+
+    Files.writeString(file, processSetting + filtered);
+    await()
+        .atMost(TIMEOUT)
+        .ignoreExceptionsMatching(
+            e -> String.valueOf(e.getMessage()).contains("already taking over"))
+        .until(() -> complete(begin(file)), Objects::nonNull);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldRefuseOlderCrl(boolean management) throws Exception {
+    var ca = TestCertificateAuthority.create("test");
+    var certificate = ca.issue("server", "dns:localhost");
+    certificate.writeCertificateChain(dir.resolve("tls.crt"));
+    certificate.writePrivateKey(dir.resolve("tls.key"));
+    Files.writeString(dir.resolve("ca.pem"), ca.root().toPem());
+    var now = Instant.now();
+    var crl =
+        Files.write(
+            dir.resolve("ca.crl"), ca.derCrl(now, now.plusSeconds(3600), ca.issue("alice")));
+    var tls =
+        "tls: { key: { certificateFile: tls.crt, privateKeyFile: tls.key }, trust: { storeFile: ca.pem, crlFile: ca.crl } }";
+    var cluster =
+        cluster("orders", orders)
+            .replace("name: local,", management ? "name: local," : "name: local, " + tls + ",");
+    var old = start(config(management ? tls : "", cluster));
+
+    Files.write(crl, ca.derCrl(now.minusSeconds(60), now.plusSeconds(3600)));
+
+    assertThatThrownBy(() -> complete(begin(config(management ? tls : "", cluster))))
+        .isInstanceOf(TakeOverException.class)
+        .hasMessageContaining("could undo a revocation");
+    assertThat(old.proxy().isStopping()).isFalse();
+  }
+
+  @Test
+  void shouldKeepVirtualClusterDrainedUntilItIsStarted() throws Exception {
+    var config = config("", cluster("orders", orders), cluster("audit", audit));
+    var old = start(config).proxy();
+    old.runToCompletion("audit", old::drain).orElseThrow().toCompletableFuture().get();
+
+    var next = complete(begin(config)).proxy();
+
+    assertThatThrownBy(() -> connect(audit)).isInstanceOf(ConnectException.class);
+    next.runToCompletion("audit", next::start).orElseThrow().toCompletableFuture().get();
+    assertServes(audit);
+  }
+
   @Test
   void shouldRefuseSecondTakeOverAtSameTime() throws Exception {
     var config = config("", cluster("orders", orders));
@@ -351,7 +419,10 @@ class TakeOverTest {
                     List.of(),
                     List.of(routing),
                     Map.of("orders", "an-id"),
-                    List.of("audit"))));
+                    List.of("audit"),
+                    Map.of(),
+                    null,
+                    Map.of())));
   }
 
   @Test
@@ -384,7 +455,7 @@ class TakeOverTest {
 
   @Test
   @Tag("acceptance")
-  void shouldWaitForDrainAndThenServeDrainedVirtualCluster() throws Exception {
+  void shouldWaitForDrain() throws Exception {
     var config = config("", cluster("orders", orders), cluster("audit", audit));
     var old = start(config);
     FutureTask<ProxyServer> takeOver;
@@ -397,9 +468,8 @@ class TakeOverTest {
       assertThat(readResponse(client)).isEqualTo(HELD_REQUEST);
     }
 
-    assertThat(takeOver.get().proxy().lifecycles())
-        .allMatch(lifecycle -> lifecycle.state() instanceof VirtualClusterState.Serving);
-    assertServes(audit);
+    assertThat(takeOver.get().proxy().state()).isEqualTo(ProxyState.PARTIAL);
+    assertServes(orders);
   }
 
   @Test
@@ -615,6 +685,13 @@ class TakeOverTest {
 
   private ProxyServer begin(ProxyServerConfig config) throws InterruptedException {
     var server = ProxyServer.beginTakeOver(config, noFile);
+    servers.add(server);
+    return server;
+  }
+
+  private ProxyServer begin(Path file) throws InterruptedException {
+    var source = new ReloadableConfigFile(loader, Optional.of(file));
+    var server = ProxyServer.beginTakeOver(((Accepted) source.load()).config(), source);
     servers.add(server);
     return server;
   }

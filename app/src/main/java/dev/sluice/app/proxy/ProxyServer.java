@@ -7,14 +7,16 @@ import dev.sluice.app.proxy.api.FailureWebhook;
 import dev.sluice.app.proxy.api.LifecycleStateMetrics;
 import dev.sluice.app.proxy.api.ManagementConnector;
 import dev.sluice.app.proxy.api.ManagementServer;
+import dev.sluice.app.proxy.api.ManagementTlsException;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.reload.ConfigReloader;
-import dev.sluice.app.proxy.reload.FileWatcher;
+import dev.sluice.app.proxy.reload.ConfigWatcher;
 import dev.sluice.app.proxy.reload.ReloadMetrics;
 import dev.sluice.app.proxy.reload.ReloadableConfigFile;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.cluster.LifecycleListener;
 import dev.sluice.proxy.cluster.ShutdownResult;
+import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.metrics.MetricDefinition;
 import dev.sluice.proxy.metrics.MetricDefinition.Label;
 import dev.sluice.takeover.TakeOverClient;
@@ -28,13 +30,12 @@ import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -74,7 +75,7 @@ public final class ProxyServer implements AutoCloseable {
   private final JvmGcMetrics gcMetrics;
   private final Optional<FailureWebhook> webhook;
   private final ConfigReloader reloader;
-  private final List<FileWatcher> watchers = new ArrayList<>();
+  private final ConfigWatcher watcher;
   private final TakeOverServer takeOverServer;
   private final Optional<TakeOverClient> takeOverClient;
 
@@ -113,8 +114,7 @@ public final class ProxyServer implements AutoCloseable {
     this.management =
         ManagementServer.start(
             connector, config.proxy().maxShutdownDuration(), proxy, reloader, registry::scrape);
-    configFile.path().ifPresent(file -> watchers.add(watchConfigFile(file, configFile, reloader)));
-    watchers.add(watchReferencedFiles(reloader));
+    this.watcher = new ConfigWatcher(reloader, configFile);
     var tokenFile = config.management().tokenFile();
     this.takeOverServer =
         new TakeOverServer(
@@ -127,35 +127,8 @@ public final class ProxyServer implements AutoCloseable {
 
   private void onStarted() {
     takeOverServer.start();
-    watchers.forEach(FileWatcher::start);
+    watcher.start();
     started.complete(true);
-  }
-
-  /**
-   * Reloads only if content changed, because the watcher also fires when a reload changes the set
-   * of files.
-   */
-  private static FileWatcher watchReferencedFiles(ConfigReloader reloader) {
-    return new FileWatcher(
-        reloader::referencedFiles,
-        Collections.emptySortedMap(),
-        () -> {
-          if (reloader.isWatchEnabled() && reloader.isOutdated()) {
-            reloader.reloadChangedFile("referenced file change");
-          }
-        });
-  }
-
-  private static FileWatcher watchConfigFile(
-      Path file, ReloadableConfigFile configFile, ConfigReloader reloader) {
-    return new FileWatcher(
-        () -> List.of(file),
-        configFile.initialDigests(),
-        () -> {
-          if (reloader.isWatchEnabled()) {
-            reloader.reloadChangedFile("configuration file change");
-          }
-        });
   }
 
   /**
@@ -184,7 +157,8 @@ public final class ProxyServer implements AutoCloseable {
    * It accepts no connections before {@link #completeTakeOver}. Nothing is started if one of the
    * exceptions below is thrown.
    *
-   * @throws TakeOverException if the sockets cannot be obtained
+   * @throws TakeOverException if the sockets cannot be obtained, or the configuration would weaken
+   *     what that proxy enforces
    * @throws dev.sluice.app.proxy.api.ManagementTlsException if the management TLS keys are unusable
    */
   public static ProxyServer beginTakeOver(ProxyServerConfig config, ReloadableConfigFile configFile)
@@ -193,8 +167,25 @@ public final class ProxyServer implements AutoCloseable {
     var connector = ManagementConnector.create(management);
     var token = new ManagementAuthorizer(management.tokenFile()).readToken();
     var client = TakeOverClient.request(management.bindAddress(), management.port(), token);
-    connector.inherit(client.managementSocket());
+    try {
+      if (configFile.path().isPresent()) { // Options on the command line cannot be cut off.
+        requireConfirmed(config, client.confirmedKeys());
+      }
+      connector.inherit(client.managementSocket(), client.managementCrls());
+    } catch (TakeOverException | ManagementTlsException e) {
+      client.abandon();
+      throw new TakeOverException(String.valueOf(e.getMessage()));
+    }
     return new ProxyServer(config, configFile, connector, Optional.of(client));
+  }
+
+  private static void requireConfirmed(ProxyServerConfig config, Map<String, String> confirmed) {
+    var keys = config.keys().findUnconfirmed(confirmed);
+    if (!keys.isEmpty()) {
+      throw new TakeOverException(
+          "The file differs from the running proxy's in %s. If that is intended, apply it with 'sluice reload' first. If a reload cannot apply it, start the file with the line '# sha256: DIGEST', where DIGEST is what sha256sum prints for the rest."
+              .formatted(TruncatedListFormat.format(keys)));
+    }
   }
 
   /**
@@ -296,7 +287,7 @@ public final class ProxyServer implements AutoCloseable {
   public void close() {
     takeOverServer.close();
     takeOverClient.ifPresent(TakeOverClient::close);
-    watchers.forEach(FileWatcher::close);
+    watcher.close();
     webhook.ifPresent(FailureWebhook::close);
     management.close();
     gcMetrics.close();

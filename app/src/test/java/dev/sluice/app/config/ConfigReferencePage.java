@@ -34,8 +34,8 @@ final class ConfigReferencePage {
     ## Proxy configuration
 
     A key without a value is an error. Some keys of [Kroxylicious](../proxy/migrating-from-kroxylicious.md) are ignored with a warning.
-
-    Check the file with `sluice validate -c FILE` and run it with `sluice proxy -c FILE`.
+        Unless its description says otherwise, a change to a key [waits for confirmation](../proxy/reload.md#what-is-applied-automatically).
+        Check the file with `sluice validate -c FILE` and run it with `sluice proxy -c FILE`.
 
     """
         + renderSchema(ConfigSchema.loadProxy())
@@ -121,8 +121,16 @@ final class ConfigReferencePage {
     var items = node.has("items") ? resolve(node.get("items")) : MAPPER.createObjectNode();
     var description = node.path("description").asText(items.path("description").asText());
     var comment = node.path("$comment").asText(items.path("$comment").asText());
+    var classification =
+        switch (node.path("x-reload").asText()) {
+          case "harmless" -> " A change needs no confirmation.";
+          case "harmless-to-add" -> " Adding it needs no confirmation.";
+          default -> "";
+        };
     return escapeCell(
-        comment.isEmpty() ? description : (description + " " + toSentence(comment)).strip());
+        ((comment.isEmpty() ? description : description + " " + toSentence(comment))
+                + classification)
+            .strip());
   }
 
   private static String toSentence(String comment) {

@@ -1,7 +1,9 @@
 package dev.sluice.takeover;
 
 import dev.sluice.lifecycle.Readiness;
+import dev.sluice.proxy.tls.AppliedCrls;
 import java.io.IOException;
+import java.util.Map;
 
 /** The management API of a process, whose port and readiness must outlast a take-over. */
 public interface ManagementEndpoint {
@@ -14,6 +16,15 @@ public interface ManagementEndpoint {
 
   /** Returns what {@code /readyz/NAME} reports. */
   Readiness readiness(String virtualCluster);
+
+  /** Returns the CRLs that the API has applied, which the next process must not undo. */
+  AppliedCrls appliedCrls();
+
+  /**
+   * Returns the configuration values that the next process may change only with confirmation, by
+   * path.
+   */
+  Map<String, String> confirmedKeys();
 
   /** Starts accepting on the socket that was received from the old process. */
   void startAccepting() throws IOException;

@@ -6,6 +6,7 @@ import dev.sluice.proxy.TakeOverControl;
 import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.net.Transport;
+import dev.sluice.proxy.tls.AppliedCrls;
 import dev.sluice.proxy.upstream.BrokerHealth;
 import dev.sluice.takeover.TakeOverMessage.MessageType;
 import dev.sluice.takeover.TakeOverMessage.Offer;
@@ -17,6 +18,8 @@ import java.nio.channels.ServerSocketChannel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -171,7 +174,29 @@ public final class TakeOverClient implements AutoCloseable {
 
   /** Returns the state for {@link Proxy#start}, which takes ownership of the sockets. */
   public TakeOverControl.State state() {
-    return new TakeOverControl.State(sockets, offer.routing(), offer.clusterIds());
+    return new TakeOverControl.State(
+        sockets, offer.routing(), offer.clusterIds(), offer.crls(), offer.drained());
+  }
+
+  /** See {@link ManagementEndpoint#confirmedKeys}. */
+  public Map<String, String> confirmedKeys() {
+    return offer.confirmedKeys();
+  }
+
+  /** See {@link ManagementEndpoint#appliedCrls}. */
+  public AppliedCrls managementCrls() {
+    return Objects.requireNonNullElse(offer.managementCrls(), AppliedCrls.NONE);
+  }
+
+  /** Ends the take-over before anything has taken ownership of the sockets. */
+  public void abandon() {
+    sockets.forEach(SocketDescriptors::close);
+    try {
+      managementSocket.close();
+    } catch (IOException e) {
+      LOG.atDebug().setCause(e).log("Cannot close the inherited management socket");
+    }
+    close();
   }
 
   /**
@@ -322,7 +347,7 @@ public final class TakeOverClient implements AutoCloseable {
       if (proxy.virtualCluster(name).isPresent()) {
         LOG.atWarn()
             .addKeyValue("virtualCluster", name)
-            .log("Serving a virtual cluster that was drained in the previous process");
+            .log("The virtual cluster stays drained until you run 'sluice start'");
       }
     }
   }

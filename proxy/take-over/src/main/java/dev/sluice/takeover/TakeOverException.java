@@ -5,7 +5,7 @@ public final class TakeOverException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
 
-  TakeOverException(String message) {
+  public TakeOverException(String message) {
     super(message);
   }
 }

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.proxy.config.RoutingSnapshot;
+import dev.sluice.proxy.tls.AppliedCrls;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -56,6 +57,7 @@ record TakeOverMessage(
    * @param readyClusters the virtual clusters for which {@code /readyz/NAME} returns 200
    * @param connectedClusters the virtual clusters that can reach at least one broker
    * @param drained the virtual clusters that the operator has stopped
+   * @param confirmedKeys the values of the configuration that only an operator may change, by path
    */
   record Offer(
       int socketCount,
@@ -64,7 +66,17 @@ record TakeOverMessage(
       List<String> connectedClusters,
       List<RoutingSnapshot> routing,
       Map<String, String> clusterIds,
-      List<String> drained) {}
+      List<String> drained,
+      Map<String, AppliedCrls> crls,
+      @Nullable AppliedCrls managementCrls,
+      Map<String, String> confirmedKeys) {
+
+    /** Omits the configuration, which may contain passwords. */
+    @Override
+    public String toString() {
+      return "Offer[" + socketCount + " sockets]";
+    }
+  }
 
   static TakeOverMessage of(MessageType type) {
     return new TakeOverMessage(VERSION, type, null, null, null);

@@ -1,6 +1,5 @@
 package dev.sluice.takeover;
 
-import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.TakeOverControl;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
@@ -212,8 +211,7 @@ public final class TakeOverServer implements AutoCloseable {
 
   private void sendOffer(TakeOverConnection connection, TakeOverControl.State state)
       throws IOException {
-    var drained =
-        clusterNames(status -> status.lifecycle().state() instanceof VirtualClusterState.Stopped);
+
     var readyClusters =
         clusterNames(status -> management.readiness(status.lifecycle().name()).ready());
     var connectedClusters = clusterNames(status -> status.upstream().isAnyReachable());
@@ -234,7 +232,10 @@ public final class TakeOverServer implements AutoCloseable {
                   connectedClusters,
                   state.routing(),
                   state.clusterIds(),
-                  drained)));
+                  state.drained(),
+                  state.crls(),
+                  management.appliedCrls(),
+                  management.confirmedKeys())));
       for (var copy : copies) {
         connection.send(copy);
       }

@@ -5,6 +5,7 @@ import dev.sluice.app.http.TlsRequiredException;
 import dev.sluice.app.proxy.config.ManagementConfig;
 import dev.sluice.app.proxy.reload.ManagementTlsReloader;
 import dev.sluice.proxy.tls.AllowDenyList;
+import dev.sluice.proxy.tls.AppliedCrls;
 import dev.sluice.proxy.tls.PeerVerifier;
 import dev.sluice.proxy.tls.ServerTlsContext;
 import dev.sluice.proxy.tls.SslContextLoader;
@@ -58,6 +59,7 @@ public final class ManagementConnector implements ManagementTlsReloader {
   private Optional<TlsConfig> currentTls;
   private volatile Optional<Instant> notAfter;
   private volatile @Nullable PeerVerifier verifier;
+  private volatile AppliedCrls appliedCrls = AppliedCrls.NONE;
   private volatile @Nullable SharedSocketConnector tlsConnector;
 
   private ManagementConnector(ManagementConfig config, Optional<ServerTlsContext> tls) {
@@ -96,9 +98,33 @@ public final class ManagementConnector implements ManagementTlsReloader {
   /**
    * Makes the server use another process's listening socket instead of binding, and wait for {@link
    * ManagementServer#startAccepting}. Call before the server starts.
+   *
+   * @param previousCrls the CRLs that the other process has applied
+   * @throws ManagementTlsException if this connector's CRLs would undo a revocation
    */
-  public void inherit(ServerSocketChannel socket) {
+  public void inherit(ServerSocketChannel socket, AppliedCrls previousCrls) {
+    try {
+      if (verifier != null) {
+        verifier.checkSucceeds(previousCrls);
+      }
+    } catch (TlsMaterialException e) {
+      throw new ManagementTlsException(e);
+    }
+    appliedCrls = previousCrls.followedBy(appliedCrls);
     inheritedSocket = Optional.of(socket);
+  }
+
+  AppliedCrls appliedCrls() {
+    return appliedCrls;
+  }
+
+  @Override
+  public synchronized void reloadCrls() {
+    var current = verifier;
+    if (current != null && current.reloadCrls()) {
+      appliedCrls = appliedCrls.followedBy(current.appliedCrls());
+      closeUntrustedConnections();
+    }
   }
 
   SharedSocketConnector createConnector(Server server, HttpConfiguration httpConfig) {
@@ -177,6 +203,7 @@ public final class ManagementConnector implements ManagementTlsReloader {
 
   private void configureTls(ServerTlsContext tls, TlsConfig tlsConfig) {
     verifier = PeerVerifier.of(tls.context());
+    appliedCrls = appliedCrls.followedBy(verifier.appliedCrls());
     sslContextFactory.setSslContext(tls.jdkContext());
     sslContextFactory.setExcludeProtocols();
     sslContextFactory.setIncludeProtocols(tls.protocols().toArray(String[]::new));
@@ -203,9 +230,7 @@ public final class ManagementConnector implements ManagementTlsReloader {
 
   private ServerTlsContext loadReplacement(TlsConfig next) throws TlsMaterialException {
     var tls = SslContextLoader.forServer(next);
-    if (currentTls.isPresent() && verifier != null) {
-      PeerVerifier.of(tls.context()).checkReplaces(next, verifier, currentTls.get());
-    }
+    PeerVerifier.of(tls.context()).checkSucceeds(appliedCrls);
     return tls;
   }
 

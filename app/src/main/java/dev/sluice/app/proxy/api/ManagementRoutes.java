@@ -186,6 +186,10 @@ final class ManagementRoutes {
     if (stuck.isPresent()) {
       return Map.of(name, "cannot follow its switchover: " + stuck.get());
     }
+
+    if (requiresDiscovery && status.discovery().overlap().isPresent()) {
+      return Map.of(name, "refuses all clients: the " + status.discovery().overlap().get() + ".");
+    }
     if (requiresDiscovery && !status.discovery().complete()) {
       return Map.of(
           name,
@@ -214,8 +218,8 @@ final class ManagementRoutes {
         respond(ctx.status(202), new ShutdownJson(shutdownTimeout.toString(), null));
         return;
       }
-      int forced = shutdown.toCompletableFuture().join().forcedConnections();
-      var body = Json.serialize(new ShutdownJson(shutdownTimeout.toString(), forced));
+      var counts = shutdown.toCompletableFuture().join().connections();
+      var body = Json.serialize(new ShutdownJson(shutdownTimeout.toString(), counts));
       // Written now, because the server stops as soon as the lock is free.
       try (var out = ctx.contentType(ContentType.JSON).res().getOutputStream()) {
         out.write(body.getBytes(StandardCharsets.UTF_8));

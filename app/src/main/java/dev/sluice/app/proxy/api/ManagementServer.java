@@ -5,11 +5,13 @@ import dev.sluice.app.http.HttpServers;
 import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.lifecycle.Readiness;
 import dev.sluice.proxy.Proxy;
+import dev.sluice.proxy.tls.AppliedCrls;
 import dev.sluice.takeover.ManagementEndpoint;
 import io.javalin.Javalin;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -29,6 +31,8 @@ public final class ManagementServer implements ManagementEndpoint, AutoCloseable
   private final Javalin javalin;
   private final ManagementRoutes routes;
   private final Proxy proxy;
+  private final ManagementConnector tls;
+  private final ConfigReloader reloader;
   private final TrafficHistory traffic = new TrafficHistory();
   private final ScheduledExecutorService trafficSampler =
       Executors.newSingleThreadScheduledExecutor(
@@ -42,6 +46,8 @@ public final class ManagementServer implements ManagementEndpoint, AutoCloseable
       Supplier<String> scrape) {
     var config = connector.config();
     this.proxy = proxy;
+    this.tls = connector;
+    this.reloader = reloader;
     this.routes = new ManagementRoutes(config, shutdownTimeout, proxy, reloader, traffic, scrape);
     this.javalin =
         HttpServers.start(
@@ -105,6 +111,16 @@ public final class ManagementServer implements ManagementEndpoint, AutoCloseable
   @Override
   public Readiness readiness(String virtualCluster) {
     return routes.readiness(virtualCluster);
+  }
+
+  @Override
+  public AppliedCrls appliedCrls() {
+    return tls.appliedCrls();
+  }
+
+  @Override
+  public Map<String, String> confirmedKeys() {
+    return reloader.confirmedKeys();
   }
 
   /** Starts accepting on an {@linkplain ManagementConnector#inherit inherited} socket. */

@@ -4,10 +4,12 @@ import dev.sluice.app.config.ConfigValueParser;
 import dev.sluice.lifecycle.Readiness;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.ConfigKey;
+import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.tls.TlsConfig;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /**
  * Configures the management API.
@@ -50,6 +52,18 @@ public record ManagementConfig(
       Readiness.Policy readiness,
       boolean prometheus) {
     this(bindAddress, port, tls, tokenFile, readiness, false, prometheus);
+  }
+
+  /** Returns a copy in which the TLS files are replaced. */
+  public ManagementConfig withFiles(UnaryOperator<FileReference> replacement) {
+    return new ManagementConfig(
+        bindAddress,
+        port,
+        tls.map(config -> config.withFiles(replacement)),
+        tokenFile,
+        readiness,
+        readinessRequiresUpstream,
+        prometheus);
   }
 
   /** Returns the URL scheme of the API. */

@@ -1,16 +1,25 @@
 package dev.sluice.app.proxy.config;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.sluice.app.config.ConfigIssue;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.config.FileReadResult;
 import dev.sluice.app.config.YamlDocument;
+import dev.sluice.proxy.tls.FileReference;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 
 /** Loads and validates proxy configurations. */
 public final class ProxyConfigLoader {
+
+  /**
+   * A first line with the SHA-256 digest of the rest. A file that loses its end keeps this line.
+   */
+  private static final Pattern CHECKSUM_LINE = Pattern.compile("# *sha256:(.*)\\R");
 
   private final ConfigSchema schema;
   private final Function<String, Optional<String>> environment;
@@ -55,15 +64,27 @@ public final class ProxyConfigLoader {
    * @param directory the base for relative paths
    */
   public Result load(String text, Path directory) {
-    return validate(YamlDocument.parse(text, environment), directory);
+    return validate(text, YamlDocument.parse(text, environment), directory);
   }
 
   /** Reads a configuration from an API caller, who must not learn this process's environment. */
   public Result loadPosted(String text, Path directory) {
-    return validate(YamlDocument.parseWithoutEnvironment(text), directory);
+    return validate(text, YamlDocument.parseWithoutEnvironment(text), directory);
   }
 
-  private Result validate(YamlDocument document, Path directory) {
+  private Result validate(String text, YamlDocument document, Path directory) {
+    var checksum = CHECKSUM_LINE.matcher(text);
+    boolean hasChecksum = checksum.lookingAt();
+    if (hasChecksum
+        && !checksum
+            .group(1)
+            .strip()
+            .equals(FileReference.digestOf(text.substring(checksum.end()).getBytes(UTF_8)))) {
+      var message =
+          "the checksum does not match the rest of the file, which is incomplete or was edited; write the whole file again, or remove this line if you edit it by hand";
+      return new Result.Rejected(
+          List.of(new ConfigIssue(ConfigIssue.Severity.ERROR, "", 1, 1, message)));
+    }
     if (document.root().isMissingNode()) {
       return new Result.Rejected(document.issues().sorted());
     }
@@ -76,7 +97,7 @@ public final class ProxyConfigLoader {
       return new Result.Rejected(document.issues().sorted());
     }
     var root = schema.validate(document, directory, KroxyliciousKeys::report);
-    var config = root.bind(ProxyFile.class).map(ProxyFile::toConfig);
+    var config = root.bind(ProxyFile.class).map(file -> file.toConfig(hasChecksum));
     var issues = document.issues().sorted();
     return document.issues().hasErrors()
         ? new Result.Rejected(issues)

@@ -39,7 +39,7 @@ record ProxyFile(
       PortConflictDetector ports) {}
 
   /** Checks what the schema cannot express. The result is unusable if an error was reported. */
-  ProxyServerConfig toConfig() {
+  ProxyServerConfig toConfig(boolean hasChecksum) {
     var ports = new PortConflictDetector();
     checkManagement(node.child("management"), ports);
     var factories = FilterFactoryRegistry.load();
@@ -52,7 +52,8 @@ record ProxyFile(
     targets.warnAboutUnused();
     filters.warnAboutUnused();
     var proxy = new ProxyConfig(network, onFailure.toPolicy(), shutdown, clusters);
-    return new ProxyServerConfig(management, proxy, onFailure.toWebhook(), reload);
+    return new ProxyServerConfig(
+        management, proxy, onFailure.toWebhook(), reload, ProtectedKeys.of(node, hasChecksum));
   }
 
   private List<VirtualClusterConfig> toClusters(Shared shared) {

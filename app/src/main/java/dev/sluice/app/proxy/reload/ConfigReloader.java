@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.sluice.app.config.ConfigIssue;
 import dev.sluice.app.config.ConfigIssue.Severity;
+import dev.sluice.app.proxy.config.ManagementConfig;
 import dev.sluice.app.proxy.config.NonReloadableSections;
 import dev.sluice.app.proxy.config.ProxyConfigLoader;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
@@ -15,12 +16,18 @@ import dev.sluice.proxy.reload.ReloadReport.Outcome;
 import dev.sluice.proxy.tls.FileReference;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -45,18 +52,22 @@ public final class ConfigReloader {
 
   private final List<Consumer<ReloadResult>> listeners = new CopyOnWriteArrayList<>();
   private final Object lock = new Object();
+  private final AtomicLong lastNumber = new AtomicLong();
   private final ReloadHistory history = new ReloadHistory();
 
   /** The most recently accepted configuration, or the initial one. */
   private volatile ProxyServerConfig requestedConfig;
 
-  private final ProtectionChecker protection;
-
-  /** The last valid content of the file, even if it was not applied. */
+  /** The last confirmed content of the file, even if its management TLS settings were unusable. */
   private volatile ProxyServerConfig watchedConfig;
 
   private volatile ConfigSource activeSource;
-  private long lastNumber;
+
+  /** The files to watch. Replaced after each reload, because the watcher asks twice a second. */
+  private volatile Set<Path> referencedFiles;
+
+  private volatile boolean renewalFailed;
+  private volatile Consumer<SortedMap<Path, String>> loadListener = _ -> {};
 
   /** Creates a reloader that does not reload management TLS settings. */
   public ConfigReloader(
@@ -81,8 +92,9 @@ public final class ConfigReloader {
     this.configFile = configFile;
     this.clock = clock;
     this.requestedConfig = initialConfig;
-    this.protection = new ProtectionChecker(initialConfig);
+
     this.watchedConfig = initialConfig;
+    this.referencedFiles = initialConfig.referencedFiles().keySet();
     this.activeSource = new ConfigSource(configFile.source(), clock.instant(), 0, true);
   }
 
@@ -119,6 +131,13 @@ public final class ConfigReloader {
     listeners.add(listener);
   }
 
+  /**
+   * Sets the listener that gets the digest of the configuration file whenever a reload reads it.
+   */
+  void setLoadListener(Consumer<SortedMap<Path, String>> listener) {
+    loadListener = listener;
+  }
+
   /** A submitted reload and its future result. The number is 0 for a dry run. */
   public record Submission(long number, CompletionStage<ReloadResult> result) {}
 
@@ -127,34 +146,104 @@ public final class ConfigReloader {
     return submit(trigger, true);
   }
 
-  /**
-   * Reloads because the file or one that it refers to has changed, unless that drops protection.
-   */
+  /** Reloads the file without an operator, which {@link ProtectedKeys} may refuse. */
   public Submission reloadChangedFile(String trigger) {
     return submit(trigger, false);
   }
 
-  /** Returns the files that the configuration file refers to. */
-  public Set<Path> referencedFiles() {
-    return watchedConfig.referencedFiles().keySet();
+  /** Returns the {@link ProtectedKeys#values} that a process which takes over is compared with. */
+  public Map<String, String> confirmedKeys() {
+    return requestedConfig.keys().values();
   }
 
-  /** Returns whether a referenced file has changed since it was loaded. Blocks on file I/O. */
-  public boolean isOutdated() {
-    return watchedConfig.referencedFiles().entrySet().stream()
-        .anyMatch(file -> !FileReference.digestOf(file.getKey()).equals(file.getValue()));
+  /** Returns the files that the confirmed configuration or a running virtual cluster refers to. */
+  Set<Path> referencedFiles() {
+    return referencedFiles;
+  }
+
+  /** Returns the digests that the referenced files had when the configuration was loaded. */
+  SortedMap<Path, String> loadedDigests() {
+    return watchedConfig.referencedFiles();
+  }
+
+  /** Returns whether the last reload of the configuration file, if any, has succeeded. */
+  boolean isFileApplied() {
+    return history.isFileApplied();
+  }
+
+  /**
+   * Returns whether loading the file again could change more than {@link #renew} does. Blocks on
+   * file I/O.
+   */
+  boolean isOutdated() {
+    return !isFileApplied()
+        || watchedConfig.switchoverMaps().stream().anyMatch(map -> !map.reread().equals(map));
+  }
+
+  /**
+   * Loads changed keys, certificates, CRLs and credentials into the running configuration, whatever
+   * the configuration file contains now.
+   *
+   * @return the result, or empty if there was nothing to load and no error to clear
+   */
+  CompletionStage<Optional<ReloadResult>> renew(String trigger) {
+    reloadCrls();
+    var requestedAt = clock.instant();
+    long startNanos = System.nanoTime();
+    Optional<Disposition> managementError;
+    synchronized (lock) {
+      var management = requestedConfig.management().withFiles(FileReference::reread);
+      managementError = validateTls(management);
+      if (managementError.isEmpty()) {
+        tlsReloader.reconfigure(management);
+      }
+    }
+    return proxy
+        .renew(FileWatcher.digests(referencedFiles))
+        .thenApply(
+            report -> {
+              var disposition =
+                  managementError.orElse(new Disposition.Completed(report, List.of()));
+              boolean news =
+                  managementError.isPresent()
+                      || report.outcome() != Outcome.UNCHANGED
+                      || renewalFailed;
+              if (!news) {
+                return Optional.empty();
+              }
+              var result =
+                  new PendingReload(
+                          lastNumber.incrementAndGet(),
+                          trigger,
+                          configFile.source(),
+                          requestedAt,
+                          startNanos)
+                      .toResult(disposition);
+              renewalFailed = !result.succeeded();
+              return Optional.of(complete(result, true));
+            });
+  }
+
+  /** Comes before anything that can fail or wait, so that nothing delays a revocation. */
+  private void reloadCrls() {
+    tlsReloader.reloadCrls();
+    proxy.reloadCrls().toCompletableFuture().join();
   }
 
   private Submission submit(String trigger, boolean explicit) {
+    reloadCrls();
     synchronized (lock) {
-      var pending = newPendingReload(++lastNumber, trigger, configFile.source());
+      var pending = newPendingReload(lastNumber.incrementAndGet(), trigger, configFile.source());
       history.recordStart(pending.number());
-      var result = reload(pending, explicit).thenApply(pending::toResult).thenApply(this::complete);
+      var result =
+          reload(pending, explicit)
+              .thenApply(disposition -> complete(pending.toResult(disposition), false));
       return new Submission(pending.number(), result);
     }
   }
 
   private CompletionStage<Disposition> reload(PendingReload pending, boolean explicit) {
+    loadListener.accept(FileWatcher.digests(configFile.path().stream().toList()));
     var loaded = configFile.load();
     if (!(loaded instanceof Accepted(var next, var warnings))) {
       return completedFuture(new Disposition.Invalid(((Rejected) loaded).issues()));
@@ -163,9 +252,9 @@ public final class ConfigReloader {
     if (rejection.isPresent() && rejection.get() instanceof Disposition.RestartRequired) {
       return completedFuture(rejection.get());
     }
-    var dropped = explicit ? List.<String>of() : protection.findDropped(next);
-    if (!dropped.isEmpty()) {
-      return completedFuture(new Disposition.ConfirmationRequired(dropped));
+    var unconfirmed = explicit ? List.<String>of() : next.keys().findUnconfirmed(confirmedKeys());
+    if (!unconfirmed.isEmpty() && !isRunning(next)) {
+      return completedFuture(new Disposition.ConfirmationRequired(unconfirmed));
     }
     // Watch even if this reload fails, so that fixing a referenced file triggers a retry.
     watchedConfig = next;
@@ -173,7 +262,7 @@ public final class ConfigReloader {
       return completedFuture(rejection.get());
     }
     requestedConfig = next;
-    protection.onApplied(next, explicit);
+
     tlsReloader.reconfigure(next.management());
     LOG.atInfo()
         .addKeyValue("reload", pending.number())
@@ -183,6 +272,24 @@ public final class ConfigReloader {
     return proxy
         .reload(next.proxy().virtualClusters())
         .thenApply(report -> new Disposition.Completed(report, warnings));
+  }
+
+  /**
+   * Returns whether a file describes what runs already, for example after a failed change was
+   * reverted.
+   */
+  private boolean isRunning(ProxyServerConfig next) {
+    UnaryOperator<FileReference> anyContent = file -> new FileReference(file.path(), "");
+    return next.management()
+            .withFiles(anyContent)
+            .equals(requestedConfig.management().withFiles(anyContent))
+        && next.proxy().virtualClusters().stream()
+            .map(cluster -> cluster.withFiles(anyContent))
+            .collect(Collectors.toSet())
+            .equals(
+                proxy.configs().stream()
+                    .map(cluster -> cluster.withFiles(anyContent))
+                    .collect(Collectors.toSet()));
   }
 
   /** Performs a dry run of {@link #reloadFile}. */
@@ -226,15 +333,24 @@ public final class ConfigReloader {
     if (!changedPaths.isEmpty()) {
       return Optional.of(new Disposition.RestartRequired(changedPaths));
     }
+    return validateTls(next.management());
+  }
+
+  private Optional<Disposition> validateTls(ManagementConfig management) {
     return tlsReloader
-        .validate(next.management())
+        .validate(management)
         .map(error -> new ConfigIssue(Severity.ERROR, "management.tls", 1, 1, error))
         .map(error -> new Disposition.Invalid(List.of(error)));
   }
 
-  private ReloadResult complete(ReloadResult result) {
-    history.recordResult(result);
-    if (result.disposition() instanceof Disposition.Completed(var report, _)
+  private ReloadResult complete(ReloadResult result, boolean renewal) {
+    var files = new HashSet<>(watchedConfig.referencedFiles().keySet());
+    requestedConfig.management().tls().ifPresent(tls -> files.addAll(tls.digests().keySet()));
+    proxy.configs().forEach(cluster -> cluster.files().forEach(file -> files.add(file.path())));
+    referencedFiles = files;
+    history.recordResult(result, renewal);
+    if (!renewal
+        && result.disposition() instanceof Disposition.Completed(var report, _)
         && (result.succeeded() || report.outcome() == Outcome.PARTIALLY_APPLIED)) {
       activeSource =
           new ConfigSource(result.source(), clock.instant(), result.number(), result.succeeded());

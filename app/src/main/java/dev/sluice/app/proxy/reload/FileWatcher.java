@@ -26,7 +26,7 @@ public final class FileWatcher implements AutoCloseable {
   private final Runnable onChange;
   private final Thread thread;
 
-  private SortedMap<Path, String> notifiedDigests;
+  private volatile SortedMap<Path, String> notifiedDigests;
   private SortedMap<Path, String> lastDigests;
 
   /**
@@ -58,6 +58,11 @@ public final class FileWatcher implements AutoCloseable {
   /** Starts the polling thread. */
   public void start() {
     thread.start();
+  }
+
+  /** Makes the given content the baseline, because someone else has loaded it. Thread-safe. */
+  void onLoaded(SortedMap<Path, String> digests) {
+    notifiedDigests = digests;
   }
 
   private void pollLoop() {

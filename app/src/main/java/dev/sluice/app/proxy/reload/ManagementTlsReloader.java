@@ -18,6 +18,9 @@ public interface ManagementTlsReloader {
 
         @Override
         public void reconfigure(ManagementConfig next) {}
+
+        @Override
+        public void reloadCrls() {}
       };
 
   /** Returns an error message if the new TLS settings are unusable. Blocks on file I/O. */
@@ -25,4 +28,7 @@ public interface ManagementTlsReloader {
 
   /** Applies the new TLS settings. Blocks on file I/O. */
   void reconfigure(ManagementConfig next);
+
+  /** Applies newer CRLs to the settings in use, and ignores unusable ones. Blocks on file I/O. */
+  void reloadCrls();
 }

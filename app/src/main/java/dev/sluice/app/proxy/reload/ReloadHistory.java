@@ -15,18 +15,28 @@ final class ReloadHistory {
   private final NavigableMap<Long, ReloadResult> results = new TreeMap<>();
   private final Set<Long> inProgress = new TreeSet<>();
   private @Nullable ReloadResult last;
+  private @Nullable ReloadResult lastOfFile;
 
   synchronized void recordStart(long number) {
     inProgress.add(number);
   }
 
-  synchronized void recordResult(ReloadResult result) {
+  /** Records a result. A successful renewal does not hide that the file is not applied. */
+  synchronized void recordResult(ReloadResult result, boolean renewal) {
     inProgress.remove(result.number());
     results.put(result.number(), result);
     if (results.size() > MAX_RESULTS) {
       results.pollFirstEntry();
     }
-    last = result;
+    if (!renewal) {
+      lastOfFile = result;
+    }
+    last = result.succeeded() && !isFileApplied() ? lastOfFile : result;
+  }
+
+  /** Returns whether the last reload of the configuration file, if any, has succeeded. */
+  synchronized boolean isFileApplied() {
+    return lastOfFile == null || lastOfFile.succeeded();
   }
 
   /** Returns the most recently completed reload. */

@@ -3,6 +3,7 @@ package dev.sluice.app.proxy.reload;
 import dev.sluice.app.config.ConfigIssue;
 import dev.sluice.app.config.ConfigIssue.Severity;
 import dev.sluice.app.console.Plurals;
+import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.reload.ReloadReport;
 import java.time.Duration;
 import java.time.Instant;
@@ -54,18 +55,19 @@ public record ReloadResult(
     }
 
     /**
-     * A watched file has changed in a way that drops protection. Nothing was changed.
+     * A watched file has changed in a way that is not known to be harmless. Nothing was changed.
      *
-     * @param dropped a sentence for each protection
+     * @param keys the paths of the keys that were added, changed or removed
      */
-    record ConfirmationRequired(List<String> dropped) implements Disposition {
+    record ConfirmationRequired(List<String> keys) implements Disposition {
       public ConfirmationRequired {
-        dropped = List.copyOf(dropped);
+        keys = List.copyOf(keys);
       }
 
       /** Describes the change and how to apply it. */
       public String message() {
-        return String.join(" ", dropped) + " If that is intended, run 'sluice reload'.";
+        return "The file differs in %s. Review that with 'sluice reload --dry-run', and confirm it with 'sluice reload'."
+            .formatted(TruncatedListFormat.format(keys));
       }
     }
   }

@@ -359,7 +359,7 @@ class ManagementServerTest {
       assertThat(json(response).at("/state").asText())
           .isEqualTo(operation.equals("drain") ? "stopped" : "serving");
     }
-    assertThat(json(post("/api/v1/stop?wait=true")).at("/forcedConnections").asInt(-1)).isZero();
+    assertThat(json(post("/api/v1/stop?wait=true")).at("/result/forceClosed").asInt(-1)).isZero();
   }
 
   @Test

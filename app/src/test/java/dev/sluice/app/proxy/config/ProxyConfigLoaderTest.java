@@ -166,7 +166,8 @@ class ProxyConfigLoaderTest {
                 Duration.ofSeconds(90),
                 Duration.ofSeconds(3),
                 Duration.ofSeconds(4),
-                NetworkConfig.DEFAULT_LOG_RATE_LIMIT_INTERVAL));
+                NetworkConfig.DEFAULT_LOG_RATE_LIMIT_INTERVAL,
+                NetworkConfig.DEFAULT.maxLoginPorts()));
     assertThat(config.proxy().virtualClusters())
         .containsExactly(
             new VirtualClusterConfig(

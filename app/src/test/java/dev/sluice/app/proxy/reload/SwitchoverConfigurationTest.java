@@ -115,11 +115,12 @@ class SwitchoverConfigurationTest {
 
   @Test
   void shouldRequireConfirmationToDropSwitchoverOrItsTls() {
-    assertThat(ProtectionChecker.findDropped(load(PLAIN), load(CONFIG))).isEmpty();
-    assertThat(ProtectionChecker.findDropped(load(CONFIG), load(PLAIN)))
-        .containsExactly("Virtual cluster orders would lose its switchover.");
-    assertThat(ProtectionChecker.findDropped(load(CONFIG), load(CONFIG.replaceFirst("tls:.*", ""))))
-        .containsExactly("Virtual cluster orders would lose TLS for switchover.to.");
+    var confirmed = load(CONFIG).keys().values();
+
+    assertThat(load(PLAIN).keys().findUnconfirmed(confirmed))
+        .contains("virtualClusters[orders].switchover.map");
+    assertThat(load(CONFIG.replaceFirst("tls:.*", "")).keys().findUnconfirmed(confirmed))
+        .contains("virtualClusters[orders].switchover.to.tls.trust.storeFile");
   }
 
   @Test

@@ -85,8 +85,10 @@ class GuideCommandsIT {
       JavaClients.produce(producer, topic, 1);
       verifyPage(shell, "docs/proxy/monitoring.md");
       verifyPage(shell, "docs/proxy/troubleshooting.md");
-      editConfigAsInReloadGuide(shell);
+      addToVirtualCluster("limits: { maxConnections: 20000 }");
+      Files.copy(dir.resolve(CONFIG_FILE), dir.resolve("new.yaml"));
       verifyPage(shell, RELOAD);
+      shell.runSuccessfully("sluice reload"); // Rejects a wrong checksum.
       for (var example : GuidePage.read(DRAIN).examples()) {
         if (example.command().startsWith("sluice drain")) {
           JavaClients.produce(producer, topic, 1); // Reconnects after the restart.
@@ -154,13 +156,6 @@ class GuideCommandsIT {
                 assertThat(shell.run("sluice status kafka"))
                     .contains("serving  healthy", "broker 3 at")
                     .doesNotContain("unknown"));
-  }
-
-  /** Turns off the file watcher, and then makes the change that the guide previews. */
-  private void editConfigAsInReloadGuide(GuideShell shell) throws Exception {
-    appendToConfig(GuidePage.blocks(RELOAD).getFirst().text());
-    shell.runSuccessfully("sluice reload");
-    addToVirtualCluster("limits: { maxConnections: 20000 }");
   }
 
   private void appendToConfig(String yaml) throws IOException {

@@ -12,7 +12,10 @@ import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.kubernetes.HelmChart;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.security.MessageDigest;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
@@ -74,6 +77,16 @@ class HelmChartsIT {
     var after = podTemplate(PROXY.render(BOOTSTRAP, "--set=" + setting));
 
     assertThat(!after.equals(before)).isEqualTo(replaced);
+  }
+
+  @Test
+  void shouldConfirmProxyConfigWithItsChecksum() throws Exception {
+    var lines =
+        find(PROXY.render(BOOTSTRAP), "ConfigMap").at("/data/proxy.yaml").asText().split("\n", 2);
+    var digest =
+        MessageDigest.getInstance("SHA-256").digest(lines[1].getBytes(StandardCharsets.UTF_8));
+
+    assertThat(lines[0]).isEqualTo("# sha256: " + HexFormat.of().formatHex(digest));
   }
 
   @Test

@@ -75,7 +75,8 @@ final class DemoReload {
         current.management(),
         new ProxyConfig(proxy.network(), proxy.onFailure(), proxy.shutdown(), clusters),
         current.escalation(),
-        current.reload());
+        current.reload(),
+        current.keys());
   }
 
   private static VirtualClusterConfig withChanges(VirtualClusterConfig cluster) {

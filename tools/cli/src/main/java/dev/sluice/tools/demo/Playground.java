@@ -2,6 +2,7 @@ package dev.sluice.tools.demo;
 
 import dev.sluice.app.proxy.PortInUseException;
 import dev.sluice.app.proxy.config.ManagementConfig;
+import dev.sluice.app.proxy.config.ProtectedKeys;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.config.ReloadConfig;
 import dev.sluice.lifecycle.Readiness;
@@ -103,7 +104,8 @@ public record Playground(int basePort, int managementPort) {
             true),
         new ProxyConfig(NetworkConfig.DEFAULT, policy, clusters),
         Optional.empty(),
-        new ReloadConfig(false));
+        new ReloadConfig(false),
+        ProtectedKeys.NONE);
   }
 
   private VirtualClusterConfig virtualCluster(int clusterIndex, List<Endpoint> servers) {

@@ -1,0 +1,190 @@
+package dev.sluice.app.proxy.config;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.app.config.ConfigSchema;
+import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
+import dev.sluice.proxy.tls.FileReference;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+class ProtectedKeysTest {
+
+  private static final ProxyConfigLoader LOADER =
+      new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.empty());
+
+  private static final String DEFINITIONS =
+      """
+      filterDefinitions:
+        - name: rules
+          type: ProduceValidation
+          config:
+            keyRequired: true
+            maxRecordSize: 1000
+        - { name: tenant-1, type: TopicPrefix, config: { prefix: one. } }
+        - name: tenant-10
+          type: TopicPrefix
+          config:
+            prefix: ten.a.
+      """;
+
+  private static final String MANAGEMENT =
+      """
+      management:
+        readiness: any
+        tls:
+          key: { storeFile: api.p12 }
+          trust:
+            storeFile: operators.pem
+        endpoints: {}
+      """;
+
+  private static final String HEAD =
+      """
+      virtualClusters:
+        - name: orders
+          gateways:
+            - name: public
+              portIdentifiesNode:
+                bootstrapAddress: proxy.example:9192
+                bindAddress: 10.0.0.12
+          targetCluster:
+            bootstrapServers: kafka:9092
+      """;
+
+  /** Continuations of {@link #HEAD}, so that each kind of key is the last one of some file. */
+  private static final List<String> TAILS =
+      List.of(
+          "      clusterId: an-id\n      tls:\n        trust: { storeFile: brokers.pem }\n",
+          "    filters:\n      - rules\n      - tenant-10\n    drainTimeout: 1m30s\n",
+          "    reconnectWait: 1s\n    limits:\n      maxConnections: 200\n      maxFrameSize: 1048576\n",
+          """
+        - name: audit
+          targetCluster: { bootstrapServers: "kafka:9092" }
+          gateways:
+            - name: public
+              portIdentifiesNode:
+                bootstrapAddress: proxy.example:9292
+                nodeIdRanges:
+                  - name: all
+                    start: 0
+                    end: 12
+              proxyProtocol:
+                mode: required
+                trustedSenders:
+                  - 10.0.0.0/24
+              tls:
+                key: { storeFile: server.p12 }
+                protocols: { allowed: [ TLSv1.3 ] }
+                trust:
+                  storeFile: clients.pem
+                  crlFile: clients.crl
+          filters: [ tenant-1 ]
+      """);
+
+  static Stream<String> files() {
+    return Stream.concat(
+        TAILS.stream().map(tail -> DEFINITIONS + HEAD + tail),
+        Stream.of(
+            "defaultFilters: [ rules, tenant-10 ]\n" + HEAD + DEFINITIONS,
+            DEFINITIONS + HEAD + MANAGEMENT + "defaultFilters:\n  - tenant-10\n"));
+  }
+
+  /**
+   * The file is either running already, or is being written over one that has only its start. The
+   * oracle compares what the proxy would run, so it does not depend on the classification of keys.
+   */
+  @ParameterizedTest
+  @MethodSource("files")
+  void shouldApplyNoCutThatChangesAccess(String file) {
+    var cuts =
+        IntStream.rangeClosed(0, file.length())
+            .mapToObj(length -> tryLoad(file.substring(0, length)))
+            .flatMap(Optional::stream)
+            .toList();
+    int held = 0;
+    for (var running : cuts) {
+      for (var cut : cuts) {
+        if (cut.keys().findUnconfirmed(running.keys().values()).isEmpty()) {
+          assertThat(access(cut)).isEqualTo(access(running));
+          assertThat(cut.management().prometheus()).isEqualTo(running.management().prometheus());
+          running
+              .management()
+              .tls()
+              .ifPresent(tls -> assertThat(cut.management().tls()).contains(tls));
+        } else {
+          held++;
+        }
+      }
+    }
+    assertThat(held).isPositive();
+  }
+
+  /** Returns everything about the virtual clusters except how they are drained. */
+  private static List<Object> access(ProxyServerConfig config) {
+    return config.proxy().virtualClusters().stream()
+        .<Object>map(
+            it ->
+                List.of(
+                    it.name(),
+                    it.bootstrapServers(),
+                    it.gateways(),
+                    it.limits(),
+                    it.filters(),
+                    it.upstreamTls(),
+                    it.discoveryProperties(),
+                    it.clusterId(),
+                    it.switchover()))
+        .toList();
+  }
+
+  @ParameterizedTest
+  @MethodSource("files")
+  void shouldAcceptFileWithChecksumOnlyIfItIsComplete(String file) {
+    var text = "# sha256: " + FileReference.digestOf(file.getBytes(UTF_8)) + "\n" + file;
+
+    assertThat(tryLoad(text).orElseThrow().keys().findUnconfirmed(Map.of())).isEmpty();
+    assertThat(IntStream.range(0, text.length()))
+        .allMatch(length -> tryLoad(text.substring(0, length)).isEmpty());
+    assertThat(LOADER.load(text + "# edited\n", Path.of("")).issues().toString())
+        .contains("checksum does not match");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+      1m30s           | 20s                          |
+      readiness: any  | readiness: all               |
+      '- rules'       | '- rules # A comment.'       |
+      ten.a.          | ten.b.                       | filterDefinitions[tenant-10].config.prefix
+      10.0.0.12       | 10.0.0.1                     | virtualClusters[orders].gateways[public].portIdentifiesNode.bindAddress
+      name: public    | name: other                  | virtualClusters[orders].gateways[other] virtualClusters[orders].gateways[public]
+      """)
+  void shouldNameKeysThatNeedConfirmation(String text, String replacement, @Nullable String keys) {
+    var file = MANAGEMENT + DEFINITIONS + HEAD + TAILS.get(1);
+    var confirmed = tryLoad(file).orElseThrow().keys().values();
+
+    var next = tryLoad(file.replace(text, replacement)).orElseThrow();
+
+    assertThat(String.join(" ", next.keys().findUnconfirmed(confirmed)))
+        .isEqualTo(Objects.requireNonNullElse(keys, ""));
+  }
+
+  private static Optional<ProxyServerConfig> tryLoad(String text) {
+    return LOADER.load(text, Path.of("")) instanceof Accepted(var config, _)
+        ? Optional.of(config)
+        : Optional.empty();
+  }
+}

@@ -1,0 +1,302 @@
+package dev.sluice.app.proxy.reload;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.app.LoopbackPorts;
+import dev.sluice.app.config.ConfigSchema;
+import dev.sluice.app.proxy.ProxyServer;
+import dev.sluice.app.proxy.config.ProxyConfigLoader;
+import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
+import dev.sluice.lifecycle.ProxyState;
+import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.localcluster.tls.IssuedCertificate;
+import dev.sluice.localcluster.tls.TestCertificateAuthority;
+import dev.sluice.proxy.cluster.VirtualClusterStatus;
+import dev.sluice.proxy.config.FilterConfig;
+import dev.sluice.proxy.tls.AllowDenyList;
+import dev.sluice.proxy.tls.FileReference;
+import dev.sluice.proxy.tls.PrivateKeyConfig;
+import dev.sluice.proxy.tls.SslContextLoader;
+import dev.sluice.proxy.tls.TlsConfig;
+import dev.sluice.proxy.tls.TrustConfig;
+import java.io.IOException;
+import java.net.SocketException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Changes the files of a running proxy. No Kafka cluster is needed. */
+@Tag("integration")
+class WatchedReloadTest {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  private final int port = LoopbackPorts.consecutive(6);
+  private final TestCertificateAuthority ca = TestCertificateAuthority.create("test");
+  private final IssuedCertificate alice = ca.issue("alice");
+  private final HttpClient http = HttpClient.newHttpClient();
+
+  @TempDir private Path dir;
+  private Path file;
+  private ProxyServer server;
+
+  @BeforeEach
+  void start() throws IOException {
+    renewCertificate("first");
+    Files.writeString(dir.resolve("ca.pem"), ca.root().toPem());
+    Files.writeString(dir.resolve("ca.crl"), ca.crl());
+    file = Files.writeString(dir.resolve("proxy.yaml"), yaml(port));
+    var source =
+        new ReloadableConfigFile(
+            new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.empty()),
+            file,
+            FileWatcher.digests(List.of(file)));
+    server = ProxyServer.start(((Accepted) source.load()).config(), source);
+    await().atMost(TIMEOUT).until(() -> server.proxy().state() == ProxyState.SERVING);
+  }
+
+  @AfterEach
+  void stop() throws InterruptedException {
+    http.shutdownNow();
+    var _ = server.proxy().stop("test finished");
+    assertThat(server.awaitShutdown()).isPresent();
+    server.close();
+  }
+
+  @Test
+  void shouldHoldFilterNameThatHasLostItsEndUntilItIsConfirmed() throws Exception {
+    Files.writeString(file, yaml(port).replace("- tenant-10\n", "- tenant-1"));
+
+    assertThat(awaitReload().toString())
+        .contains("confirmation_required", "virtualClusters[orders].filters");
+    assertThat(orders().config().filters()).map(FilterConfig::name).containsExactly("tenant-10");
+
+    assertThat(send("POST", "/api/v1/reload").path("outcome").asText()).isEqualTo("applied");
+    assertThat(orders().config().filters()).map(FilterConfig::name).containsExactly("tenant-1");
+  }
+
+  @Test
+  void shouldAddVirtualClusterOnlyFromFileWithChecksum() throws Exception {
+    var appended = yaml(port) + cluster("audit", port + 2);
+    Files.writeString(file, appended);
+
+    assertThat(awaitReload().path("outcome").asText()).isEqualTo("confirmation_required");
+    assertThat(server.proxy().virtualCluster("audit")).isEmpty();
+
+    Files.writeString(file, withChecksum(appended + "    filters: [ tenant-1 ]\n"));
+    awaitOutcome("applied");
+    assertThat(server.proxy().virtualCluster("audit")).isPresent();
+  }
+
+  @Test
+  void shouldNotStartDrainedVirtualClusterAfterHarmlessChange() throws Exception {
+    send("POST", "/api/v1/virtual-clusters/orders/drain?wait=true");
+
+    Files.writeString(file, yaml(port) + "    drainTimeout: 3s\n");
+
+    awaitOutcome("applied");
+    assertThat(orders().config().drainTimeout()).hasSeconds(3);
+    assertThat(orders().lifecycle().state()).isInstanceOf(VirtualClusterState.Stopped.class);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"confirmation_required", "invalid", "restart_required", "failed"})
+  void shouldRenewAndRevokeWhileFileIsNotApplied(String outcome) throws Exception {
+    try (var _ = LoopbackPorts.occupy(port + 4);
+        var client = connect()) {
+      Files.writeString(
+          file,
+          switch (outcome) {
+            case "confirmation_required" ->
+                yaml(port).replace("filters:\n      - tenant-10\n", "filters: []\n");
+            case "invalid" -> yaml(port) + "typo";
+            case "restart_required" -> yaml(port) + "shutdown: { delay: 1s }\n";
+            default -> withChecksum(yaml(port + 4));
+          });
+      awaitOutcome(outcome);
+
+      renewCertificate("second");
+      await().atMost(TIMEOUT).until(() -> subject().contains("second"));
+      Files.writeString(dir.resolve("ca.crl"), ca.crl(alice));
+
+      assertClosed(client);
+      awaitOutcome(outcome);
+      assertThat(orders().config().filters()).hasSize(1);
+    }
+  }
+
+  @Test
+  void shouldRevokeWhileGatewayKeyIsUnusableAndClearErrorAfterRevert() throws Exception {
+    var key = Files.readString(dir.resolve("server.key"));
+    try (var client = connect()) {
+      Files.writeString(dir.resolve("server.key"), "broken");
+      awaitOutcome("failed");
+
+      Files.writeString(dir.resolve("ca.crl"), ca.crl(alice));
+
+      assertClosed(client);
+    }
+    Files.writeString(dir.resolve("server.key"), key);
+    awaitOutcome("applied");
+  }
+
+  @Test
+  void shouldRetryReloadUntilPortIsFree() throws Exception {
+    try (var _ = LoopbackPorts.occupy(port + 4)) {
+      Files.writeString(file, withChecksum(yaml(port + 4)));
+      awaitOutcome("failed");
+    }
+
+    awaitOutcome("applied");
+    assertThat(orders().config().gateways().getFirst().bootstrapAddress().port())
+        .isEqualTo(port + 4);
+  }
+
+  @Test
+  void shouldClearErrorWhenFailedChangeIsReverted() throws Exception {
+    try (var _ = LoopbackPorts.occupy(port + 4)) {
+      Files.writeString(file, yaml(port + 4));
+      assertThat(send("POST", "/api/v1/reload").path("outcome").asText()).isEqualTo("failed");
+
+      Files.writeString(file, yaml(port));
+
+      awaitOutcome("unchanged");
+      assertThat(send("GET", "/api/v1/virtual-clusters").toString()).doesNotContain("in use");
+    }
+  }
+
+  private void renewCertificate(String name) {
+    var certificate = ca.issue(name, "ip:127.0.0.1");
+    certificate.writeCertificateChain(dir.resolve("server.crt"));
+    certificate.writePrivateKey(dir.resolve("server.key"));
+  }
+
+  private SSLSocket connect() throws Exception {
+    var key =
+        new PrivateKeyConfig.PemFiles(
+            FileReference.read(alice.writeCertificateChain(dir.resolve("alice.crt"))),
+            FileReference.read(alice.writePrivateKey(dir.resolve("alice.key"))),
+            Optional.empty());
+    var context =
+        SslContextLoader.forJdkClient(
+            new TlsConfig(
+                Optional.of(key),
+                new TrustConfig.Insecure(),
+                AllowDenyList.DEFAULT,
+                AllowDenyList.DEFAULT));
+    var socket = (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", port);
+    socket.setSoTimeout((int) TIMEOUT.toMillis());
+    socket.startHandshake();
+    return socket;
+  }
+
+  private void assertClosed(SSLSocket client) throws Exception {
+    try {
+      assertThat(client.getInputStream().read()).isNegative();
+    } catch (SocketException | SSLException _) {
+      // A reset closes it too.
+    }
+    await()
+        .atMost(TIMEOUT)
+        .until(
+            () ->
+                get("/metrics")
+                    .lines()
+                    .anyMatch(
+                        line -> line.matches("sluice_disconnects_total.*\"untrusted\".* 1.0")));
+  }
+
+  private String subject() {
+    return Objects.requireNonNull(orders().gatewayTls().get("local")).certificate().subject();
+  }
+
+  private VirtualClusterStatus orders() {
+    return server.proxy().virtualCluster("orders").orElseThrow();
+  }
+
+  private JsonNode awaitReload() {
+    return await()
+        .atMost(TIMEOUT)
+        .until(() -> send("GET", "/api/v1/reloads/last"), last -> last.has("outcome"));
+  }
+
+  private void awaitOutcome(String outcome) {
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(
+            () -> {
+              var last = awaitReload();
+              assertThat(last.path("outcome").asText()).as("%s", last).isEqualTo(outcome);
+            });
+  }
+
+  private JsonNode send(String method, String path) throws Exception {
+    return new ObjectMapper().readTree(exchange(method, path));
+  }
+
+  private String get(String path) throws Exception {
+    return exchange("GET", path);
+  }
+
+  private String exchange(String method, String path) throws Exception {
+    var uri = URI.create("http://127.0.0.1:" + server.managementPort() + path);
+    return http.send(
+            HttpRequest.newBuilder(uri).method(method, BodyPublishers.noBody()).build(),
+            BodyHandlers.ofString())
+        .body();
+  }
+
+  static String withChecksum(String text) {
+    return "# sha256: " + FileReference.digestOf(text.getBytes(UTF_8)) + "\n" + text;
+  }
+
+  private static String yaml(int gatewayPort) {
+    return """
+        management: { port: 0 }
+        network: { proxy: { unauthenticatedIdleTimeout: 1h } }
+        filterDefinitions:
+          - { name: tenant-1, type: TopicPrefix, config: { prefix: one. } }
+          - { name: tenant-10, type: TopicPrefix, config: { prefix: ten. } }
+        virtualClusters:
+        """
+        + cluster("orders", gatewayPort)
+        + "    filters:\n      - tenant-10\n";
+  }
+
+  private static String cluster(String name, int gatewayPort) {
+    return """
+          - name: %s
+            targetCluster: { bootstrapServers: "127.0.0.1:1" }
+            gateways:
+              - name: local
+                portIdentifiesNode:
+                  bootstrapAddress: 127.0.0.1:%d
+                  nodeIdRanges: [ { name: all, start: 0, end: 0 } ]
+                tls:
+                  key: { certificateFile: server.crt, privateKeyFile: server.key }
+                  trust: { storeFile: ca.pem, crlFile: ca.crl }
+        """
+        .formatted(name, gatewayPort);
+  }
+}
