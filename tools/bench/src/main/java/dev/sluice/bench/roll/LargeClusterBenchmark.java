@@ -82,6 +82,10 @@ final class LargeClusterBenchmark {
             "plan",
             "--bootstrap-server=" + cluster.bootstrapServer(),
             "--reason=benchmark",
+            "--node="
+                + StubCluster.BROKER_IDS.stream()
+                    .map(String::valueOf)
+                    .collect(Collectors.joining(",")),
             "--max-parallel=" + StubCluster.BROKER_IDS.size());
     var racks =
         StubCluster.BROKER_IDS.stream()
