@@ -27,10 +27,17 @@ public final class ManagementAuthorizer {
   private static final String BEARER = "bearer ";
   private static final Set<String> READ_METHODS = Set.of("GET", "HEAD");
 
+  private static final int SAFE_TOKEN_LENGTH = 16;
+
   private final Optional<Path> tokenFile;
+
+  /** A file that is cut off while it is rotated must not leave a token that is easy to guess. */
+  private final int minTokenLength;
 
   public ManagementAuthorizer(Optional<Path> tokenFile) {
     this.tokenFile = tokenFile;
+    int length = tokenFile.flatMap(ManagementAuthorizer::firstLine).orElse("").length();
+    this.minTokenLength = Math.clamp(length, 1, SAFE_TOKEN_LENGTH);
   }
 
   /** Rejects the request with 401 or 403 unless it is allowed. Must run before every route. */
@@ -50,7 +57,7 @@ public final class ManagementAuthorizer {
       ctx.header("WWW-Authenticate", "Bearer");
       throw new ProblemException(
           401,
-          "The bearer token is missing or invalid. Send the first line of the server's token file; on the command line, use --token-file.");
+          "The bearer token is missing or invalid. Send the first line of the server's token file; on the command line, use --token-file. A rotated token needs 16 characters, or as many as the first.");
     }
     if (tokenFile.isPresent()) {
       LimitedConnector.exemptFromEviction(ctx);
@@ -128,7 +135,9 @@ public final class ManagementAuthorizer {
 
   /** Reads the file on every request, so that the token can be rotated without a restart. */
   public Optional<String> readToken() {
-    return tokenFile.flatMap(ManagementAuthorizer::firstLine).filter(token -> !token.isEmpty());
+    return tokenFile
+        .flatMap(ManagementAuthorizer::firstLine)
+        .filter(token -> token.length() >= minTokenLength);
   }
 
   private static Optional<String> firstLine(Path file) {

@@ -96,6 +96,15 @@ class ManagementAuthorizerTest {
   }
 
   @Test
+  void shouldAcceptRotatedTokenUnlessItIsCutOff() throws Exception {
+    Files.writeString(directory.resolve("token"), "n");
+    assertThat(status("GET", CLUSTERS, "Authorization", "Bearer n")).isEqualTo(401);
+
+    Files.writeString(directory.resolve("token"), "next-token");
+    assertThat(status("GET", CLUSTERS, "Authorization", "Bearer next-token")).isEqualTo(200);
+  }
+
+  @Test
   void shouldRejectWrongToken() throws Exception {
     for (var header : List.of("Bearer test", "Bearer test-token2", "Basic test-token")) {
       assertThat(status("POST", RELOAD, "Authorization", header)).isEqualTo(401);
