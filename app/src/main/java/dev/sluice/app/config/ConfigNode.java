@@ -67,6 +67,11 @@ public record ConfigNode(
     return document.unexpandedText(path);
   }
 
+  /** Returns whether the key's name suggests that its value is a secret. */
+  public boolean isSecret() {
+    return ConfigKeyPaths.isSecret(path);
+  }
+
   /** Formats the value for a message, without revealing secrets. */
   public String displayValue() {
     return document.displayValue(path, value);

@@ -8,6 +8,7 @@ import dev.sluice.app.proxy.api.LifecycleStateMetrics;
 import dev.sluice.app.proxy.api.ManagementConnector;
 import dev.sluice.app.proxy.api.ManagementServer;
 import dev.sluice.app.proxy.api.ManagementTlsException;
+import dev.sluice.app.proxy.config.ProtectedKeys;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.app.proxy.reload.ConfigWatcher;
@@ -181,6 +182,11 @@ public final class ProxyServer implements AutoCloseable {
 
   private static void requireConfirmed(ProxyServerConfig config, Map<String, String> confirmed) {
     var keys = config.keys().findUnconfirmed(confirmed);
+    if (keys.stream().anyMatch(ProtectedKeys::isFromEnvironment)) {
+      throw new TakeOverException(
+          "Environment variables give other values than in the running proxy: %s. Set them as they were. To change a value, write it into the file and run 'sluice reload' first."
+              .formatted(TruncatedListFormat.format(keys)));
+    }
     if (!keys.isEmpty()) {
       throw new TakeOverException(
           "The file differs from the running proxy's in %s. If that is intended, apply it with 'sluice reload' first. If a reload cannot apply it, start the file with the line '# sha256: DIGEST', where DIGEST is what sha256sum prints for the rest."

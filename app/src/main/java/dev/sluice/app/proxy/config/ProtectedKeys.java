@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The keys of a configuration file whose change someone must have intended. A file that has lost a
@@ -31,6 +32,7 @@ public record ProtectedKeys(
   /** The keys of a configuration that was not loaded from YAML. */
   public static final ProtectedKeys NONE = new ProtectedKeys(Map.of(), Set.of(), false);
 
+  private static final String ENVIRONMENT = ".(environment)";
   private static final String ORDER = " (order)";
 
   static ProtectedKeys of(ConfigNode root, boolean hasChecksum) {
@@ -64,12 +66,23 @@ public record ProtectedKeys(
       values.put(path + ORDER, String.join(" ", names));
     } else {
       values.put(path, textOf(node));
+      var expanded = expandedValues(node).toList();
+      if (!expanded.isEmpty()) {
+        values.put(path + ENVIRONMENT, String.join("\n", expanded));
+      }
     }
   }
 
-  /**
-   * The environment of a new process may differ, for example in a password. Only the file counts.
-   */
+  /** The environment of a new process may differ, but only in its secrets. */
+  private static Stream<String> expandedValues(ConfigNode node) {
+    if (node.value().isContainerNode()) {
+      return node.items().stream().flatMap(ProtectedKeys::expandedValues);
+    }
+    return node.unexpandedText().isPresent() && !node.isSecret()
+        ? Stream.of(node.value().asText())
+        : Stream.empty();
+  }
+
   private static String textOf(ConfigNode node) {
     return node.value().isContainerNode()
         ? node.items().stream().map(ProtectedKeys::textOf).collect(Collectors.joining("\n"))
@@ -84,7 +97,12 @@ public record ProtectedKeys(
    */
   public List<String> findUnconfirmed(Map<String, String> confirmed) {
     if (hasChecksum) {
-      return List.of();
+      // It confirms the text, but not what a variable in unchanged text stands for.
+      return values.keySet().stream()
+          .filter(path -> Objects.equals(values.get(path), confirmed.get(path)))
+          .map(path -> path + ENVIRONMENT)
+          .filter(path -> !Objects.equals(values.get(path), confirmed.get(path)))
+          .toList();
     }
     var added =
         harmlessToAdd.stream()
@@ -104,6 +122,11 @@ public record ProtectedKeys(
     // Adding or removing an element changes the order too.
     var withoutOrder = changed.stream().filter(path -> !path.endsWith(ORDER)).toList();
     return withoutOrder.isEmpty() ? changed : withoutOrder;
+  }
+
+  /** Returns whether an unconfirmed path stands for the value of an environment variable. */
+  public static boolean isFromEnvironment(String path) {
+    return path.endsWith(ENVIRONMENT);
   }
 
   private static boolean isWithin(String path, String section) {

@@ -19,7 +19,7 @@ public final class ProxyConfigLoader {
   /**
    * A first line with the SHA-256 digest of the rest. A file that loses its end keeps this line.
    */
-  private static final Pattern CHECKSUM_LINE = Pattern.compile("# *sha256:(.*)\\R");
+  private static final Pattern CHECKSUM_LINE = Pattern.compile("(?im)^\\uFEFF?# *sha256:(.*)\\R");
 
   private final ConfigSchema schema;
   private final Function<String, Optional<String>> environment;
@@ -74,14 +74,18 @@ public final class ProxyConfigLoader {
 
   private Result validate(String text, YamlDocument document, Path directory) {
     var checksum = CHECKSUM_LINE.matcher(text);
-    boolean hasChecksum = checksum.lookingAt();
+    boolean hasChecksum = checksum.find();
     if (hasChecksum
-        && !checksum
-            .group(1)
-            .strip()
-            .equals(FileReference.digestOf(text.substring(checksum.end()).getBytes(UTF_8)))) {
+        && (checksum.start() > 0
+            || !checksum
+                .group(1)
+                .strip()
+                .equalsIgnoreCase(
+                    FileReference.digestOf(text.substring(checksum.end()).getBytes(UTF_8))))) {
       var message =
-          "the checksum does not match the rest of the file, which is incomplete or was edited; write the whole file again, or remove this line if you edit it by hand";
+          checksum.start() > 0
+              ? "the comment '# sha256:' is the file's checksum, and must be its first line"
+              : "the checksum does not match the rest of the file, which is incomplete or was edited; write the whole file again, or remove this line if you edit it by hand";
       return new Result.Rejected(
           List.of(new ConfigIssue(ConfigIssue.Severity.ERROR, "", 1, 1, message)));
     }

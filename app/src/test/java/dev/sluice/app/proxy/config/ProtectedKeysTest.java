@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ProtectedKeysTest {
 
@@ -158,6 +159,36 @@ class ProtectedKeysTest {
         .allMatch(length -> tryLoad(text.substring(0, length)).isEmpty());
     assertThat(LOADER.load(text + "# edited\n", Path.of("")).issues().toString())
         .contains("checksum does not match");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"\uFEFF# sha256: ", "---\n# sha256: ", "\n# sha256: ", "# SHA256: "})
+  void shouldNotIgnoreMisplacedChecksum(String start) {
+    var file = DEFINITIONS + HEAD + TAILS.get(1);
+
+    assertThat(tryLoad(file)).isPresent();
+    assertThat(tryLoad(start + "0".repeat(64) + "\n" + file)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldNotLetEnvironmentChangeAnythingButSecrets(boolean checksum) {
+    var file =
+        (MANAGEMENT + DEFINITIONS + HEAD + TAILS.get(1))
+            .replace("ten.a.", "${env:PREFIX:-other.}")
+            .replace("api.p12", "api.p12, storePassword: { password: '${env:PASSWORD:-none}' }");
+    var text =
+        checksum ? "# sha256: " + FileReference.digestOf(file.getBytes(UTF_8)) + "\n" + file : file;
+    var running =
+        new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.of("ten."))
+            .load(text, Path.of(""));
+
+    assertThat(
+            tryLoad(text)
+                .orElseThrow()
+                .keys()
+                .findUnconfirmed(((Accepted) running).config().keys().values()))
+        .containsExactly("filterDefinitions[tenant-10].config.prefix.(environment)");
   }
 
   @ParameterizedTest
