@@ -97,7 +97,11 @@ final class Reload {
     }
   }
 
-  private static String renameWarning(String from, String to) {
+  private String renameWarning(String from, String to) {
+    if (clusters.cluster(from).orElseThrow().state() instanceof Stopped) {
+      return "Virtual cluster %s is drained, but appears to have been renamed to %s, which serves clients at once."
+          .formatted(from, to);
+    }
     return "Virtual cluster %s appears to have been renamed to %s. A rename drains and removes the old virtual cluster before starting the new one, so clients cannot connect in between."
         .formatted(from, to);
   }

@@ -65,6 +65,25 @@ class ReloadTest {
   }
 
   @Test
+  void shouldWarnThatRenameEndsDrain() {
+    try (var proxy = startProxy()) {
+      var config = drain(proxy);
+      var renamed =
+          VirtualClusterConfigs.create(
+              "uno",
+              config.drainTimeout(),
+              config.bootstrapServers(),
+              config.gateways(),
+              config.limits());
+
+      assertThat(reload(proxy, renamed, otherCluster).warnings())
+          .singleElement()
+          .asString()
+          .contains("is drained", "serves clients");
+    }
+  }
+
+  @Test
   void shouldKeepClusterDrainedWhenItIsEdited() {
     try (var proxy = startProxy()) {
       var config = drain(proxy);
