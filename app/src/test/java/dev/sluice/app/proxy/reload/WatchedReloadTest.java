@@ -67,6 +67,10 @@ class WatchedReloadTest {
     Files.writeString(dir.resolve("ca.pem"), ca.root().toPem());
     Files.writeString(dir.resolve("ca.crl"), ca.crl());
     file = Files.writeString(dir.resolve("proxy.yaml"), yaml(port));
+    startServer();
+  }
+
+  private void startServer() {
     var source =
         new ReloadableConfigFile(
             new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.empty()),
@@ -79,6 +83,10 @@ class WatchedReloadTest {
   @AfterEach
   void stop() throws InterruptedException {
     http.shutdownNow();
+    stopServer();
+  }
+
+  private void stopServer() throws InterruptedException {
     var _ = server.proxy().stop("test finished");
     assertThat(server.awaitShutdown()).isPresent();
     server.close();
@@ -159,6 +167,23 @@ class WatchedReloadTest {
     }
     Files.writeString(dir.resolve("server.key"), key);
     awaitOutcome("applied");
+  }
+
+  @Test
+  void shouldRenewGatewayCertificateWhileTargetFileIsUnusable() throws Exception {
+    var trust = Files.writeString(dir.resolve("brokers.pem"), ca.root().toPem());
+    stopServer();
+    Files.writeString(
+        file, yaml(port).replace(":1\" }", ":1\", tls: { trust: { storeFile: brokers.pem } } }"));
+    startServer();
+
+    Files.writeString(trust, "broken");
+    awaitOutcome("failed");
+
+    renewCertificate("second");
+
+    await().atMost(TIMEOUT).until(() -> subject().equals("CN=second"));
+    awaitOutcome("failed");
   }
 
   @Test

@@ -5,8 +5,11 @@ import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.tls.AppliedCrls;
 import dev.sluice.proxy.tls.PeerVerifier;
+import dev.sluice.proxy.tls.TlsConfig;
 import dev.sluice.proxy.tls.TlsMaterialException;
+import dev.sluice.proxy.tls.TrustConfig;
 import io.netty.handler.ssl.SslContext;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +22,8 @@ import java.util.stream.Stream;
  * it, whether a reload, restart, retry, start or take-over creates it.
  *
  * <p>An entry outlives its virtual cluster. Clients know a gateway only by its address, so one that
- * reuses the address under another name inherits the entry too.
+ * reuses the address under another name inherits the entry too, as does any gateway that reads the
+ * same file.
  *
  * <p>Thread-safe.
  */
@@ -52,7 +56,9 @@ public final class CrlRegistry {
       throws TlsMaterialException {
     var known = find(gatewayKeys(config, gateway));
     // A gateway with a new name and address may replace any other one.
-    for (var previous : known.isEmpty() ? find(List.of(anyGatewayKey(config))) : known) {
+    var inherited = new ArrayList<>(known.isEmpty() ? find(List.of(anyGatewayKey(config))) : known);
+    inherited.addAll(find(fileKeys(gateway)));
+    for (var previous : inherited) {
       PeerVerifier.of(context).checkSucceeds(previous);
     }
   }
@@ -71,6 +77,7 @@ public final class CrlRegistry {
       if (context != null) {
         remember(gatewayKeys(config, gateway), context.context());
         remember(List.of(anyGatewayKey(config)), context.context());
+        remember(fileKeys(gateway), context.context());
       }
     }
   }
@@ -98,6 +105,14 @@ public final class CrlRegistry {
   private static List<String> gatewayKeys(VirtualClusterConfig config, GatewayConfig gateway) {
     return List.of(
         anyGatewayKey(config) + " " + gateway.name(), gateway.bootstrapAddress().toString());
+  }
+
+  private static List<String> fileKeys(GatewayConfig gateway) {
+    return gateway.tls().map(TlsConfig::trust).orElse(null) instanceof TrustConfig.Store trust
+        ? List.of(
+            "file "
+                + trust.crlFile().orElse(trust.store().file()).path().toAbsolutePath().normalize())
+        : List.of();
   }
 
   private static String anyGatewayKey(VirtualClusterConfig config) {

@@ -6,6 +6,7 @@ import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.tls.CertificateInfo;
+import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.tls.ServerTlsContext;
 import dev.sluice.proxy.tls.SslContextLoader;
 import dev.sluice.proxy.tls.TlsMaterialException;
@@ -40,10 +41,7 @@ final class TlsContextsFactory {
     try {
       @Nullable SslContext upstreamContext = null;
       if (config.upstreamTls().isPresent()) {
-        upstreamContext =
-            SslContextLoader.forBrokers(
-                config.upstreamTls().get(), jdkEngineLogger(config, location));
-        crls.checkTarget(config, upstreamContext);
+        upstreamContext = loadTarget(config, serving, crls);
       }
       var gatewayContexts = new HashMap<String, ServerTlsContext>();
       for (var gateway : config.gateways()) {
@@ -63,6 +61,34 @@ final class TlsContextsFactory {
       return new TlsContexts(gatewayContexts, upstreamContext);
     } catch (TlsMaterialException e) {
       throw new InitializationException(ERROR_CODE, location + ": " + e.message());
+    }
+  }
+
+  private static SslContext loadTarget(
+      VirtualClusterConfig config, Optional<Generation> serving, CrlRegistry crls)
+      throws TlsMaterialException {
+    try {
+      var context =
+          SslContextLoader.forBrokers(
+              config.upstreamTls().orElseThrow(), jdkEngineLogger(config, "targetCluster"));
+      crls.checkTarget(config, context);
+      return context;
+    } catch (TlsMaterialException e) {
+      // A renewal of the gateways alone does not ask for the target's new files.
+      return serving
+          .filter(current -> current.config().upstreamTls().equals(config.upstreamTls()))
+          .filter(current -> !current.config().gateways().equals(config.gateways()))
+          .map(current -> current.tlsContexts().upstreamContext())
+          .orElseThrow(() -> e);
+    }
+  }
+
+  /** Records the current CRLs of a virtual cluster that has no generation. Blocking. */
+  static void rememberCrls(VirtualClusterConfig config, CrlRegistry crls) {
+    try {
+      crls.remember(config, load(config.withFiles(FileReference::reread), Optional.empty(), crls));
+    } catch (InitializationException _) {
+      // Its start reports that, unless the files have been corrected by then.
     }
   }
 

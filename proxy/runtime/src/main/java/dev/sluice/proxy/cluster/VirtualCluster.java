@@ -339,6 +339,9 @@ public final class VirtualCluster {
   /** Applies newer CRLs at once, in any state. Thread-safe and blocking. */
   public void reloadCrls() {
     generations.reloadCrls();
+    if (state() instanceof VirtualClusterState.Stopped) {
+      TlsContextsFactory.rememberCrls(config(), generations.resources().registries().crls());
+    }
   }
 
   /** Returns the event that starts an operator's drain now. */

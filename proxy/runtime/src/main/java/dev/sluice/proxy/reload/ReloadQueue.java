@@ -95,11 +95,7 @@ public final class ReloadQueue {
     var renewals =
         clusters.clusters().values().stream()
             .filter(cluster -> isOutdated(cluster, current))
-            .map(
-                cluster ->
-                    cluster.when(
-                        () -> !cluster.isReserved() && !cluster.state().isReloading(),
-                        () -> renew(cluster, current)))
+            .map(cluster -> renewWhenFree(cluster, current))
             .map(renewal -> renewal.thenAccept(reports::add).toCompletableFuture())
             .toArray(CompletableFuture<?>[]::new);
     return CompletableFuture.allOf(renewals)
@@ -124,6 +120,13 @@ public final class ReloadQueue {
     return !stopping && !cluster.config().withFiles(current).equals(cluster.config());
   }
 
+  private CompletionStage<ReloadReport> renewWhenFree(
+      VirtualCluster cluster, UnaryOperator<FileReference> current) {
+    return cluster.when(
+        () -> !cluster.isReserved() && !cluster.state().isReloading(),
+        () -> renew(cluster, current));
+  }
+
   private CompletionStage<ReloadReport> renew(
       VirtualCluster cluster, UnaryOperator<FileReference> current) {
     if (portsHandedOver || clusters.isShuttingDown()) {
@@ -132,11 +135,22 @@ public final class ReloadQueue {
     if (!resumed.isDone()) {
       return resumed.thenCompose(_ -> renew(cluster, current));
     }
-    return isOutdated(cluster, current)
-        ? new Reload(
-                clusters, List.of(cluster), List.of(cluster.config().withFiles(current)), proxy)
-            .run()
-        : CompletableFuture.completedFuture(ReloadReport.notRun(Outcome.UNCHANGED));
+    if (!isOutdated(cluster, current)) {
+      return CompletableFuture.completedFuture(ReloadReport.notRun(Outcome.UNCHANGED));
+    }
+    // The gateways go first and alone, so that an unusable file of the target cannot delay them.
+    var all = cluster.config().withFiles(current);
+    var gatewaysOnly = cluster.config().withGateways(all.gateways());
+    if (gatewaysOnly.equals(all) || gatewaysOnly.equals(cluster.config())) {
+      return new Reload(clusters, List.of(cluster), List.of(all), proxy).run();
+    }
+    return new Reload(clusters, List.of(cluster), List.of(gatewaysOnly), proxy)
+        .run()
+        .thenCompose(
+            report ->
+                report.outcome() == Outcome.APPLIED
+                    ? renewWhenFree(cluster, current)
+                    : CompletableFuture.completedFuture(report));
   }
 
   /** Returns what a reload would do. Does not wait for other reloads. */

@@ -1,5 +1,6 @@
 package dev.sluice.proxy.tls;
 
+import java.math.BigInteger;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.HashMap;
@@ -22,8 +23,21 @@ public record AppliedCrls(Map<String, Version> byIssuer, String storeFile) {
    * @param issuedAtMs the latest {@code thisUpdate}, which has a resolution of one second
    * @param revoked the number of revoked certificates
    * @param digest the digest of their serial numbers
+   * @param numbers the highest CRL number (RFC 5280, section 5.2.3) for each authority key
+   *     identifier, because a CA may start again at 1 with a new key
    */
-  public record Version(long issuedAtMs, int revoked, String digest) {
+  public record Version(
+      long issuedAtMs, int revoked, String digest, Map<String, BigInteger> numbers) {
+
+    boolean hasLowerNumberThan(Version other) {
+      return numbers.entrySet().stream()
+          .anyMatch(
+              number ->
+                  number
+                          .getValue()
+                          .compareTo(other.numbers.getOrDefault(number.getKey(), BigInteger.ZERO))
+                      < 0);
+    }
 
     boolean isOlderThan(Version other) {
       return issuedAtMs == other.issuedAtMs
@@ -69,6 +83,12 @@ public record AppliedCrls(Map<String, Version> byIssuer, String storeFile) {
                     crl.getKey(),
                     Instant.ofEpochMilli(crl.getValue().issuedAtMs()),
                     Instant.ofEpochMilli(applied.issuedAtMs())));
+      }
+      if (applied != null && crl.getValue().hasLowerNumberThan(applied)) {
+        throw TlsMaterialException.of(
+            "tls.trust",
+            "The CRL of '%s' has a lower number than the one applied before, number %s, and could undo a revocation. Check that the CA has not lost revocations, and issue a CRL with a higher number."
+                .formatted(crl.getKey(), Collections.max(applied.numbers().values())));
       }
     }
   }

@@ -19,8 +19,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -36,6 +38,9 @@ import javax.security.auth.x500.X500Principal;
  * a CA, and ignores an entry until its revocation date.
  */
 final class RevocationLists {
+
+  private static final String CRL_NUMBER_OID = "2.5.29.20";
+  private static final String AUTHORITY_KEY_OID = "2.5.29.35";
 
   private static final String CRL_FILE_KEY = "tls.trust.crlFile";
 
@@ -185,9 +190,26 @@ final class RevocationLists {
       var digest = FileReference.digestOf(revoked.toString().getBytes(StandardCharsets.UTF_8));
       versions.put(
           issuer.getName(),
-          new AppliedCrls.Version(latestIssueTime(issuer).toEpochMilli(), revoked.size(), digest));
+          new AppliedCrls.Version(
+              latestIssueTime(issuer).toEpochMilli(), revoked.size(), digest, numbers(issuer)));
     }
     return versions;
+  }
+
+  private Map<String, BigInteger> numbers(X500Principal issuer) {
+    var numbers = new HashMap<String, BigInteger>();
+    for (var crl : issuedBy(issuer)) {
+      var number = crl.getExtensionValue(CRL_NUMBER_OID);
+      var key = Objects.requireNonNullElse(crl.getExtensionValue(AUTHORITY_KEY_OID), new byte[0]);
+      // An OCTET STRING around an INTEGER of at most 20 bytes, each with a tag and a length.
+      if (number != null && number.length > 4) {
+        numbers.merge(
+            HexFormat.of().formatHex(key),
+            new BigInteger(1, number, 4, number.length - 4),
+            BigInteger::max);
+      }
+    }
+    return numbers;
   }
 
   private Set<BigInteger> revokedBy(X500Principal issuer) {

@@ -186,6 +186,65 @@ class TrustReloadTest {
   }
 
   @Test
+  void shouldKeepRevocationThatWasLoadedWhileDrained() throws Exception {
+    var now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+    var older = withCrlIssuedAt(now.minusSeconds(60));
+    var trust = trusting(older);
+    var file = trust.files().getLast().path();
+    try (var proxy = start(cluster(trust))) {
+      var commands = proxy.proxy();
+      ProxyOperations.awaitResult(commands.runToCompletion(ProxyFixture.NAME, commands::drain));
+      Files.writeString(file, withCrlIssuedAt(now, bob));
+      ProxyOperations.awaitResult(commands.reloadCrls());
+      Files.writeString(file, older);
+
+      var start =
+          ProxyOperations.awaitResult(commands.runToCompletion(ProxyFixture.NAME, commands::start));
+
+      assertThat(start.status().lifecycle().reason().message()).contains("could undo a revocation");
+    }
+  }
+
+  @Test
+  void shouldRefuseOlderCrlForAddedVirtualClusterThatUsesSameFile() throws Exception {
+    var now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+    var revoking = trusting(withCrlIssuedAt(now, bob));
+    var file = revoking.files().getLast().path();
+    try (var proxy = start(cluster(revoking))) {
+      Files.writeString(file, withCrlIssuedAt(now.minusSeconds(60)));
+      var gateway =
+          gateway(
+              "other", FreePorts.allocateRange(ProxyFixture.NODES + 1), trusting(pemStore(file)));
+      var added =
+          VirtualClusterConfigs.create(
+              "added",
+              TestLimits.NEVER,
+              List.of(broker.endpoint()),
+              List.of(gateway),
+              LimitsConfig.DEFAULT);
+
+      var report =
+          ProxyOperations.awaitResult(proxy.proxy().reload(List.of(cluster(revoking), added)));
+
+      assertThat(report.toString()).contains("could undo a revocation");
+      assertThat(proxy.proxy().virtualCluster("added")).isEmpty();
+    }
+  }
+
+  /** A CA that was restored from a backup issues such a CRL. */
+  @Test
+  void shouldRefuseLaterCrlWithLowerNumber() throws Exception {
+    var now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+    var revoking = withCrl(root.derCrl(2, now.minusSeconds(60), now.plusSeconds(3600), bob));
+    try (var proxy = start(cluster(trusting(revoking)))) {
+      var restored = withCrl(root.derCrl(1, now, now.plusSeconds(3600)));
+
+      assertThat(tryReload(proxy, cluster(trusting(restored))).toString())
+          .contains("lower number", "could undo a revocation");
+    }
+  }
+
+  @Test
   void shouldRevokeWhileBootstrapServerDoesNotResolve() throws Exception {
     var host = "kafka-" + port + ".temporary.test";
     var servers = List.of(new Endpoint(host, broker.endpoint().port()));
@@ -208,7 +267,10 @@ class TrustReloadTest {
   }
 
   private static String withCrlIssuedAt(Instant thisUpdate, IssuedCertificate... revoked) {
-    var crl = root.derCrl(thisUpdate, thisUpdate.plus(Duration.ofDays(1)), revoked);
+    return withCrl(root.derCrl(thisUpdate, thisUpdate.plus(Duration.ofDays(1)), revoked));
+  }
+
+  private static String withCrl(byte[] crl) {
     return root.root().toPem()
         + "-----BEGIN X509 CRL-----\n"
         + Base64.getMimeEncoder().encodeToString(crl)

@@ -34,10 +34,13 @@ public final class TestCertificateAuthority {
   private static final String SUBJECT_ALT_NAME_OID = "2.5.29.17";
   private static final byte[] ECDSA_WITH_SHA256 =
       HexFormat.of().parseHex("300a06082a8648ce3d040302");
+  private static final byte[] CRL_NUMBER_OID = HexFormat.of().parseHex("0603551d14");
   private static final DateTimeFormatter UTC_TIME =
       DateTimeFormatter.ofPattern("yyMMddHHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
   private static final int INTEGER_TAG = 0x02;
   private static final int BIT_STRING_TAG = 0x03;
+  private static final int OCTET_STRING_TAG = 0x04;
+  private static final int CRL_EXTENSIONS_TAG = 0xA0;
   private static final int UTC_TIME_TAG = 0x17;
   private static final int SEQUENCE_TAG = 0x30;
   private static final int DNS_NAME_TAG = 0x82;
@@ -128,6 +131,16 @@ public final class TestCertificateAuthority {
    * @param thisUpdate the time of issue and of each revocation
    */
   public byte[] derCrl(Instant thisUpdate, Instant nextUpdate, IssuedCertificate... revoked) {
+    return derCrl(1, thisUpdate, nextUpdate, revoked);
+  }
+
+  /** Like {@link #derCrl(Instant, Instant, IssuedCertificate...)}, with a CRL number below 128. */
+  public byte[] derCrl(
+      int number, Instant thisUpdate, Instant nextUpdate, IssuedCertificate... revoked) {
+    var numberExtension =
+        sequence(
+            CRL_NUMBER_OID,
+            encodeDer(OCTET_STRING_TAG, encodeDer(INTEGER_TAG, new byte[] {(byte) number})));
     var entries =
         Arrays.stream(revoked)
             .map(issued -> ((X509Certificate) issued.chain().getFirst()).getSerialNumber())
@@ -142,7 +155,8 @@ public final class TestCertificateAuthority {
             root.getCertificate().getSubjectX500Principal().getEncoded(),
             encodeTime(thisUpdate),
             encodeTime(nextUpdate),
-            entries.length == 0 ? new byte[0] : sequence(entries));
+            entries.length == 0 ? new byte[0] : sequence(entries),
+            encodeDer(CRL_EXTENSIONS_TAG, sequence(numberExtension)));
     try {
       var signer = Signature.getInstance("SHA256withECDSA");
       signer.initSign(root.getKeyPair().getPrivate());
