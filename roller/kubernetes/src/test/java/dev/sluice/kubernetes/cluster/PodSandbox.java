@@ -21,8 +21,11 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -169,7 +172,20 @@ final class PodSandbox {
 
   private void write(Path file, String content) throws IOException {
     Files.createDirectories(file.getParent());
-    Files.writeString(file, translate(content), ISO_8859_1);
+    String body = content.substring(content.indexOf('\n') + 1);
+    // A valid checksum has to stay valid, although the translation changes the file.
+    String text =
+        content.equals(withChecksum(body)) ? withChecksum(translate(body)) : translate(content);
+    Files.writeString(file, text, ISO_8859_1);
+  }
+
+  private static String withChecksum(String body) {
+    try {
+      byte[] digest = MessageDigest.getInstance("SHA-256").digest(body.getBytes(ISO_8859_1));
+      return "# sha256: " + HexFormat.of().formatHex(digest) + "\n" + body;
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("SHA-256 is not available", e);
+    }
   }
 
   private Volume volumeOf(VolumeMount mount) {
