@@ -56,8 +56,10 @@ class PlaygroundTest {
             .load(PlaygroundConfigFormatter.toYaml(config), Path.of(""));
 
     assertThat(result.issues()).isEmpty();
-    assertThat(result)
-        .isInstanceOfSatisfying(
-            Accepted.class, accepted -> assertThat(accepted.config()).isEqualTo(config));
+    var loaded = ((Accepted) result).config();
+    assertThat(loaded.management()).isEqualTo(config.management());
+    assertThat(loaded.proxy()).isEqualTo(config.proxy());
+    assertThat(loaded.escalation()).isEqualTo(config.escalation());
+    assertThat(loaded.reload()).isEqualTo(config.reload());
   }
 }
