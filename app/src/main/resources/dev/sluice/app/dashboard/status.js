@@ -53,6 +53,12 @@ export function findProblems(cluster) {
     const next = cluster.retry?.at ? `Next retry at ${formatTime(cluster.retry.at)}.` : "No automatic retry is scheduled. Fix the cause, then start it.";
     add("error", `${cluster.lastFailure?.message ?? cluster.reason.message} Attempt ${cluster.attempts}. ${next}`);
   }
+  if (state === "stopped" && cluster.reason.code === "prepare_failed") {
+    add("error", `${cluster.reason.message} It stays drained. Fix the cause, then start it.`);
+  }
+  if (upstream?.status === "refused") {
+    add("error", cluster.reason.message);
+  }
   const unreachable = upstream?.brokers.filter(({ reachable }) => reachable === false) ?? [];
   if (unreachable.length > 0) {
     const [{ nodeId, address, lastError }] = unreachable;

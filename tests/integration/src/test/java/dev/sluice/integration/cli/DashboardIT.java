@@ -147,9 +147,8 @@ class DashboardIT {
   private void verifyFailureAndRetry() throws Exception {
     try (var _ = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
       clickAndConfirm("orders", "start");
-      browser.awaitText("[data-cluster=orders] .badge", "failed");
       browser.awaitText("[data-cluster=orders] .notice", "Cannot listen: port " + port);
-      browser.awaitText("#proxy", "1 of 2 serving");
+      browser.awaitText("[data-cluster=orders] .badge", "stopped");
     }
     clickAndConfirm("orders", "start");
     browser.awaitText("[data-cluster=orders] .badge", "serving");
