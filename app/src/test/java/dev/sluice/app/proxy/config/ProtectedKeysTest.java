@@ -1,11 +1,10 @@
 package dev.sluice.app.proxy.config;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static dev.sluice.app.ConfigChecksums.withChecksum;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
-import dev.sluice.proxy.tls.FileReference;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -152,7 +151,7 @@ class ProtectedKeysTest {
   @ParameterizedTest
   @MethodSource("files")
   void shouldAcceptFileWithChecksumOnlyIfItIsComplete(String file) {
-    var text = "# sha256: " + FileReference.digestOf(file.getBytes(UTF_8)) + "\n" + file;
+    var text = withChecksum(file);
 
     assertThat(tryLoad(text).orElseThrow().keys().findUnconfirmed(Map.of())).isEmpty();
     assertThat(IntStream.range(0, text.length()))
@@ -177,8 +176,7 @@ class ProtectedKeysTest {
         (MANAGEMENT + DEFINITIONS + HEAD + TAILS.get(1))
             .replace("ten.a.", "${env:PREFIX:-other.}")
             .replace("api.p12", "api.p12, storePassword: { password: '${env:PASSWORD:-none}' }");
-    var text =
-        checksum ? "# sha256: " + FileReference.digestOf(file.getBytes(UTF_8)) + "\n" + file : file;
+    var text = checksum ? withChecksum(file) : file;
     var running =
         new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.of("ten."))
             .load(text, Path.of(""));

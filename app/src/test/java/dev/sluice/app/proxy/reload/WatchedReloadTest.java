@@ -1,6 +1,6 @@
 package dev.sluice.app.proxy.reload;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static dev.sluice.app.ConfigChecksums.withChecksum;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -290,10 +290,6 @@ class WatchedReloadTest {
             HttpRequest.newBuilder(uri).method(method, BodyPublishers.noBody()).build(),
             BodyHandlers.ofString())
         .body();
-  }
-
-  static String withChecksum(String text) {
-    return "# sha256: " + FileReference.digestOf(text.getBytes(UTF_8)) + "\n" + text;
   }
 
   private static String yaml(int gatewayPort) {

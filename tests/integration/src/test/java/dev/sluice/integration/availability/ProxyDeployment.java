@@ -1,5 +1,6 @@
 package dev.sluice.integration.availability;
 
+import static dev.sluice.app.ConfigChecksums.withChecksum;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -157,7 +158,9 @@ final class ProxyDeployment implements AutoCloseable {
   void failTakeOver() throws IOException, InterruptedException {
     int usedPort = FreePorts.allocateRange(BROKERS + 1);
     try (var _ = new ServerSocket(usedPort, 1, InetAddress.getByName(hosts.getFirst()))) {
-      var next = launch(0, config(0) + virtualCluster("payments", 0, usedPort), "--take-over");
+      var next =
+          launch(
+              0, withChecksum(config(0) + virtualCluster("payments", 0, usedPort)), "--take-over");
       next.awaitExit();
       assertThat(next.output()).contains(String.valueOf(usedPort), "in use");
       assertThat(awaitExit(next)).as("exit status of the failed take-over").isNotZero();

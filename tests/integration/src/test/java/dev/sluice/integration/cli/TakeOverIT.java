@@ -1,5 +1,6 @@
 package dev.sluice.integration.cli;
 
+import static dev.sluice.app.ConfigChecksums.withChecksum;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -107,7 +108,7 @@ class TakeOverIT {
       echo(client);
 
       var unresolvable = Files.readString(Path.of(config)).replace("Servers: \"", "Servers: \"x");
-      var file = Files.writeString(dir.resolve("unresolvable.yaml"), unresolvable);
+      var file = Files.writeString(dir.resolve("unresolvable.yaml"), withChecksum(unresolvable));
       var failing = start("proxy", "-c", file.toString(), "--take-over");
       assertThat(failing.awaitExit()).isEqualTo(1);
       assertThat(failing.output()).contains("Cannot take over. Virtual cluster orders has failed");
@@ -129,8 +130,9 @@ class TakeOverIT {
         var slow =
             Files.writeString(
                 dir.resolve("slow.yaml"),
-                Files.readString(Path.of(config))
-                    .replace(broker.endpoint().toString(), hungBroker.endpoint().toString()));
+                withChecksum(
+                    Files.readString(Path.of(config))
+                        .replace(broker.endpoint().toString(), hungBroker.endpoint().toString())));
         var killed = start("proxy", "-c", slow.toString(), "--take-over");
         old.awaitOutput("Process " + killed.pid() + " is taking over");
         killed.signal("KILL");

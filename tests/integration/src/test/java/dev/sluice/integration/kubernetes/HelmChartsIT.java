@@ -1,5 +1,6 @@
 package dev.sluice.integration.kubernetes;
 
+import static dev.sluice.app.ConfigChecksums.withChecksum;
 import static dev.sluice.kubernetes.HelmChart.PROXY;
 import static dev.sluice.kubernetes.HelmChart.ROLLER;
 import static dev.sluice.kubernetes.HelmChart.STATEFUL_SET_VALUES;
@@ -12,10 +13,7 @@ import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.kubernetes.HelmChart;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.client.utils.Serialization;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.security.MessageDigest;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
@@ -80,13 +78,10 @@ class HelmChartsIT {
   }
 
   @Test
-  void shouldConfirmProxyConfigWithItsChecksum() throws Exception {
-    var lines =
-        find(PROXY.render(BOOTSTRAP), "ConfigMap").at("/data/proxy.yaml").asText().split("\n", 2);
-    var digest =
-        MessageDigest.getInstance("SHA-256").digest(lines[1].getBytes(StandardCharsets.UTF_8));
+  void shouldConfirmProxyConfigWithItsChecksum() {
+    var file = find(PROXY.render(BOOTSTRAP), "ConfigMap").at("/data/proxy.yaml").asText();
 
-    assertThat(lines[0]).isEqualTo("# sha256: " + HexFormat.of().formatHex(digest));
+    assertThat(file).isEqualTo(withChecksum(file.split("\n", 2)[1]));
   }
 
   @Test
