@@ -227,7 +227,11 @@ final class PlannerMutants {
                         node.withChecks(
                             node.checks()
                                 .withClients(
-                                    node.checks().listeners(), List.of(), Optional.empty())))),
+                                    node.checks().listeners(),
+                                    node.checks().canaries().stream()
+                                        .map(PlannerMutants::healthy)
+                                        .toList(),
+                                    Optional.empty())))),
         new Mutant<>(
             "does not verify dynamic updates",
             Set.of(RollInvariant.BAD_CHANGE_REACHES_ONE_NODE),
@@ -431,6 +435,17 @@ final class PlannerMutants {
                 checks.shutdown(),
                 checks.lag(),
                 checks.coordinatorsLoaded()));
+  }
+
+  private static CanaryStatus healthy(CanaryStatus canary) {
+    var counts = new CanaryStatus.Counts(canary.counts().total(), 0, canary.counts().needsKey());
+    return new CanaryStatus(
+        canary.name(),
+        canary.connectedAt(),
+        canary.route(),
+        counts,
+        Optional.empty(),
+        canary.failingSince());
   }
 
   private static CanaryStatus withoutRetries(CanaryStatus canary) {
