@@ -2,6 +2,7 @@ package dev.sluice.planner;
 
 import dev.sluice.planner.batching.BatchSolver;
 import dev.sluice.planner.change.Check;
+import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.history.NodeHistory;
@@ -135,7 +136,12 @@ final class NextStepPlanner {
     }
     Optional<HaltReason> halt = new HaltDetector(nodes, history, policy).detect();
     if (halt.isPresent()) {
-      return halt(halt.get());
+      // No node can be confirmed while the quorum is down, so report what keeps it down.
+      if (halt.get() instanceof HaltReason.RestartFailed failed
+          && failed.type() == Failure.Type.UNCONFIRMED) {
+        blocked.addAll(votersThatBlockQuorum());
+      }
+      return blocked.isEmpty() ? halt(halt.get()) : waitOrHalt();
     }
     List<NodeAssessment> restarting = restartingNodes();
     // Harm that is already known must not wait for the end of a soak.
@@ -169,6 +175,17 @@ final class NextStepPlanner {
       }
     }
     return nextAction().map(this::applyMaintenanceWindows).orElseGet(this::waitOrHalt);
+  }
+
+  private List<BlockedNode> votersThatBlockQuorum() {
+    List<BlockedNode> voters = new ArrayList<>();
+    if (quorum.hasMajorityDown() || quorum.isConfirmedLeaderless()) {
+      for (RollStage stage : List.of(RollStage.NOT_RUNNING, RollStage.NOT_READY)) {
+        var candidates = stages.candidatesFor(stage).stream().filter(NodeAssessment::isController);
+        voters.addAll(withoutExempt(check(stage, candidates.map(List::of).toList())));
+      }
+    }
+    return voters;
   }
 
   /** Harm is what a rollback is for, so it is reported afterward. */
@@ -408,6 +425,21 @@ final class NextStepPlanner {
                           && node.nodeId() == retrying.get().nodeId()))
           .toList();
     }
+    // An update that is no longer retried is still unverified, so its node restarts first. The
+    // active controller has to wait for the other voters.
+    List<NodeAssessment> unverified =
+        nodes.stream().filter(node -> node.selected() && hasIncompleteUpdate(node)).toList();
+    if (!unverified.isEmpty()) {
+      boolean includesVoter = unverified.stream().anyMatch(NodeAssessment::isController);
+      candidates =
+          candidates.stream()
+              .filter(
+                  node ->
+                      unverified.contains(node)
+                          || !node.isReady()
+                          || (includesVoter && node.isController()))
+              .toList();
+    }
     if (stage == RollStage.RECONFIGURE || history.maintenance().unfinished().isEmpty()) {
       return candidates;
     }
@@ -418,12 +450,16 @@ final class NextStepPlanner {
 
   /** An update may take effect at any time, so no other node is changed until it is verified. */
   private boolean isRetryingUpdate(NodeAssessment node) {
-    NodeHistory nodeHistory = history.forNode(node.nodeId());
-    return nodeHistory.hasPendingUpdate()
-        && node.change() instanceof NodeChange.Applying
-        && !node.isChanging()
+    int attempts = history.forNode(node.nodeId()).attempts().updates();
+    return hasIncompleteUpdate(node)
         && (node.failedCheck().isPresent()
-            || (node.selected() && nodeHistory.attempts().updates() < RollPolicy.MAX_ATTEMPTS));
+            || (node.selected() && attempts < RollPolicy.MAX_ATTEMPTS));
+  }
+
+  private boolean hasIncompleteUpdate(NodeAssessment node) {
+    return history.forNode(node.nodeId()).hasPendingUpdate()
+        && node.change() instanceof NodeChange.Applying
+        && !node.isChanging();
   }
 
   private Optional<RollDecision> actionForStage(RollStage stage, List<NodeAssessment> candidates) {

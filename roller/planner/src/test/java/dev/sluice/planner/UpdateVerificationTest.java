@@ -111,18 +111,14 @@ class UpdateVerificationTest {
   }
 
   @Test
-  void shouldCorrectFailedNodeBeforeRetryingRejectedUpdateOfOtherNode() {
+  void shouldRestartNodeThatRejectsUpdateBeforeUpdatingAnother() {
     var roll = RollTestDriver.begin(cluster.rejectsConfigUpdates(1), RollPolicy.DEFAULT);
-    while (!roll.reconfigurations.contains(List.of(2))) {
+    while (roll.batches.isEmpty()) {
       assertThat(roll.step()).isNotInstanceOfAny(RollDecision.Done.class, RollDecision.Halt.class);
     }
-    cluster.brokenListeners(2, "CLIENT");
-    var next = roll.finish().resume();
-    cluster.pendingUpdates(2, CORRECTION);
 
-    next.step();
-
-    assertThat(next.reconfigurations).containsExactly(List.of(2));
+    assertThat(roll.reconfigurations).containsOnly(List.of(1));
+    assertThat(roll.batches).containsExactly(List.of(1));
   }
 
   @Test
