@@ -179,7 +179,7 @@ final class NextStepPlanner {
 
   private List<BlockedNode> votersThatBlockQuorum() {
     List<BlockedNode> voters = new ArrayList<>();
-    if (quorum.hasMajorityDown() || quorum.isConfirmedLeaderless()) {
+    if (quorum.isUnknown() || quorum.isLost() || quorum.hasMajorityDown()) {
       for (RollStage stage : List.of(RollStage.NOT_RUNNING, RollStage.NOT_READY)) {
         var candidates = stages.candidatesFor(stage).stream().filter(NodeAssessment::isController);
         voters.addAll(withoutExempt(check(stage, candidates.map(List::of).toList())));
