@@ -25,7 +25,7 @@
     <module>proxy/example-filter</module>
     <module>proxy/runtime</module>
     <module>proxy/take-over</module>
-    <module>proxy/switchover</module>
+    <module>switchover</module>
     <module>roller/runtime</module>
     <module>roller/kubernetes</module>
     <module>tools/local-cluster</module>

@@ -10,6 +10,7 @@ import dev.sluice.app.roller.config.KafkaClientConfig;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.tls.OAuthAllowLists;
 import dev.sluice.roller.cluster.client.ClientSettings;
+import dev.sluice.switchover.ConnectMirror;
 import dev.sluice.switchover.KafkaCluster;
 import dev.sluice.switchover.Mirror;
 import java.io.IOException;

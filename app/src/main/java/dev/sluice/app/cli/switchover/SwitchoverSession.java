@@ -5,7 +5,7 @@ import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ProgressLine;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
-import dev.sluice.app.proxy.config.SwitchoverMapFile;
+import dev.sluice.switchover.SwitchoverMapFile;
 import dev.sluice.switchover.SwitchoverParties;
 import dev.sluice.switchover.SwitchoverPlan;
 import java.io.IOException;

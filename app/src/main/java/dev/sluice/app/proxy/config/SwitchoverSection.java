@@ -9,6 +9,7 @@ import dev.sluice.lifecycle.switchover.Markers;
 import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.SwitchoverTarget;
 import dev.sluice.proxy.tls.FileReference;
+import dev.sluice.switchover.SwitchoverMapFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

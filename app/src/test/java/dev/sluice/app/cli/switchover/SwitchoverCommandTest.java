@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.sluice.app.cli.CommandLineFactory;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
-import dev.sluice.app.proxy.config.SwitchoverMapFile;
+import dev.sluice.switchover.SwitchoverMapFile;
 import dev.sluice.filters.switchover.SwitchoverMap;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -6,7 +6,7 @@ import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.proxy.config.ProxyConfigLoader;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
-import dev.sluice.app.proxy.config.SwitchoverMapFile;
+import dev.sluice.switchover.SwitchoverMapFile;
 import dev.sluice.filters.switchover.SwitchoverFilterFactory;
 import dev.sluice.proxy.config.ConfigHash;
 import dev.sluice.proxy.config.FilterConfig;

@@ -1,4 +1,4 @@
-package dev.sluice.app.proxy.config;
+package dev.sluice.switchover;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonParser;

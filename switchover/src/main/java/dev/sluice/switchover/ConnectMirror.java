@@ -1,11 +1,9 @@
-package dev.sluice.app.cli.switchover;
+package dev.sluice.switchover;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import dev.sluice.app.cli.proxy.ApiPaths;
-import dev.sluice.app.http.Json;
-import dev.sluice.switchover.Mirror;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.net.URI;
+import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -19,7 +17,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Stops and resumes the mirror's connector through the REST API of Kafka Connect 3.5 or later. */
-final class ConnectMirror implements Mirror {
+public final class ConnectMirror implements Mirror {
 
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(15);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
@@ -35,9 +33,9 @@ final class ConnectMirror implements Mirror {
   private final Optional<String> credentials;
 
   /** Sends the URL's user and password, if any, with basic authentication. */
-  ConnectMirror(URI url, String connector) {
+  public ConnectMirror(URI url, String connector) {
     var base = url.toString().replaceFirst("//[^/]*@", "//").replaceFirst("/$", "");
-    connectorUrl = base + "/connectors/" + ApiPaths.encode(connector);
+    connectorUrl = base + "/connectors/" + URLEncoder.encode(connector, StandardCharsets.UTF_8).replace("+", "%20");
     credentials =
         Optional.ofNullable(url.getUserInfo())
             .map(user -> Base64.getEncoder().encodeToString(user.getBytes(StandardCharsets.UTF_8)));
@@ -71,7 +69,7 @@ final class ConnectMirror implements Mirror {
 
   /** Returns the state of the connector, followed by those of its tasks. */
   private List<String> states() throws IOException, InterruptedException {
-    var status = Json.deserialize(send("GET", "/status"), JsonNode.class);
+    var status = new ObjectMapper().readTree(send("GET", "/status"));
     return Stream.concat(Stream.of(status.path("connector")), status.path("tasks").valueStream())
         .map(part -> part.path("state").asText())
         .toList();
