@@ -184,7 +184,8 @@ class ClusterIdentityIT {
           assertThat(topics.isDone()).as("the second tenant was served").isFalse();
           await()
               .atMost(TIMEOUT)
-              .untilAsserted(() -> assertThat(run(0, "status")).contains("refused", "overlap"));
+              .untilAsserted(
+                  () -> assertThat(run(0, "status")).contains("refused", "conflicts with filter"));
         } finally {
           inner.close(Duration.ZERO);
         }
@@ -199,7 +200,7 @@ class ClusterIdentityIT {
           Files.readString(config)
               .replace("name: sasl", "name: added")
               .replace(address(first, "sasl"), alias));
-      assertThat(run(1, "reload --dry-run")).contains("overlap");
+      assertThat(run(1, "reload --dry-run")).contains("conflicts with filter");
     }
   }
 
