@@ -56,7 +56,7 @@ async function produce(task) {
   const partitions = new WeakMap();
   const partitioner = Partitioners.DefaultPartitioner();
   const createPartitioner = () => (input) => partitions.set(input.message, partitioner(input)).get(input.message);
-  const producer = createClient(task).producer({ createPartitioner });
+  const producer = createClient(task).producer({ createPartitioner, idempotent: "AUDIT_IDEMPOTENCE" in process.env });
   await producer.connect();
   let sequence = 0;
   let nextSendMs = performance.now();

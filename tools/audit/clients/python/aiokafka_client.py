@@ -2,6 +2,8 @@
 
 import asyncio
 
+import os
+
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, ConsumerRebalanceListener
 from aiokafka.errors import KafkaError
 from aiokafka.helpers import create_ssl_context
@@ -25,7 +27,7 @@ def common_config(task):
 
 
 async def produce(task):
-    producer = AIOKafkaProducer(**common_config(task), acks="all")
+    producer = AIOKafkaProducer(**common_config(task), acks="all", enable_idempotence="AUDIT_IDEMPOTENCE" in os.environ)
     await producer.start()
 
     def delivery_callback(sequence):

@@ -1,5 +1,6 @@
 """The audit client for confluent-kafka, which bundles librdkafka."""
 
+import os
 import time
 
 from confluent_kafka import Consumer, KafkaException, Producer, libversion
@@ -28,7 +29,7 @@ def create_topic(task):
 
 
 def produce(task):
-    producer = Producer({**common_config(task), "acks": "all"})
+    producer = Producer({**common_config(task), "acks": "all", "enable.idempotence": "AUDIT_IDEMPOTENCE" in os.environ})
 
     def delivery_callback(sequence):
         def callback(error, message):

@@ -1,5 +1,6 @@
 """The audit client for kcat, which runs as a subprocess. Uses only the standard library."""
 
+import os
 import subprocess
 import sys
 import threading
@@ -11,6 +12,8 @@ from harness import Task, RateLimiter, RebalanceReporter, emit, librdkafka_secur
 def start_kcat(task, *arguments, **pipes):
     # Without -E, kcat exits when all its connections are down, and its later records cannot be checked.
     settings = ["-E", "-b", task.bootstrap, "-X", "client.id=" + task.client]
+    if "AUDIT_IDEMPOTENCE" in os.environ and "-P" in arguments:
+        settings += ["-X", "enable.idempotence=true"]
     for name, value in librdkafka_security_config(task.security).items():
         settings += ["-X", name + "=" + value]
     return subprocess.Popen(

@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"os"
 	"strings"
 	"sync"
 
@@ -28,6 +29,10 @@ func newConfig(task *harness.Task) *sarama.Config {
 	config.ClientID = task.Client
 	config.Producer.RequiredAcks = sarama.WaitForAll
 	config.Producer.Return.Successes = true
+	if _, set := os.LookupEnv("AUDIT_IDEMPOTENCE"); set {
+		config.Producer.Idempotent = true
+		config.Net.MaxOpenRequests = 1
+	}
 	config.Consumer.Return.Errors = true
 	config.Consumer.Offsets.Initial = sarama.OffsetOldest
 	if security := task.Security; security != nil {
