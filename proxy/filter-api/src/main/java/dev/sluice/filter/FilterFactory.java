@@ -31,6 +31,14 @@ public interface FilterFactory {
   }
 
   /**
+   * Returns what the filter puts in front of all topic names, group IDs and transactional IDs. A
+   * switchover moves only the resources with that prefix.
+   */
+  default String namePrefix(Settings settings) {
+    return "";
+  }
+
+  /**
    * Checks whether two virtual clusters can use two definitions of this type with the same Kafka
    * cluster. A configuration with a conflict is rejected when it is loaded.
    *

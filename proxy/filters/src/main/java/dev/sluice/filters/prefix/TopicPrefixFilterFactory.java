@@ -42,6 +42,11 @@ public final class TopicPrefixFilterFactory implements FilterFactory {
     return true;
   }
 
+  @Override
+  public String namePrefix(Settings settings) {
+    return settings.get(PREFIX);
+  }
+
   /** Rejects overlapping prefixes, which would expose one tenant's resources to the other. */
   @Override
   public Optional<String> findConflict(Settings firstSettings, Settings secondSettings) {
