@@ -1,0 +1,58 @@
+package dev.sluice.lifecycle.switchover;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ControlLogTest {
+
+  @ParameterizedTest
+  @CsvSource({
+    "started a 0; committed a 0; aborted a 0, COMMITTED",
+    "started a 0; aborted a 0; committed a 0, ABORTED",
+    "committed a 0, READY",
+    "started a 0; committed b 0, STARTED",
+    "started a 0; unfenced a 0, STARTED",
+    "aborted a 0; started a 0, READY",
+    "started a 0; aborted a 0; unfenced a 0; started a 0; committed a 0, UNFENCED",
+    "prepared - 0; started a 0; committed a 0; finished a 0, FINISHED",
+    "started a 0; commit a 0; committed a 0, DAMAGED",
+    "started a 0; committed a 0; junk, COMMITTED"
+  })
+  void shouldLetFirstDecisionWin(String records, ControlLog.State expected) {
+    var log = ControlLog.empty("id").apply(ControlRecord.prepared("").format());
+    for (var record : records.split("; ", -1)) {
+      log = log.apply(record + " payload");
+    }
+
+    assertThat(log.state()).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "fenced a 0; claimed a 0; reopened a 0; unfenced a 0, CLAIMED",
+    "fenced a 0; reopened a 0; claimed a 0, REOPENING",
+    "fenced a 0; claimed a 0; aborted a 0; unfenced a 0, OPEN",
+    "fenced a 0; claimed a 0; aborted b 0, CLAIMED",
+    "reopened a 0; fenced a 0; claimed a 0, OPEN",
+    "fenced a 0; junk; reopened a 0, DAMAGED"
+  })
+  void shouldLetReopeningCompeteWithClaim(String records, FenceLog.State expected) {
+    var log = FenceLog.empty("id").apply(ControlRecord.prepared("orders").format());
+    for (var record : records.split("; ", -1)) {
+      log = log.apply(record + " payload");
+    }
+
+    assertThat(log.state()).isEqualTo(expected);
+  }
+
+  @Test
+  void shouldIgnoreAttemptInRecreatedTopic() {
+    var log = ControlLog.empty("new").apply("started a 0 plan").apply("committed a 0 ");
+
+    assertThat(log.state()).isEqualTo(ControlLog.State.EMPTY);
+    assertThat(FenceLog.empty("new").apply("fenced a 0 ").isUnfinished()).isFalse();
+  }
+}
