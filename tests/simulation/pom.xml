@@ -34,6 +34,18 @@
       <artifactId>planner</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- For ProducerTable, which needs nothing else. -->
+    <dependency>
+      <groupId>dev.sluice</groupId>
+      <artifactId>filters</artifactId>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>

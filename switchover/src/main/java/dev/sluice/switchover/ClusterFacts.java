@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.NodeApiVersions;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ProducerState;
 import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.clients.admin.TransactionDescription;
@@ -29,7 +30,7 @@ import org.apache.kafka.common.errors.TransactionalIdNotFoundException;
  * What was read from the source or the target about the topics and groups that move.
  *
  * @param unavailable the partitions that are offline, under-replicated or being reassigned
- * @param logs empty if a partition is unavailable
+ * @param logs empty if a partition is unavailable, and so is {@code producers}
  * @param scramUsers each user's mechanisms
  * @param producerIds the next ID of each broker
  */
@@ -38,6 +39,7 @@ record ClusterFacts(
     Map<String, TopicSettings> settings,
     Set<TopicPartition> unavailable,
     Map<TopicPartition, LogRange> logs,
+    Map<TopicPartition, List<ProducerState>> producers,
     Map<String, Group> groups,
     Set<AclBinding> acls,
     Map<String, Set<ScramMechanism>> scramUsers,
@@ -63,11 +65,13 @@ record ClusterFacts(
             partition ->
                 topology.partition(partition).filter(Topology.Partition::isHealthy).isEmpty())
         .forEach(unavailable::add);
+    var readable = unavailable.isEmpty() ? partitions : List.<TopicPartition>of();
     return new ClusterFacts(
         topology,
         cluster.settings(topology.topics().keySet()),
         unavailable,
-        new KafkaLogReader(cluster).ranges(unavailable.isEmpty() ? partitions : List.of()),
+        new KafkaLogReader(cluster).ranges(readable),
+        cluster.producers(readable),
         GroupOffsets.read(cluster, prefix, topology.topics().keySet()),
         cluster.call("read the ACLs", DESCRIBE_CLUSTER, ClusterFacts::readAcls),
         cluster.call("read the SCRAM users", DESCRIBE_CLUSTER, ClusterFacts::readScramUsers),
@@ -93,8 +97,8 @@ record ClusterFacts(
                         .collect(toSet())));
   }
 
-  /** Returns the topics in the brokers' log directories, which topic ACLs do not hide. */
-  static Set<String> readStoredTopics(KafkaCluster cluster, Topology topology)
+  /** Returns the bytes of each topic's replicas. Topic ACLs do not hide log directories. */
+  static Map<String, Long> readStoredTopics(KafkaCluster cluster, Topology topology)
       throws IOException, InterruptedException {
     var brokers = topology.brokers().stream().map(Node::id).toList();
     return cluster.call(
@@ -103,9 +107,12 @@ record ClusterFacts(
         admin ->
             admin.describeLogDirs(brokers).allDescriptions().get().values().stream()
                 .flatMap(directories -> directories.values().stream())
-                .flatMap(directory -> directory.replicaInfos().keySet().stream())
-                .map(TopicPartition::topic)
-                .collect(toSet()));
+                .flatMap(directory -> directory.replicaInfos().entrySet().stream())
+                .collect(
+                    toMap(
+                        replica -> replica.getKey().topic(),
+                        replica -> replica.getValue().size(),
+                        Long::sum)));
   }
 
   /** Describes the transactional IDs with the prefix. */

@@ -1,5 +1,6 @@
 package dev.sluice.switchover;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.net.URI;
@@ -23,6 +24,7 @@ public final class ConnectMirror implements Mirror {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
   private static final int MAX_CONFLICTS = 250;
   private static final int CONFLICT = 409;
+  private static final String KAFKA_ERRORS = "org.apache.kafka.common.errors.";
 
   private final HttpClient http =
       HttpClient.newBuilder()
@@ -35,23 +37,62 @@ public final class ConnectMirror implements Mirror {
   /** Sends the URL's user and password, if any, with basic authentication. */
   public ConnectMirror(URI url, String connector) {
     var base = url.toString().replaceFirst("//[^/]*@", "//").replaceFirst("/$", "");
-    connectorUrl = base + "/connectors/" + URLEncoder.encode(connector, StandardCharsets.UTF_8).replace("+", "%20");
+    connectorUrl =
+        base
+            + "/connectors/"
+            + URLEncoder.encode(connector, StandardCharsets.UTF_8).replace("+", "%20");
     credentials =
         Optional.ofNullable(url.getUserInfo())
             .map(user -> Base64.getEncoder().encodeToString(user.getBytes(StandardCharsets.UTF_8)));
   }
 
   @Override
-  public Optional<Boolean> isRunning() throws IOException, InterruptedException {
-    var states = states();
-    return Optional.of(states.size() > 1 && states.stream().allMatch("RUNNING"::equals));
+  public void requireId(String id) throws IOException, InterruptedException {
+    if (!new ObjectMapper().readTree(send("GET", "/config")).path(ID_KEY).asText().equals(id)) {
+      throw new IOException(
+          "%s is not this switchover's mirror, because it lacks the setting %s=%s that 'prepare' prints. Correct mirror.connector."
+              .formatted(connectorUrl, ID_KEY, id));
+    }
+  }
+
+  @Override
+  public void requireRunning() throws IOException, InterruptedException {
+    if (!isRunning()) {
+      throw new IOException(
+          "The mirror at " + connectorUrl + " or one of its tasks is not running. Start it.");
+    }
+  }
+
+  private boolean isRunning() throws IOException, InterruptedException {
+    var parts = parts();
+    for (var part : parts) {
+      if (part.path("state").asText().equals("FAILED")) {
+        throw new IOException(
+            "The mirror has failed with %s. See %s/status."
+                .formatted(rootCause(part.path("trace").asText()), connectorUrl));
+      }
+    }
+    return parts.size() > 1
+        && parts.stream().allMatch(part -> part.path("state").asText().equals("RUNNING"));
+  }
+
+  /** Only the message of a protocol error is shown, because any other may quote a password. */
+  static String rootCause(String trace) {
+    var causes = trace.split("(?m)^Caused by: ", -1);
+    var line = causes[causes.length - 1].lines().findFirst().orElse("an unknown error");
+    return line.startsWith(KAFKA_ERRORS)
+        ? line.substring(KAFKA_ERRORS.length()).replaceFirst("\\.$", "")
+        : line.replaceFirst(":.*", "");
   }
 
   /** Unlike a paused connector, a stopped one has closed its producers and stored its offsets. */
   @Override
   public void stop() throws IOException, InterruptedException {
     send("PUT", "/stop");
-    while (!states().equals(List.of("STOPPED"))) {
+    while (!parts().stream()
+        .map(part -> part.path("state").asText())
+        .toList()
+        .equals(List.of("STOPPED"))) {
       Thread.sleep(POLL_INTERVAL);
     }
   }
@@ -59,19 +100,15 @@ public final class ConnectMirror implements Mirror {
   @Override
   public void start() throws IOException, InterruptedException {
     send("PUT", "/resume");
-    while (!isRunning().orElseThrow()) {
-      if (states().contains("FAILED")) {
-        throw new IOException("The mirror has failed. See " + connectorUrl + "/status.");
-      }
+    while (!isRunning()) {
       Thread.sleep(POLL_INTERVAL.multipliedBy(10));
     }
   }
 
-  /** Returns the state of the connector, followed by those of its tasks. */
-  private List<String> states() throws IOException, InterruptedException {
+  /** Returns the status of the connector, followed by those of its tasks. */
+  private List<JsonNode> parts() throws IOException, InterruptedException {
     var status = new ObjectMapper().readTree(send("GET", "/status"));
     return Stream.concat(Stream.of(status.path("connector")), status.path("tasks").valueStream())
-        .map(part -> part.path("state").asText())
         .toList();
   }
 

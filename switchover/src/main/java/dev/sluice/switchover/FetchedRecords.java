@@ -34,6 +34,8 @@ final class FetchedRecords {
   /** The end of the batches that were read, and at first the fetch offset. */
   private long readUntil;
 
+  private @Nullable RecordBatch current;
+
   FetchedRecords(long fetchOffset, FetchResponseData.PartitionData data) {
     batches = FetchResponse.recordsOrFail(data).batches().iterator();
     lastStableOffset = data.lastStableOffset();
@@ -47,6 +49,11 @@ final class FetchedRecords {
       read(batches.next());
     }
     return records.peek();
+  }
+
+  /** Returns the batch of the record that {@link #peek} has returned. */
+  RecordBatch batch() {
+    return Objects.requireNonNull(current);
   }
 
   void skip() {
@@ -65,6 +72,7 @@ final class FetchedRecords {
   }
 
   private void read(RecordBatch batch) {
+    current = batch;
     while (!aborted.isEmpty() && aborted.element().firstOffset() <= batch.lastOffset()) {
       abortedProducers.add(aborted.remove().producerId());
     }

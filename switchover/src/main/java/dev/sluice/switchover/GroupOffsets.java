@@ -3,6 +3,8 @@ package dev.sluice.switchover;
 import static java.util.stream.Collectors.toMap;
 import static java.util.stream.Collectors.toSet;
 
+import dev.sluice.filters.switchover.SwitchoverMap;
+import dev.sluice.switchover.LogComparison.PartitionOffset;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.HashMap;
@@ -14,6 +16,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.GroupListing;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.GroupState;
@@ -59,7 +62,20 @@ final class GroupOffsets {
                       .filter(GroupOffsets::isActive)
                       .map(GroupListing::groupId)
                       .toList());
-          var offsets = list(admin, consumers.stream().map(GroupListing::groupId).toList());
+          // A classic group of any protocol type can commit offsets.
+          var offsets =
+              list(
+                  admin,
+                  listings.stream()
+                      .filter(
+                          group ->
+                              group
+                                  .type()
+                                  .filter(
+                                      type -> type == GroupType.SHARE || type == GroupType.STREAMS)
+                                  .isEmpty())
+                      .map(GroupListing::groupId)
+                      .toList());
           var described = descriptions.all().get();
           var groups = new TreeMap<String, Group>();
           for (var listing : listings) {
@@ -97,33 +113,51 @@ final class GroupOffsets {
       Admin admin, Collection<String> groups) throws ExecutionException, InterruptedException {
     var specs =
         groups.stream().collect(toMap(group -> group, _ -> new ListConsumerGroupOffsetsSpec()));
-    return admin.listConsumerGroupOffsets(specs).all().get();
+    return admin
+        .listConsumerGroupOffsets(specs, new ListConsumerGroupOffsetsOptions().requireStable(true))
+        .all()
+        .get();
   }
 
-  /** Returns a group's offsets for the target. The source's leader epochs mean nothing there. */
-  static Map<TopicPartition, OffsetAndMetadata> translate(Group group, SwitchoverPlan plan) {
-    var translated = new HashMap<TopicPartition, OffsetAndMetadata>();
-    group
-        .offsets()
-        .forEach(
-            (partition, committed) ->
-                translated.put(
-                    partition,
-                    new OffsetAndMetadata(
-                        Math.max(0, committed.offset() - plan.delta(partition)),
-                        committed.metadata())));
+  /**
+   * Returns each group's offsets for the target, at the first record that it has not committed. The
+   * source's leader epochs mean nothing there.
+   */
+  static SortedMap<String, Map<TopicPartition, OffsetAndMetadata>> translate(
+      Map<String, Group> groups, LogComparison logs) throws IOException, InterruptedException {
+    var located =
+        logs.locate(
+            groups.values().stream()
+                .flatMap(group -> group.offsets().entrySet().stream())
+                .filter(commit -> logs.cursors().containsKey(commit.getKey()))
+                .map(commit -> new PartitionOffset(commit.getKey(), commit.getValue().offset()))
+                .toList());
+    var translated = new TreeMap<String, Map<TopicPartition, OffsetAndMetadata>>();
+    groups.forEach(
+        (name, group) -> {
+          var offsets = new HashMap<TopicPartition, OffsetAndMetadata>();
+          group
+              .offsets()
+              .forEach(
+                  (partition, committed) -> {
+                    var offset = located.get(new PartitionOffset(partition, committed.offset()));
+                    if (offset != null) {
+                      offsets.put(partition, new OffsetAndMetadata(offset, committed.metadata()));
+                    }
+                  });
+          translated.put(name, offsets);
+        });
     return translated;
   }
 
   /** Makes the target's offsets equal to the source's, and reads back those that it has changed. */
-  static void copy(KafkaCluster source, KafkaCluster target, SwitchoverPlan plan)
+  static void copy(KafkaCluster source, KafkaCluster target, SwitchoverMap map, LogComparison logs)
       throws IOException, InterruptedException {
-    var prefix = plan.map().prefix();
-    var topics = plan.map().topics().keySet();
+    var prefix = map.prefix();
+    var topics = map.topics().keySet();
     var groups = Tasks.both(() -> read(source, prefix, topics), () -> read(target, prefix, topics));
     Refusals.requireNone(Refusals.ofGroups(groups.getFirst(), groups.getLast()));
-    var changes = new TreeMap<String, Map<TopicPartition, OffsetAndMetadata>>();
-    groups.getFirst().forEach((name, group) -> changes.put(name, translate(group, plan)));
+    var changes = translate(groups.getFirst(), logs);
     groups.getLast().forEach((name, group) -> changes.remove(name, group.offsets()));
     changes.values().removeIf(Map::isEmpty);
     var stored =

@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.toMap;
 import dev.sluice.switchover.BrokerConnections.Call;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
@@ -14,10 +15,13 @@ import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.NodeApiVersions;
 import org.apache.kafka.clients.admin.Admin;
@@ -26,13 +30,17 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.clients.admin.AlterConfigsOptions;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.ProducerState;
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.NetworkException;
 import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
@@ -53,6 +61,9 @@ public final class KafkaCluster implements AutoCloseable {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(15);
   private static final Duration BACKOFF = Duration.ofMillis(10);
+
+  /** A controller limits the metadata records of one request. */
+  private static final int TOPICS_PER_ALTER = 500;
 
   private final String role;
   private final Admin admin;
@@ -144,13 +155,36 @@ public final class KafkaCluster implements AutoCloseable {
     var topology = topology();
     if (!topology.clusterId().equals(clusterId)) {
       throw new IOException(
-          "The %s is Kafka cluster %s, but the map is for %s. Correct %s.bootstrapServers or the map."
+          "The %s is Kafka cluster %s, but the switchover is for %s. Correct %s.bootstrapServers."
               .formatted(role, topology.clusterId(), clusterId, role));
     }
     return topology;
   }
 
+  String role() {
+    return role;
+  }
+
   private Topology refresh() throws ExecutionException, InterruptedException {
+    var topology = Topology.of(metadata(MetadataRequest.Builder.allTopics()));
+    cached = Optional.of(topology);
+    return topology;
+  }
+
+  /** Returns a topic unless the broker says that it does not exist. Never creates it. */
+  Optional<Topology.Topic> describe(String topic) throws ExecutionException, InterruptedException {
+    var _ = current();
+    var response = metadata(new MetadataRequest.Builder(List.of(topic), false));
+    var error = response.errors().getOrDefault(topic, Errors.NONE);
+    if (error == Errors.UNKNOWN_TOPIC_OR_PARTITION) {
+      return Optional.empty();
+    }
+    error.maybeThrow();
+    return Optional.ofNullable(Topology.of(response).topics().get(topic));
+  }
+
+  private MetadataResponse metadata(MetadataRequest.Builder request)
+      throws ExecutionException, InterruptedException {
     var known = cached;
     var brokers =
         known.isPresent()
@@ -160,10 +194,7 @@ public final class KafkaCluster implements AutoCloseable {
       throw new NetworkException("no broker is available");
     }
     var broker = brokers.get(ThreadLocalRandom.current().nextInt(brokers.size()));
-    var call = new Call(broker, MetadataRequest.Builder.allTopics());
-    var topology = Topology.of(connections.send(List.of(call), MetadataResponse.class).getFirst());
-    cached = Optional.of(topology);
-    return topology;
+    return connections.send(List.of(new Call(broker, request)), MetadataResponse.class).getFirst();
   }
 
   /** Returns the last topology, unless a request has failed since. */
@@ -201,6 +232,40 @@ public final class KafkaCluster implements AutoCloseable {
         "read the topics' settings",
         "DescribeConfigs on the topics",
         _ -> describeConfigs(current().brokers().subList(0, 1), topics, null).getFirst());
+  }
+
+  /** Like {@link #settings}, for topics that exist although a broker may not know it yet. */
+  Map<String, TopicSettings> awaitSettings(Set<String> topics)
+      throws IOException, InterruptedException {
+    return call(
+        "read the topics' settings",
+        "DescribeConfigs on the topics",
+        _ -> {
+          var settings =
+              describeConfigs(current().brokers().subList(0, 1), topics, null).getFirst();
+          requireAll(topics, settings.keySet());
+          return settings;
+        });
+  }
+
+  /** Returns the topology with only these topics, once a broker knows them all. */
+  Topology awaitTopology(Set<String> topics) throws IOException, InterruptedException {
+    return call(
+        "read the metadata",
+        "Describe on the topics",
+        _ -> {
+          var topology = refresh().only(topics);
+          requireAll(topics, topology.topics().keySet());
+          return topology;
+        });
+  }
+
+  private static void requireAll(Set<String> topics, Set<String> found) {
+    for (var topic : topics) {
+      if (!found.contains(topic)) {
+        throw new UnknownTopicOrPartitionException("topic " + topic + " is missing or hidden");
+      }
+    }
   }
 
   private List<Map<String, TopicSettings>> describeConfigs(
@@ -246,50 +311,89 @@ public final class KafkaCluster implements AutoCloseable {
     return settings;
   }
 
+  /** Returns those of the topics that any broker reports as fenced. */
+  Set<String> findFenced(Collection<String> topics) throws IOException, InterruptedException {
+    var views =
+        call(
+            "read the topics' settings",
+            "DescribeConfigs on the topics",
+            _ -> describeConfigs(refresh().brokers(), topics, List.of(TopicSettings.MAX_BYTES)));
+    return views.stream()
+        .flatMap(view -> view.entrySet().stream())
+        .filter(topic -> topic.getValue().isFenced())
+        .map(Map.Entry::getKey)
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
   /**
-   * Sets one key of each topic, or removes it where the value is empty. Unless the options only
+   * Sets keys of each topic, or removes them where the value is empty. Unless the options only
    * validate, waits until every broker reports the change.
    */
-  void alter(String key, Map<String, Optional<String>> values, AlterConfigsOptions options)
+  void alter(Map<String, Map<String, Optional<String>>> values, AlterConfigsOptions options)
       throws IOException, InterruptedException {
     if (values.isEmpty()) {
       return;
     }
-    var changes = new HashMap<ConfigResource, Collection<AlterConfigOp>>();
-    values.forEach(
-        (topic, value) ->
-            changes.put(
-                new ConfigResource(ConfigResource.Type.TOPIC, topic),
-                List.of(
-                    new AlterConfigOp(
-                        new ConfigEntry(key, value.orElse(null)),
-                        value.isPresent() ? OpType.SET : OpType.DELETE))));
+    var keys =
+        values.values().stream()
+            .flatMap(topic -> topic.keySet().stream())
+            .distinct()
+            .sorted()
+            .toList();
+    var what = keys.size() == 1 ? keys.getFirst() : "the topics' settings";
     call(
-        "set " + key,
+        "set " + what,
         "AlterConfigs on the topics",
         _ -> {
-          admin.incrementalAlterConfigs(changes, options).all().get();
+          var results =
+              values.entrySet().stream()
+                  .gather(Gatherers.windowFixed(TOPICS_PER_ALTER))
+                  .map(topics -> admin.incrementalAlterConfigs(toChanges(topics), options).all())
+                  .toList();
+          for (var result : results) {
+            result.get();
+          }
           return true;
         });
     if (!options.shouldValidateOnly()) {
-      call("confirm " + key, "DescribeConfigs on the topics", _ -> confirm(key, values));
+      call("confirm " + what, "DescribeConfigs on the topics", _ -> confirm(keys, values));
     }
+  }
+
+  private static Map<ConfigResource, Collection<AlterConfigOp>> toChanges(
+      List<Map.Entry<String, Map<String, Optional<String>>>> topics) {
+    var changes = new HashMap<ConfigResource, Collection<AlterConfigOp>>();
+    for (var topic : topics) {
+      var operations = new ArrayList<AlterConfigOp>();
+      topic
+          .getValue()
+          .forEach(
+              (key, value) ->
+                  operations.add(
+                      new AlterConfigOp(
+                          new ConfigEntry(key, value.orElse(null)),
+                          value.isPresent() ? OpType.SET : OpType.DELETE)));
+      changes.put(new ConfigResource(ConfigResource.Type.TOPIC, topic.getKey()), operations);
+    }
+    return changes;
   }
 
   void alter(String key, Collection<String> topics, String value, AlterConfigsOptions options)
       throws IOException, InterruptedException {
-    alter(key, topics.stream().collect(toMap(topic -> topic, _ -> Optional.of(value))), options);
+    alter(
+        topics.stream().collect(toMap(topic -> topic, _ -> Map.of(key, Optional.of(value)))),
+        options);
   }
 
-  private boolean confirm(String key, Map<String, Optional<String>> values)
+  private boolean confirm(List<String> keys, Map<String, Map<String, Optional<String>>> values)
       throws ExecutionException, InterruptedException {
     var brokers = refresh().brokers();
     long start = System.nanoTime();
     while (true) {
-      var views = describeConfigs(brokers, values.keySet(), List.of(key));
+      var views = describeConfigs(brokers, values.keySet(), keys);
       var behind =
           IntStream.range(0, brokers.size())
-              .filter(i -> !reports(views.get(i), key, values))
+              .filter(i -> !reports(views.get(i), values))
               .findFirst();
       if (behind.isEmpty()) {
         return true;
@@ -303,10 +407,48 @@ public final class KafkaCluster implements AutoCloseable {
   }
 
   private static boolean reports(
-      Map<String, TopicSettings> view, String key, Map<String, Optional<String>> values) {
-    return view.size() == values.size()
-        && view.entrySet().stream()
-            .allMatch(topic -> topic.getValue().override(key).equals(values.get(topic.getKey())));
+      Map<String, TopicSettings> view, Map<String, Map<String, Optional<String>>> values) {
+    for (var topic : values.entrySet()) {
+      var settings = view.get(topic.getKey());
+      if (settings == null
+          || !topic.getValue().entrySet().stream()
+              .allMatch(key -> settings.override(key.getKey()).equals(key.getValue()))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Returns the idempotent and transactional producers that each partition remembers. */
+  Map<TopicPartition, List<ProducerState>> producers(Collection<TopicPartition> partitions)
+      throws IOException, InterruptedException {
+    var producers = new HashMap<TopicPartition, List<ProducerState>>();
+    if (!partitions.isEmpty()) {
+      call(
+              "describe the producers",
+              "Read on the topics",
+              _ -> admin.describeProducers(partitions).all().get())
+          .forEach((partition, state) -> producers.put(partition, state.activeProducers()));
+    }
+    return producers;
+  }
+
+  /** Deletes each partition's records before an offset. */
+  void deleteRecords(Map<TopicPartition, Long> starts) throws IOException, InterruptedException {
+    if (!starts.isEmpty()) {
+      var request =
+          starts.entrySet().stream()
+              .collect(
+                  toMap(
+                      Map.Entry::getKey, start -> RecordsToDelete.beforeOffset(start.getValue())));
+      call(
+          "delete the records that the source has deleted",
+          "Delete on the topics",
+          _ -> {
+            admin.deleteRecords(request).all().get();
+            return true;
+          });
+    }
   }
 
   /**

@@ -2,37 +2,43 @@ package dev.sluice.switchover;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.sluice.switchover.LogCursor.Hint;
+import dev.sluice.switchover.LogCursor.Offsets;
 import dev.sluice.switchover.LogReader.Position;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.SequencedMap;
-import java.util.SequencedSet;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Finds and verifies the delta of each partition while the mirror and the producers are running.
+ * Compares each partition with its copy while the mirror and the producers are running. See {@link
+ * LogCursor} for what that proves.
  *
  * <p>Each round fetches a few partitions from both clusters, compares them as far as both responses
  * go, and drops the rest. So the memory is that of one round, about 32 MiB. Not thread-safe.
  */
 final class LogComparison {
 
+  private static final Logger LOG = LoggerFactory.getLogger(LogComparison.class);
   private static final int PARTITIONS_PER_ROUND = 16;
   private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
   private static final Duration SHORT_PASS = Duration.ofMillis(500);
@@ -42,15 +48,21 @@ final class LogComparison {
   private final LogReader target;
   private final Duration maxLag;
   private final Consumer<String> progress;
+  private final Map<TopicPartition, Hint> hints = new LinkedHashMap<>();
   private final Map<TopicPartition, LogCursor> cursors = new LinkedHashMap<>();
 
+  /** The results of probes, so that the pause repeats none for a stopped group. */
+  private final Map<PartitionOffset, Long> probed = new HashMap<>();
+
+  /** An offset of the source. */
+  record PartitionOffset(TopicPartition partition, long offset) {}
+
   /**
-   * What is known about a partition before it is compared.
+   * Where both logs of a partition start and end.
    *
-   * @param delta that of an earlier map
-   * @param from an offset of the source that must be compared, such as the oldest committed one
+   * @param first the target's offset of the source's first record
    */
-  record Hint(boolean compacted, OptionalLong delta, long from) {}
+  record Bounds(LogRange source, LogRange target, long first) {}
 
   /**
    * Creates a comparison.
@@ -68,87 +80,110 @@ final class LogComparison {
     return Collections.unmodifiableMap(cursors);
   }
 
-  /**
-   * Guesses each partition's delta in several ways, until the comparison confirms one.
-   *
-   * @param sinceMs the timestamp from which to compare, or 0 for everything
-   */
-  void findDeltas(Map<TopicPartition, Hint> hints, long sinceMs)
-      throws IOException, InterruptedException {
-    var partitions = hints.keySet();
-    var firsts = source.lookUp(partitions, sinceMs);
-    var guesses = guessDeltas(hints, firsts, sinceMs);
-    while (!guesses.isEmpty()) {
-      var tried = new LinkedHashMap<TopicPartition, LogCursor>();
-      var targets = target.ranges(guesses.keySet());
-      var sources = source.ranges(guesses.keySet());
-      guesses.forEach(
-          (partition, deltas) -> {
-            var hint = requireNonNull(hints.get(partition));
-            var log = requireNonNull(sources.get(partition));
-            long first =
-                sinceMs == 0
-                    ? 0
-                    : Optional.ofNullable(firsts.get(partition))
-                        .map(Position::offset)
-                        .orElse(log.end());
-            long from = Math.clamp(Math.min(first, hint.from()), log.start(), log.end());
-            tried.put(
-                partition,
-                new LogCursor(
-                    partition,
-                    hint.compacted(),
-                    deltas.removeFirst(),
-                    from,
-                    log,
-                    requireNonNull(targets.get(partition))));
-          });
-      pass(tried, sources, targets);
-      tried.forEach(
-          (partition, cursor) -> {
-            cursors.merge(
-                partition,
-                cursor,
-                (best, next) ->
-                    next.problem().isEmpty() || next.matched() > best.matched() ? next : best);
-            // After a difference in aligned logs, another delta could only hide duplicates.
-            if (cursor.problem().isEmpty()
-                || cursor.isAligned()
-                || requireNonNull(guesses.get(partition)).isEmpty()) {
-              guesses.remove(partition);
-            }
-          });
+  /** Adds the partitions that the next {@link #catchUp} compares from their start. */
+  void add(Map<TopicPartition, Hint> partitions) {
+    hints.putAll(partitions);
+  }
+
+  /** Catches up until little has arrived in the meantime, so that the next pass is short. */
+  void approachPresent() throws IOException, InterruptedException {
+    for (int i = 0; i < MAX_PASSES; i++) {
+      long start = System.nanoTime();
+      catchUp();
+      if (System.nanoTime() - start < SHORT_PASS.toNanos()) {
+        return;
+      }
     }
   }
 
-  private Map<TopicPartition, SequencedSet<Long>> guessDeltas(
-      Map<TopicPartition, Hint> hints, Map<TopicPartition, Position> sourceFirsts, long sinceMs)
+  /** Compares up to the source's current end. */
+  void catchUp() throws IOException, InterruptedException {
+    var guesses = new HashMap<TopicPartition, Deque<Offsets>>();
+    var best = new HashMap<TopicPartition, LogCursor>();
+    var pending = new ArrayList<>(hints.keySet());
+    while (!pending.isEmpty()) {
+      guesses.putAll(
+          guessStarts(
+              pending.stream()
+                  .filter(it -> !cursors.containsKey(it) && !guesses.containsKey(it))
+                  .toList()));
+      var targets = target.ranges(pending);
+      var sources = source.ranges(pending);
+      for (var partition : pending) {
+        cursors
+            .computeIfAbsent(
+                partition,
+                _ ->
+                    new LogCursor(
+                        partition,
+                        requireNonNull(hints.get(partition)),
+                        requireNonNull(guesses.get(partition)).remove()))
+            .aimAt(
+                new Offsets(
+                    requireNonNull(sources.get(partition)).end(),
+                    requireNonNull(targets.get(partition)).end()));
+      }
+      pass(pending.stream().map(partition -> requireNonNull(cursors.get(partition))).toList());
+      pending.removeIf(partition -> !needsAnotherStart(partition, guesses, best));
+      pending.forEach(cursors::remove);
+    }
+  }
+
+  private boolean needsAnotherStart(
+      TopicPartition partition,
+      Map<TopicPartition, Deque<Offsets>> guesses,
+      Map<TopicPartition, LogCursor> best) {
+    var cursor = requireNonNull(cursors.get(partition));
+    LOG.debug(
+        "Compared {} up to {}: {}", partition, cursor.position(), cursor.problem().orElse("equal"));
+    if (cursor.isOverrun() || cursor.hasMiscounted()) {
+      if (!cursor.isOverrun()) {
+        hints.computeIfPresent(partition, (_, hint) -> hint.withoutSkipping());
+      }
+      guesses.remove(partition);
+      best.remove(partition);
+      return true;
+    }
+    if (cursor.problem().isEmpty() || cursor.isAligned()) {
+      return false;
+    }
+    var closest =
+        best.merge(partition, cursor, (old, next) -> next.matched() > old.matched() ? next : old);
+    cursors.put(partition, closest);
+    return !guesses.getOrDefault(partition, new ArrayDeque<>()).isEmpty();
+  }
+
+  /**
+   * Returns where to look for each source's first record. A search finds the first equal record,
+   * which is the wrong one if the source has deleted a part of a run of identical ones. The last
+   * two guesses count back from later records instead.
+   */
+  private Map<TopicPartition, Deque<Offsets>> guessStarts(List<TopicPartition> partitions)
       throws IOException, InterruptedException {
-    var partitions = hints.keySet();
-    var oldest = timestamps(target.lookUp(partitions, sinceMs));
-    timestamps(sourceFirsts)
-        .forEach((partition, timestamp) -> oldest.merge(partition, timestamp, Math::max));
-    var byOldest = deltasAt(oldest);
-    var byNewest =
-        deltasAt(timestamps(target.lookUp(partitions, ListOffsetsRequest.MAX_TIMESTAMP)));
     var targets = target.ranges(partitions);
     var sources = source.ranges(partitions);
-    var guesses = new LinkedHashMap<TopicPartition, SequencedSet<Long>>();
-    hints.forEach(
-        (partition, hint) -> {
-          var from = requireNonNull(sources.get(partition));
-          var to = requireNonNull(targets.get(partition));
-          var deltas = new LinkedHashSet<Long>();
-          hint.delta().ifPresent(deltas::add);
-          Stream.of(
-                  byOldest.get(partition),
-                  byNewest.get(partition),
-                  from.end() - to.end(),
-                  from.start() - to.start())
-              .filter(Objects::nonNull)
-              .forEach(deltas::add);
-          guesses.put(partition, deltas);
-        });
+    var sameTime = target.lookUp(timestamps(source.lookUp(partitions, 0)));
+    var byNewest = deltasOfNewest(partitions);
+    var guesses = new HashMap<TopicPartition, Deque<Offsets>>();
+    for (var partition : partitions) {
+      var from = requireNonNull(sources.get(partition));
+      var to = requireNonNull(targets.get(partition));
+      var starts = new LinkedHashSet<Long>();
+      if (from.start() == from.end()) {
+        starts.add(to.end());
+      }
+      Optional.ofNullable(sameTime.get(partition)).map(Position::offset).ifPresent(starts::add);
+      starts.add(to.start());
+      Optional.ofNullable(byNewest.get(partition))
+          .ifPresent(delta -> starts.add(from.start() - delta));
+      starts.add(to.end() - (from.end() - from.start()));
+      guesses.put(
+          partition,
+          starts.stream()
+              .filter(start -> start >= to.start() && start <= to.end())
+              .map(start -> new Offsets(from.start(), start))
+              .collect(Collectors.toCollection(ArrayDeque::new)));
+    }
     return guesses;
   }
 
@@ -159,9 +194,10 @@ final class LogComparison {
     return timestamps;
   }
 
-  /** The first record at or after a time is the same in both logs, unless one has deleted it. */
-  private Map<TopicPartition, Long> deltasAt(Map<TopicPartition, Long> timestamps)
+  /** Returns the delta of each target's newest record, if the source still has it. */
+  private Map<TopicPartition, Long> deltasOfNewest(Collection<TopicPartition> partitions)
       throws IOException, InterruptedException {
+    var timestamps = timestamps(target.lookUp(partitions, ListOffsetsRequest.MAX_TIMESTAMP));
     var copies = target.lookUp(timestamps);
     var deltas = new HashMap<TopicPartition, Long>();
     source
@@ -176,141 +212,190 @@ final class LogComparison {
     return deltas;
   }
 
-  /** Continues an earlier comparison. Every hint has a delta, and the offset at which it ended. */
-  void resume(Map<TopicPartition, Hint> hints) throws IOException, InterruptedException {
-    var targets = target.ranges(hints.keySet());
-    var sources = source.ranges(hints.keySet());
-    hints.forEach(
-        (partition, hint) -> {
-          var log = requireNonNull(sources.get(partition));
-          long from = Math.clamp(hint.from(), log.start(), log.end());
-          cursors.putIfAbsent(
-              partition,
-              new LogCursor(
-                  partition,
-                  hint.compacted(),
-                  hint.delta().orElseThrow(),
-                  from,
-                  log,
-                  requireNonNull(targets.get(partition))));
-        });
-  }
-
-  /** Compares up to the source's current end. */
-  void catchUp() throws IOException, InterruptedException {
-    var targets = target.ranges(cursors.keySet());
-    pass(cursors, source.ranges(cursors.keySet()), targets);
-  }
-
-  /** Catches up until little has arrived in the meantime, so that the next pass is short. */
-  void approachPresent() throws IOException, InterruptedException {
-    for (int i = 0; i < MAX_PASSES; i++) {
-      long start = System.nanoTime();
-      catchUp();
-      if (System.nanoTime() - start < SHORT_PASS.toNanos()) {
-        return;
-      }
+  /** Estimates the number of offsets that the mirror has yet to copy, from timestamps alone. */
+  long estimateLag(Collection<TopicPartition> partitions) throws IOException, InterruptedException {
+    var deltas = deltasOfNewest(partitions);
+    var targets = target.ranges(partitions);
+    long lag = 0;
+    for (var log : source.ranges(partitions).entrySet()) {
+      var delta = deltas.get(log.getKey());
+      long copied =
+          delta == null
+              ? log.getValue().start()
+              : requireNonNull(targets.get(log.getKey())).end() + delta;
+      lag += Math.max(0, log.getValue().end() - copied);
     }
+    return lag;
   }
 
-  /** Returns the partitions whose logs do not both end where the comparison did. */
-  List<TopicPartition> findUncompared() throws IOException, InterruptedException {
+  /** Reads where the logs start and end now. None may have a problem. */
+  Map<TopicPartition, Bounds> readBounds() throws IOException, InterruptedException {
     var logs =
         Tasks.both(() -> source.ranges(cursors.keySet()), () -> target.ranges(cursors.keySet()));
-    return cursors.entrySet().stream()
-        .filter(
-            entry -> {
-              var cursor = entry.getValue();
-              return requireNonNull(logs.getFirst().get(entry.getKey())).end()
-                      != cursor.comparedUntil()
-                  || requireNonNull(logs.getLast().get(entry.getKey())).end() + cursor.delta()
-                      != cursor.comparedUntil();
-            })
-        .map(Map.Entry::getKey)
-        .toList();
+    var starts = new ArrayList<PartitionOffset>();
+    logs.getFirst()
+        .forEach((partition, log) -> starts.add(new PartitionOffset(partition, log.start())));
+    var bounds = new HashMap<TopicPartition, Bounds>();
+    locate(starts)
+        .forEach(
+            (start, first) -> {
+              var partition = start.partition();
+              bounds.put(
+                  partition,
+                  new Bounds(
+                      requireNonNull(logs.getFirst().get(partition)),
+                      requireNonNull(logs.getLast().get(partition)),
+                      Math.min(first, requireNonNull(cursors.get(partition)).position().target())));
+            });
+    return bounds;
   }
 
-  private void pass(
-      Map<TopicPartition, LogCursor> compared,
-      Map<TopicPartition, LogRange> sources,
-      Map<TopicPartition, LogRange> targets)
+  /** Returns the target's offset of the first record at or after each offset of the source. */
+  Map<PartitionOffset, Long> locate(Collection<PartitionOffset> offsets)
       throws IOException, InterruptedException {
-    var pending = new ArrayDeque<>(compared.keySet());
+    var located = new HashMap<PartitionOffset, Long>();
+    var unknown = new LinkedHashSet<PartitionOffset>();
+    for (var offset : offsets) {
+      var known = requireNonNull(cursors.get(offset.partition())).locate(offset.offset());
+      if (known.isPresent()) {
+        located.put(offset, known.getAsLong());
+      } else if (probed.containsKey(offset)) {
+        located.put(offset, probed.get(offset));
+      } else {
+        unknown.add(offset);
+      }
+    }
+    while (!unknown.isEmpty()) {
+      // A Fetch request has one offset for each partition.
+      var wave = new HashMap<TopicPartition, PartitionOffset>();
+      unknown.removeIf(offset -> wave.putIfAbsent(offset.partition(), offset) == null);
+      located.putAll(probe(wave));
+    }
+    return located;
+  }
+
+  private Map<PartitionOffset, Long> probe(Map<TopicPartition, PartitionOffset> offsets)
+      throws IOException, InterruptedException {
+    var targets = target.ranges(offsets.keySet());
+    var sources = source.ranges(offsets.keySet());
+    var probes = new HashMap<PartitionOffset, LogCursor>();
+    offsets.forEach(
+        (partition, offset) ->
+            probes.put(
+                offset,
+                requireNonNull(cursors.get(partition))
+                    .probe(
+                        offset.offset(),
+                        requireNonNull(sources.get(partition)),
+                        requireNonNull(targets.get(partition)))));
+    pass(List.copyOf(probes.values()));
+    var located = new HashMap<PartitionOffset, Long>();
+    for (var probe : probes.entrySet()) {
+      var partition = probe.getKey().partition();
+      if (probe.getValue().hasFailed()) {
+        throw new IOException(
+            "Partition " + partition + " has changed since it was compared. Try again.");
+      }
+      located.put(
+          probe.getKey(),
+          probe
+              .getValue()
+              .found()
+              .orElse(requireNonNull(cursors.get(partition)).position().target()));
+    }
+    probed.putAll(located);
+    return located;
+  }
+
+  /** Advances the cursors, of different partitions, until each is done. */
+  private void pass(List<LogCursor> compared) throws IOException, InterruptedException {
+    var pending = new ArrayDeque<>(compared);
     var waitingSince = new HashMap<TopicPartition, Long>();
     long records = 0;
     while (!pending.isEmpty()) {
-      var round = new LinkedHashMap<TopicPartition, LogCursor>();
+      var round = new ArrayList<LogCursor>();
       while (!pending.isEmpty() && round.size() < PARTITIONS_PER_ROUND) {
-        var partition = pending.remove();
-        var cursor = requireNonNull(compared.get(partition));
-        var log = requireNonNull(sources.get(partition));
-        long now = System.nanoTime();
-        if (cursor.problem().isPresent() || cursor.comparedUntil() >= log.end()) {
-          cursor.finish(log, requireNonNull(targets.get(partition)));
-        } else if (now - waitingSince.getOrDefault(partition, now) > maxLag.toNanos()) {
-          cursor.failAsBehind(log);
-        } else {
-          round.put(partition, cursor);
+        var cursor = pending.remove();
+        if (!cursor.isDone()) {
+          round.add(cursor);
         }
       }
-      if (!round.isEmpty()) {
-        records -= round.values().stream().mapToLong(LogCursor::matched).sum();
-        var waiting = compare(round);
-        records += round.values().stream().mapToLong(LogCursor::matched).sum();
-        waiting.removeIf(
-            partition ->
-                requireNonNull(round.get(partition)).comparedUntil()
-                    >= requireNonNull(sources.get(partition)).end());
-        waiting.forEach(partition -> waitingSince.putIfAbsent(partition, System.nanoTime()));
-        pending.addAll(round.keySet());
-        progress.accept(
-            "Comparing the logs: %,d records equal, %,d partitions to go"
-                .formatted(records, pending.size()));
-        if (waiting.size() == round.size()) {
-          Thread.sleep(POLL_INTERVAL);
+      if (round.isEmpty()) {
+        return;
+      }
+      long startNanos = System.nanoTime();
+      var before = round.stream().map(LogCursor::position).toList();
+      records -= round.stream().mapToLong(LogCursor::matched).sum();
+      var waiting = compare(round);
+      records += round.stream().mapToLong(LogCursor::matched).sum();
+      // A few partitions are finished at a time, because each can hold the hashes of many keys.
+      var starved = new ArrayList<LogCursor>();
+      for (int i = 0; i < round.size(); i++) {
+        var cursor = round.get(i);
+        if (cursor.isDone()) {
+          waiting.remove(cursor.partition());
+        } else if (waiting.contains(cursor.partition())) {
+          var since = waitingSince.putIfAbsent(cursor.partition(), startNanos);
+          if (since != null && startNanos - since > maxLag.toNanos()) {
+            cursor.failAsBehind();
+          }
+          pending.addLast(cursor);
+        } else if (cursor.position().equals(before.get(i))) {
+          starved.add(cursor);
+        } else {
+          pending.addFirst(cursor);
         }
+      }
+      // Only a request's first partition gets a batch that is larger than its limit.
+      starved.forEach(pending::addFirst);
+      progress.accept(
+          "Comparing the logs: %,d records equal, %,d partitions to go"
+              .formatted(records, pending.size()));
+      if (waiting.size() == round.size()) {
+        Thread.sleep(POLL_INTERVAL);
       }
     }
   }
 
   /** Compares one fetch of each partition, and returns those that have run out of records. */
-  private Set<TopicPartition> compare(Map<TopicPartition, LogCursor> round)
+  private Set<TopicPartition> compare(List<LogCursor> round)
       throws IOException, InterruptedException {
     var fetched =
         Tasks.both(
-            () -> source.fetch(positions(round, LogCursor::sourcePosition)),
-            () -> target.fetch(positions(round, LogCursor::targetPosition)));
+            () -> source.fetch(positions(round, Offsets::source)),
+            () -> target.fetch(positions(round, Offsets::target)));
     var waiting = new HashSet<TopicPartition>();
     var outOfRange = new HashMap<TopicPartition, LogCursor>();
-    round.forEach(
-        (partition, cursor) -> {
-          var originals = fetched.getFirst().get(partition);
-          var copies = fetched.getLast().get(partition);
-          if (originals == null || copies == null) {
-            outOfRange.put(partition, cursor);
-          } else {
-            cursor.advance(originals, copies);
-            if (originals.isAtLogEnd() || copies.isAtLogEnd()) {
-              waiting.add(partition);
-            }
-          }
-        });
+    for (var cursor : round) {
+      var originals = fetched.getFirst().get(cursor.partition());
+      var copies = fetched.getLast().get(cursor.partition());
+      if (originals == null || copies == null) {
+        outOfRange.put(cursor.partition(), cursor);
+        waiting.add(cursor.partition());
+      } else {
+        var before = cursor.position();
+        cursor.advance(originals, copies);
+        boolean stuck = cursor.position().equals(before);
+        if (copies.isAtLogEnd()
+            ? stuck || originals.peek() != null
+            : stuck && originals.isAtLogEnd()) {
+          waiting.add(cursor.partition());
+        }
+      }
+    }
     var sources = source.ranges(outOfRange.keySet());
     var targets = target.ranges(outOfRange.keySet());
     outOfRange.forEach(
-        (partition, cursor) -> {
-          if (!cursor.skipDeleted(
-              requireNonNull(sources.get(partition)), requireNonNull(targets.get(partition)))) {
-            waiting.add(partition);
-          }
-        });
+        (partition, cursor) ->
+            cursor.onOutOfRange(
+                requireNonNull(sources.get(partition)), requireNonNull(targets.get(partition))));
     return waiting;
   }
 
   private static SequencedMap<TopicPartition, Long> positions(
-      Map<TopicPartition, LogCursor> round, ToLongFunction<LogCursor> position) {
+      List<LogCursor> round, ToLongFunction<Offsets> side) {
     var positions = new LinkedHashMap<TopicPartition, Long>();
-    round.forEach((partition, cursor) -> positions.put(partition, position.applyAsLong(cursor)));
+    round.forEach(cursor -> positions.put(cursor.partition(), side.applyAsLong(cursor.position())));
     return positions;
   }
 }

@@ -1,131 +1,238 @@
 package dev.sluice.switchover;
 
+import dev.sluice.filters.switchover.ProducerTable;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.utils.Utils;
 
 /**
- * Compares one partition of the source with its copy, record by record, starting from an assumed
- * delta. Holds no records and does no I/O. Not thread-safe.
+ * Compares one partition of the source with its copy, record by record. Holds no records and does
+ * no I/O. Not thread-safe.
  *
- * <p>The mirror closes the source's gaps, so the delta grows at each. It never shrinks, so with the
- * final delta no consumer's position is translated to a later record than its own. Either log can
- * also be compacted after it was mirrored, which leaves a gap opposite a record of the other.
+ * <p>The copy is complete if <b>every</b> committed record of the source is on the target, in
+ * order, and the target's other records are ones that the source has deleted:
+ *
+ * <ul>
+ *   <li>Those before the source's first record. They are deleted before the move.
+ *   <li>On a compacted topic, those in a gap of the source, if a later one has their key or they
+ *       are tombstones.
+ * </ul>
+ *
+ * <p>The mirror closes the source's gaps, so the delta, a record's offset on the source minus that
+ * on the target, grows at each. It never shrinks, so with the final delta no consumer's position is
+ * translated to a later record than its own.
  */
 final class LogCursor {
 
-  private static final String COPY_AGAIN =
-      "Stop the mirror, delete the topic on the target, reset the mirror's offsets for it and run 'prepare' again, or exclude older records with 'plan --since'.";
+  static final String COPY_AGAIN =
+      "Copy the topic again: stop the mirror, delete the topic on the target, reset the mirror's offsets for it and run 'prepare'.";
+
+  /** About 100 MB. */
+  private static final int MAX_STALE_KEYS = 2_000_000;
+
+  /**
+   * What is known about a partition before it is compared.
+   *
+   * @param skipUntil the source's offset up to which records are only counted, if the log has no
+   *     gaps; 0 to compare everything
+   * @param producers the IDs of the producers that the source remembers
+   * @param end the source's end at that time. Any producer may have written since.
+   */
+  record Hint(boolean compacted, long skipUntil, Set<Long> producers, long end) {
+
+    Hint withoutSkipping() {
+      return new Hint(compacted, 0, producers, end);
+    }
+  }
+
+  /** An offset of the source, and one of the target. */
+  record Offsets(long source, long target) {
+
+    long delta() {
+      return source - target;
+    }
+  }
+
+  private record Batches(short epoch, Deque<ProducerTable.Batch> last) {}
 
   private final TopicPartition partition;
-  private final boolean compacted;
-  private long delta;
-
-  /** The target's first offset that is not compared yet. */
-  private long target;
-
-  /** The offsets to fetch, which can be beyond gaps that are not compared yet. */
-  private long sourcePosition;
-
-  private long targetPosition;
-
+  private final Hint hint;
   private final long sourceStart;
+
+  /**
+   * Pairs of offsets at or just after equal records: the first, and those around each new delta.
+   */
+  private final NavigableMap<Long, Offsets> checkpoints = new TreeMap<>();
+
+  /** The hashes of the keys whose latest value so far is only on the target. */
+  private final Set<Long> staleKeys = new HashSet<>();
+
+  private final Map<Long, Batches> batches = new HashMap<>();
+
+  /** The first offsets that are not compared yet. */
+  private Offsets position;
+
+  private Offsets goal;
+
+  /** That of the last equal records. */
+  private long matchDelta;
+
   private long matched;
   private long firstTimestamp;
   private boolean aligned;
-  private boolean shifted;
+  private boolean skipped;
+  private boolean overrun;
+  private long wanted = Long.MAX_VALUE;
+  private OptionalLong found = OptionalLong.empty();
   private Optional<String> problem = Optional.empty();
 
   /**
    * Starts a comparison.
    *
-   * @param from the first offset of the source that must be compared, if the target has kept it
+   * @param start the source's log start, and where to begin looking for its first record
    */
-  LogCursor(
-      TopicPartition partition,
-      boolean compacted,
-      long delta,
-      long from,
-      LogRange sourceLog,
-      LogRange targetLog) {
+  LogCursor(TopicPartition partition, Hint hint, Offsets start) {
     this.partition = partition;
-    this.compacted = compacted;
-    this.delta = delta;
-    moveTo(Math.clamp(from - delta, targetLog.start(), targetLog.end()));
-    sourceStart = comparedUntil();
-    // Only retention explains that the target starts later, and something must remain to compare.
-    if (sourceStart > (targetLog.start() == 0 ? from : Math.max(from, sourceLog.end() - 1))) {
-      fail(
-          "lacks the source's records from offset %d on the target. %s"
-              .formatted(from, COPY_AGAIN));
-    }
+    this.hint = hint;
+    this.sourceStart = start.source();
+    this.position = start;
+    this.goal = start;
   }
 
-  private void moveTo(long offset) {
-    target = offset;
-    targetPosition = offset;
-    sourcePosition = offset + delta;
+  /** Sets the log ends to reach. The target's must have been read first. */
+  void aimAt(Offsets ends) {
+    goal = ends;
   }
 
-  /**
-   * Skips the records that retention has deleted from either log, once the target has had them.
-   * Returns whether there were any.
-   */
-  boolean skipDeleted(LogRange sourceLog, LogRange targetLog) {
-    long first = Math.max(targetLog.start(), sourceLog.start() - delta);
-    boolean deleted = first > target && first <= targetLog.end();
-    if (deleted) {
-      moveTo(first);
-    }
-    return deleted;
+  /** Returns whether it has reached its goal, or cannot. */
+  boolean isDone() {
+    return problem.isPresent()
+        || overrun
+        || found.isPresent()
+        || (position.source() >= goal.source() && position.target() >= goal.target());
   }
 
-  /** Compares records that were fetched at the two positions, until either side has no more. */
-  void advance(FetchedRecords sourceRecords, FetchedRecords targetRecords) {
-    while (problem.isEmpty()) {
-      var original = sourceRecords.peek();
-      var copy = targetRecords.peek();
-      if (original == null || copy == null) {
+  /** Compares records that were fetched at the position, until either side has no more. */
+  void advance(FetchedRecords originals, FetchedRecords copies) {
+    long afterMatch = -1;
+    while (problem.isEmpty() && found.isEmpty()) {
+      var original = originals.peek();
+      var copy = copies.peek();
+      // A copy after the goal may be of a record that was written after the source's response.
+      if (copy == null
+          || (original == null && !(originals.isAtLogEnd() && copy.offset() < goal.target()))) {
         break;
       }
-      long gap = original.offset() - copy.offset() - delta;
-      if (gap >= 0 && isSame(original, copy)) {
-        grow(gap);
-        firstTimestamp = matched++ == 0 ? original.timestamp() : firstTimestamp;
-        aligned |= original.timestamp() != firstTimestamp;
-        target = copy.offset() + 1;
-        sourceRecords.skip();
-        targetRecords.skip();
-      } else if (compacted && gap > 0) {
-        target = copy.offset() + 1;
-        targetRecords.skip();
-      } else if (compacted && gap < 0) {
-        target = original.offset() - delta + 1;
-        sourceRecords.skip();
+      long gap = originals.position() - copy.offset() - matchDelta;
+      if (original != null && gap >= 0 && isSame(original, copy)) {
+        onMatch(original, originals.batch(), copy.offset());
+        afterMatch = original.offset() + 1;
+        originals.skip();
+        copies.skip();
+      } else if (gap > 0 && (matched == 0 || hint.compacted())) {
+        onDeletedFromSource(copy);
+        copies.skip();
+      } else if (original == null) {
+        fail(
+            "has a record at offset %d of the target that the source does not have, so the mirror has duplicated one or another producer writes there. %s"
+                .formatted(copy.offset(), COPY_AGAIN));
+      } else if (matched == 0) {
+        fail(
+            "lacks the source's record at offset %d on the target. %s"
+                .formatted(original.offset(), COPY_AGAIN));
       } else if (gap < 0) {
         fail(
-            "has an extra offset before %d on the target, such as a transaction marker. Turn off the mirror's exactly-once support. %s"
-                .formatted(copy.offset(), COPY_AGAIN));
+            "has no record at offset %d of the target, because of compaction there or the mirror's exactly-once support, which must be off. %s"
+                .formatted(copy.offset() - 1, COPY_AGAIN));
       } else {
         fail(
             "differs between offset %d of the source and offset %d of the target, so the mirror has duplicated or lost a record. %s"
                 .formatted(original.offset(), copy.offset(), COPY_AGAIN));
       }
     }
-    sourcePosition = sourceRecords.position();
-    targetPosition = targetRecords.position();
-    if (sourceRecords.isAtLogEnd()) {
-      // The next record will come after the transaction markers at the end.
-      grow(sourcePosition - comparedUntil());
+    position = new Offsets(originals.position(), copies.position());
+    if (afterMatch >= 0) {
+      addCheckpoint(new Offsets(afterMatch, afterMatch - matchDelta));
+    }
+    if (aligned && position.source() < hint.skipUntil() && !hasGaps() && problem.isEmpty()) {
+      position = new Offsets(hint.skipUntil(), hint.skipUntil() - matchDelta);
+      skipped = true;
+      batches.clear();
     }
   }
 
-  private void grow(long gap) {
-    delta += gap;
-    shifted |= gap > 0 && matched > 0;
+  private void onMatch(Record original, RecordBatch batch, long targetOffset) {
+    matchDelta = original.offset() - targetOffset;
+    if (matched++ == 0) {
+      firstTimestamp = original.timestamp();
+      addCheckpoint(new Offsets(original.offset(), targetOffset));
+    }
+    aligned |= original.timestamp() != firstTimestamp;
+    if (!staleKeys.isEmpty() && original.hasKey()) {
+      staleKeys.remove(hash(original.key()));
+    }
+    if (original.offset() >= wanted) {
+      found = OptionalLong.of(targetOffset);
+    }
+    if (original.offset() == batch.baseOffset()
+        && batch.hasProducerId()
+        && (batch.baseOffset() >= hint.end() || hint.producers().contains(batch.producerId()))) {
+      var known = batches.get(batch.producerId());
+      if (known == null || known.epoch() != batch.producerEpoch()) {
+        known = new Batches(batch.producerEpoch(), new ArrayDeque<>());
+        batches.put(batch.producerId(), known);
+      }
+      if (known.last().size() == ProducerTable.RETAINED_BATCHES) {
+        known.last().removeFirst();
+      }
+      known
+          .last()
+          .addLast(
+              new ProducerTable.Batch(batch.baseSequence(), batch.lastSequence(), targetOffset));
+    }
+  }
+
+  private void onDeletedFromSource(Record copy) {
+    if (matched == 0 || !copy.hasKey()) {
+      return;
+    }
+    if (!copy.hasValue()) {
+      staleKeys.remove(hash(copy.key()));
+    } else if (staleKeys.add(hash(copy.key())) && staleKeys.size() > MAX_STALE_KEYS) {
+      fail(
+          "has been compacted on the source in more than %,d keys since it was copied. %s"
+              .formatted(MAX_STALE_KEYS, COPY_AGAIN));
+    }
+  }
+
+  private static long hash(ByteBuffer key) {
+    var digest = UUID.nameUUIDFromBytes(Utils.toArray(key));
+    return digest.getMostSignificantBits() ^ digest.getLeastSignificantBits();
+  }
+
+  private void addCheckpoint(Offsets next) {
+    var last = checkpoints.lastEntry();
+    var previous = last == null ? null : checkpoints.lowerEntry(last.getKey());
+    if (last != null && previous != null && previous.getValue().delta() == next.delta()) {
+      checkpoints.remove(last.getKey());
+    }
+    checkpoints.put(next.source(), next);
   }
 
   private static boolean isSame(Record original, Record copy) {
@@ -137,29 +244,95 @@ final class LogCursor {
         && Arrays.equals(original.headers(), copy.headers());
   }
 
-  /** Ends a pass that has reached the source's end. The target's range must be the older one. */
-  void finish(LogRange sourceLog, LogRange targetLog) {
-    long extra = targetLog.end() + delta - Math.max(sourceLog.end(), comparedUntil());
-    if (extra > 0) {
-      fail(
-          "has %d more offsets on the target than on the source, so the mirror has duplicated a record or another producer writes there. %s"
-              .formatted(extra, COPY_AGAIN));
-    } else if (delta < 0) {
-      fail(
-          "has a negative delta of %d, because the target had records before the mirror started. Stop the mirror, delete the topic on the target, reset the mirror's offsets for it and run 'prepare' again."
-              .formatted(delta));
-    }
+  /** Handles a position that either broker has found out of range. */
+  void onOutOfRange(LogRange sourceLog, LogRange targetLog) {
+    overrun = position.source() < sourceLog.start() || position.target() < targetLog.start();
   }
 
-  /** Ends a pass that cannot reach the source's end. */
-  void failAsBehind(LogRange sourceLog) {
+  /** Ends a pass that cannot reach its goal. */
+  void failAsBehind() {
     fail(
-        "lacks the source's offsets %d to %d on the target: the mirror is stopped or too far behind, or has lost them. Check the mirror and try again."
-            .formatted(comparedUntil(), sourceLog.end() - 1));
+        "lacks the source's records from offset %d on the target. Wait if the mirror is still copying them. Otherwise they are lost there. %s"
+            .formatted(position.source(), COPY_AGAIN));
   }
 
   private void fail(String text) {
     problem = problem.or(() -> Optional.of("Partition " + partition + " " + text));
+  }
+
+  /** Returns why the copy is not complete. Call after a pass. */
+  Optional<String> problem() {
+    if (problem.isEmpty() && delta() < matchDelta) {
+      return Optional.of(
+          "Partition %s has %d more offsets on the target than on the source. %s"
+              .formatted(partition, matchDelta - delta(), COPY_AGAIN));
+    }
+    if (problem.isEmpty() && !staleKeys.isEmpty()) {
+      return Optional.of(
+          "Partition %s has %d keys on the target that the source has deleted, because their tombstones expired before they were copied. %s"
+              .formatted(partition, staleKeys.size(), COPY_AGAIN));
+    }
+    return problem;
+  }
+
+  /**
+   * Returns the target's offset of the first record at or after an offset of the source, or empty
+   * if that needs a {@link #probe}. An offset that is out of range stays so.
+   */
+  OptionalLong locate(long offset) {
+    var floor = checkpoints.floorEntry(offset);
+    var higher = checkpoints.higherEntry(offset);
+    if (offset < sourceStart) {
+      return OptionalLong.of(
+          Math.max(0, offset - (higher == null ? delta() : higher.getValue().delta())));
+    }
+    if (higher == null) {
+      return OptionalLong.of(Math.max(position.target(), offset - delta()));
+    }
+    if (floor == null) {
+      return OptionalLong.of(higher.getValue().target());
+    }
+    return floor.getValue().delta() == higher.getValue().delta()
+        ? OptionalLong.of(offset - floor.getValue().delta())
+        : OptionalLong.empty();
+  }
+
+  /**
+   * Returns a cursor that compares about one fetch again, until it has {@link #found} an offset.
+   */
+  LogCursor probe(long offset, LogRange sourceLog, LogRange targetLog) {
+    var floor = Objects.requireNonNull(checkpoints.floorEntry(offset)).getValue();
+    var probe =
+        new LogCursor(
+            partition,
+            new Hint(hint.compacted(), 0, Set.of(), Long.MAX_VALUE),
+            new Offsets(
+                Math.max(floor.source(), sourceLog.start()),
+                Math.max(floor.target(), targetLog.start())));
+    probe.matchDelta = floor.delta();
+    probe.wanted = offset;
+    probe.aimAt(new Offsets(position.source(), 0));
+    return probe;
+  }
+
+  /** Returns a probe's result, or empty if the source has no record that late any more. */
+  OptionalLong found() {
+    return found;
+  }
+
+  /** Returns whether a probe has failed. */
+  boolean hasFailed() {
+    return problem.isPresent() || overrun;
+  }
+
+  /** Returns the last batches of a producer, if they lead up to its state on the source. */
+  List<ProducerTable.Batch> lastBatches(long producerId, int epoch, int lastSequence) {
+    var known = batches.get(producerId);
+    return known != null
+            && known.epoch() == epoch
+            && known.last().getLast().lastSequence() == lastSequence
+        ? List.copyOf(known.last())
+        : List.of();
   }
 
   /** Returns whether the logs have agreed on more than a run of identical records. */
@@ -169,36 +342,41 @@ final class LogCursor {
 
   /** Returns whether records before a gap will get other offsets. */
   boolean isShifted() {
-    return shifted;
+    return shift() > 0;
   }
 
-  Optional<String> problem() {
-    return problem;
+  /** Returns by how much the first record's offset will grow. */
+  long shift() {
+    return checkpoints.isEmpty() ? 0 : delta() - checkpoints.firstEntry().getValue().delta();
+  }
+
+  private boolean hasGaps() {
+    return hint.compacted() || isShifted() || checkpoints.firstKey() != sourceStart;
+  }
+
+  /** Returns whether it has counted records, which the rest of the log has not confirmed. */
+  boolean hasMiscounted() {
+    return skipped && (problem().isPresent() || hasGaps());
+  }
+
+  /** Returns whether records were deleted before it had compared them. */
+  boolean isOverrun() {
+    return overrun;
+  }
+
+  TopicPartition partition() {
+    return partition;
+  }
+
+  Offsets position() {
+    return position;
   }
 
   long delta() {
-    return delta;
+    return position.delta();
   }
 
   long matched() {
     return matched;
-  }
-
-  /** Returns the source's offset at which the comparison began. */
-  long comparedFrom() {
-    return sourceStart;
-  }
-
-  /** Returns the source's first offset that is not compared yet. */
-  long comparedUntil() {
-    return target + delta;
-  }
-
-  long sourcePosition() {
-    return sourcePosition;
-  }
-
-  long targetPosition() {
-    return targetPosition;
   }
 }

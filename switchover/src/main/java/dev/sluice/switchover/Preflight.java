@@ -1,28 +1,29 @@
 package dev.sluice.switchover;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.sluice.filters.switchover.SwitchoverMap;
+import dev.sluice.lifecycle.switchover.ControlRecord;
 import dev.sluice.lifecycle.switchover.CutoverState;
-import dev.sluice.lifecycle.switchover.Markers;
-import dev.sluice.lifecycle.switchover.Markers.Attempt;
-import dev.sluice.switchover.LogComparison.Hint;
-import dev.sluice.switchover.Refusals.Intent;
+import dev.sluice.lifecycle.switchover.FenceLog;
+import dev.sluice.switchover.LogComparison.Bounds;
+import dev.sluice.switchover.LogCursor.Hint;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.BiFunction;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.AlterConfigsOptions;
-import org.apache.kafka.clients.admin.CreateTopicsOptions;
+import org.apache.kafka.clients.admin.ProducerState;
 import org.apache.kafka.clients.admin.TransactionDescription;
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.internals.Topic;
 
 /**
@@ -32,36 +33,50 @@ import org.apache.kafka.common.internals.Topic;
  */
 public final class Preflight {
 
+  /** The epoch shift is a multiple of this, so that it outlasts many leader elections. */
+  private static final int EPOCH_ROOM = 10_000;
+
   private final SwitchoverParties parties;
+  private final Options options;
   private final LogComparison logs;
+
+  /** The situation whose topics are being compared. */
+  private Optional<Situation> compared = Optional.empty();
+
+  /**
+   * What the operator has chosen.
+   *
+   * @param since earlier records are only counted, unless a group has yet to read them
+   * @param stoppedTransactionalIds prefixes
+   */
+  public record Options(
+      Optional<Instant> since, boolean allowGaps, List<String> stoppedTransactionalIds) {}
 
   /**
    * The result of the checks.
    *
    * @param plan present unless there are refusals
    * @param warnings what the operator should know about the move
+   * @param copyBytes the disk space of the copies' replicas, which only grows until the commit
+   * @param surplusOffsets those at the start of the copies that the source has deleted
    */
   public record Verdict(
       List<String> refusals,
       Optional<SwitchoverPlan> plan,
       List<String> warnings,
       int groups,
-      long comparedRecords) {
+      long comparedRecords,
+      long copyBytes,
+      long surplusOffsets) {
 
     static Verdict refused(List<String> refusals) {
-      return new Verdict(refusals, Optional.empty(), List.of(), 0, 0);
+      return new Verdict(refusals, Optional.empty(), List.of(), 0, 0, 0, 0);
     }
   }
 
-  /**
-   * Compares the logs of a situation that was not refused, and returns the plan if they are equal.
-   */
-  private interface Comparer {
-    Optional<SwitchoverPlan> compare(Situation situation) throws IOException, InterruptedException;
-  }
-
-  public Preflight(SwitchoverParties parties) {
+  public Preflight(SwitchoverParties parties, Options options) {
     this.parties = parties;
+    this.options = options;
     this.logs =
         new LogComparison(
             new KafkaLogReader(parties.source()),
@@ -75,100 +90,117 @@ public final class Preflight {
   }
 
   /**
-   * Makes a plan. Call it once.
+   * Checks whether the virtual cluster can move now. A later call compares only what has arrived
+   * since.
    *
-   * @param earlier the map of an earlier plan, which is kept if it is still right
-   * @param since limits the comparison to later records, and to those that a group has yet to read
+   * <p>The comparison can take hours, so everything else is checked both before and after it. What
+   * cannot be observed is a refusal too.
    */
-  public Verdict plan(Optional<SwitchoverMap> earlier, Optional<Instant> since, boolean allowGaps)
-      throws InterruptedException {
-    return judge(
-        new Intent(Optional.empty(), false, allowGaps, Map.of()),
-        situation -> {
-          var hints =
-              hints(
-                  situation,
-                  (partition, compacted) -> {
-                    var delta =
-                        earlier.map(map -> map.topics().get(partition.topic())).stream()
-                            .mapToLong(topic -> topic.delta(partition.partition()))
-                            .findAny();
-                    long oldestCommit =
-                        situation.source().groups().values().stream()
-                            .flatMap(group -> Stream.ofNullable(group.offsets().get(partition)))
-                            .mapToLong(OffsetAndMetadata::offset)
-                            .min()
-                            .orElse(Long.MAX_VALUE);
-                    return new Hint(compacted, delta, oldestCommit);
-                  });
-          logs.findDeltas(hints, since.map(time -> Math.max(0, time.toEpochMilli())).orElse(0L));
-          return Refusals.ofLogs(logs.cursors(), Optional.empty()).isEmpty()
-              ? Optional.of(
-                  SwitchoverPlan.of(
-                      situation.source(),
-                      situation.target(),
-                      situation.prefix(),
-                      logs.cursors(),
-                      earlier))
-              : Optional.empty();
-        });
+  public Verdict check() throws InterruptedException {
+    try {
+      var before = observe();
+      var refusals = Refusals.of(before, options);
+      if (!refusals.isEmpty()) {
+        return Verdict.refused(refusals);
+      }
+      if (compared.isEmpty()) {
+        logs.add(hints(before.source()));
+        compared = Optional.of(before);
+      }
+      logs.approachPresent();
+      var after = observe();
+      refusals = new ArrayList<>(Refusals.of(after, options));
+      refusals.addAll(Refusals.ofLogs(logs.cursors(), options.allowGaps()));
+      return refusals.isEmpty() ? plan(after) : Verdict.refused(refusals);
+    } catch (IOException e) {
+      return Verdict.refused(List.of(String.valueOf(e.getMessage())));
+    }
   }
 
-  /** Checks that a plan can be carried out now, and compares what has arrived since. */
-  Verdict check(SwitchoverPlan plan) throws InterruptedException {
-    return judge(
-        new Intent(Optional.of(plan), true, false, Map.of()),
-        situation -> {
-          logs.resume(
-              hints(
-                  situation,
-                  (partition, compacted) ->
-                      new Hint(
-                          compacted,
-                          OptionalLong.of(plan.delta(partition)),
-                          plan.topic(partition.topic())
-                              .comparedUntil()
-                              .get(partition.partition()))));
-          logs.approachPresent();
-          return Optional.of(plan);
-        });
-  }
-
-  private static Map<TopicPartition, Hint> hints(
-      Situation situation, BiFunction<TopicPartition, Boolean, Hint> hint) {
+  private Map<TopicPartition, Hint> hints(ClusterFacts source)
+      throws IOException, InterruptedException {
+    var partitions = source.topology().partitions();
+    var recent =
+        new KafkaLogReader(parties.source())
+            .lookUp(
+                options.since().isPresent() ? partitions : List.of(),
+                Math.max(0, options.since().orElse(Instant.EPOCH).toEpochMilli()));
     var hints = new LinkedHashMap<TopicPartition, Hint>();
-    for (var partition : situation.source().topology().partitions()) {
+    for (var partition : partitions) {
+      var producers = source.producers().getOrDefault(partition, List.of());
+      long end = requireNonNull(source.logs().get(partition)).end();
+      long skipUntil = 0;
+      if (options.since().isPresent()
+          && producers.stream().allMatch(it -> it.coordinatorEpoch().isEmpty())) {
+        skipUntil = recent.containsKey(partition) ? recent.get(partition).offset() : end - 1;
+        for (var group : source.groups().values()) {
+          var committed = group.offsets().get(partition);
+          skipUntil = committed == null ? skipUntil : Math.min(skipUntil, committed.offset());
+        }
+      }
+      var ids = producers.stream().map(ProducerState::producerId).collect(Collectors.toSet());
       hints.put(
           partition,
-          hint.apply(partition, situation.source().settingsOf(partition.topic()).isCompacted()));
+          new Hint(source.settingsOf(partition.topic()).isCompacted(), skipUntil, ids, end));
     }
     return hints;
   }
 
-  /**
-   * The comparison can take hours, so everything else is checked both before and after it. What
-   * cannot be observed is a refusal too.
-   */
-  private Verdict judge(Intent intent, Comparer comparer) throws InterruptedException {
-    try {
-      var before = observe();
-      var refusals = Refusals.of(before, intent);
-      if (!refusals.isEmpty()) {
-        return Verdict.refused(refusals);
-      }
-      var plan = comparer.compare(before);
-      var after = observe();
-      refusals =
-          Refusals.of(
-              after, new Intent(plan, intent.starting(), intent.allowGaps(), logs.cursors()));
-      if (!refusals.isEmpty()) {
-        return Verdict.refused(refusals);
-      }
-      long records = logs.cursors().values().stream().mapToLong(LogCursor::matched).sum();
-      return new Verdict(List.of(), plan, warnings(after), after.source().groups().size(), records);
-    } catch (IOException e) {
-      return Verdict.refused(List.of(String.valueOf(e.getMessage())));
+  private Verdict plan(Situation situation) throws IOException, InterruptedException {
+    var bounds = logs.readBounds();
+    var map = map(bounds);
+    var refusals = new ArrayList<>(Refusals.ofStarts(bounds));
+    refusals.addAll(
+        Refusals.ofTopology(situation.source().topology(), situation.target().topology(), map));
+    if (!refusals.isEmpty()) {
+      return Verdict.refused(refusals);
     }
+    var limits = new TreeMap<String, String>();
+    var overrides = new TreeMap<String, Map<String, String>>();
+    for (var topic : map.topics().keySet()) {
+      var settings = situation.source().settingsOf(topic);
+      limits.put(topic, settings.override(TopicSettings.MAX_BYTES).orElse(""));
+      overrides.put(topic, settings.afterMove(situation.ownSettingsOf(topic).orElseThrow()));
+    }
+    var stored = ClusterFacts.readStoredTopics(parties.target(), situation.target().topology());
+    return new Verdict(
+        List.of(),
+        Optional.of(new SwitchoverPlan(map, new SwitchoverPlan.Limits(limits), overrides)),
+        warnings(situation),
+        situation.source().groups().size(),
+        logs.cursors().values().stream().mapToLong(LogCursor::matched).sum(),
+        map.topics().keySet().stream().mapToLong(topic -> stored.getOrDefault(topic, 0L)).sum(),
+        bounds.values().stream().mapToLong(log -> log.first() - log.target().start()).sum());
+  }
+
+  /** Returns the map for the logs as far as they have been compared, once the target is trimmed. */
+  SwitchoverMap map(Map<TopicPartition, Bounds> bounds) {
+    var situation = compared.orElseThrow();
+    var source = situation.source().topology();
+    var target = situation.target().topology();
+    var topics = new TreeMap<String, SwitchoverMap.Topic>();
+    source
+        .topics()
+        .forEach(
+            (name, topic) -> {
+              var deltas = new ArrayList<Long>();
+              var floors = new HashMap<Integer, Long>();
+              for (int index = 0; index < topic.partitions().size(); index++) {
+                var partition = new TopicPartition(name, index);
+                var log = requireNonNull(bounds.get(partition));
+                deltas.add(requireNonNull(logs.cursors().get(partition)).delta());
+                if (log.first() > Math.max(0, log.source().start() - deltas.getLast())) {
+                  floors.put(index, log.first());
+                }
+              }
+              topics.put(
+                  name,
+                  new SwitchoverMap.Topic(
+                      topic.id(), requireNonNull(target.topics().get(name)).id(), deltas, floors));
+            });
+    int shift = (source.maxLeaderEpoch() / EPOCH_ROOM + 2) * EPOCH_ROOM;
+    return new SwitchoverMap(
+        source.clusterId(), target.clusterId(), situation.prefix(), shift, topics);
   }
 
   private List<String> warnings(Situation situation) throws IOException, InterruptedException {
@@ -177,21 +209,11 @@ public final class Preflight {
         .filter(
             topic ->
                 topic.startsWith(situation.prefix()) && !Topology.moves(topic, situation.prefix()))
-        .filter(topic -> !Topic.isInternal(topic) && !topic.startsWith(Markers.PREFIX))
+        .filter(topic -> !Topic.isInternal(topic) && !topic.startsWith(ControlRecord.TOPIC_PREFIX))
         .forEach(
             topic ->
                 warnings.add(
                     "Topic " + topic + " does not move, because its name marks it as internal."));
-    logs.cursors()
-        .forEach(
-            (partition, log) -> {
-              if (log.isShifted()) {
-                warnings.add(
-                    "Partition "
-                        + partition
-                        + " has gaps. A consumer before them will read some records again.");
-              }
-            });
     warnings.addAll(Refusals.warningsOf(situation, logs.cursors()));
     return warnings;
   }
@@ -200,17 +222,28 @@ public final class Preflight {
     parties.progress().accept("Checking the instances and both clusters");
     var instances = parties.onInstances(instance -> instance::describe);
     var prefix = instances.getFirst().prefix();
+    var control = ControlTopic.onTarget(parties.target(), prefix).read();
+    // After a commit, the source may be gone.
+    var fence =
+        control.isCommitted()
+            ? FenceLog.empty("")
+            : ControlTopic.onSource(parties.source(), prefix).read();
+    Refusals.requireNone(Refusals.ofControlLogs(control, fence));
     var topologies = Tasks.both(parties.source()::topology, parties.target()::topology);
     var source = topologies.getFirst().moving(prefix);
-    var target = topologies.getLast().moving(prefix);
-    var extra = new TreeSet<>(target.topics().keySet());
-    extra.removeAll(source.topics().keySet());
-    target.topics().keySet().retainAll(source.topics().keySet());
+    var target = topologies.getLast().only(source.topics().keySet());
+    var extra = new TreeMap<String, Uuid>();
+    topologies
+        .getLast()
+        .moving(prefix)
+        .topics()
+        .forEach((name, topic) -> extra.put(name, topic.id()));
+    extra.keySet().removeAll(source.topics().keySet());
     var facts =
         Tasks.both(
             () -> ClusterFacts.read(parties.source(), source, prefix),
             () -> ClusterFacts.read(parties.target(), target, prefix));
-    var stored = ClusterFacts.readStoredTopics(parties.source(), source);
+    var stored = ClusterFacts.readStoredTopics(parties.source(), source).keySet();
     var hidden = new TreeSet<>(stored);
     hidden.removeIf(topic -> !Topology.moves(topic, prefix) || source.topics().containsKey(topic));
     // Looking for a transaction coordinator would create its topic.
@@ -218,14 +251,7 @@ public final class Preflight {
         stored.contains(Topic.TRANSACTION_STATE_TOPIC_NAME)
             ? ClusterFacts.readTransactions(parties.source(), prefix)
             : Map.<String, TransactionDescription>of();
-    // Whichever map has started or committed an attempt, it is a reason to refuse.
-    var markers =
-        parties.markersOf(new SwitchoverMap(source.clusterId(), "any", prefix, 1, new TreeMap<>()));
-    markers.requireVisible();
-    var attempt = markers.interpret(topologies.getLast());
-    var obstacles = findObstacles(facts.getFirst(), markers, attempt);
     return new Situation(
-        Instant.now(),
         prefix,
         instances,
         facts.getFirst(),
@@ -233,16 +259,15 @@ public final class Preflight {
         hidden,
         extra,
         transactions,
-        attempt,
-        obstacles);
+        fence.state() == FenceLog.State.EMPTY
+            ? Optional.empty()
+            : Preparation.find(control, source.clusterId()),
+        findObstacles(source, target, prefix));
   }
 
   /** Rehearses the changes of a switchover, which also opens the connections that they need. */
-  private List<String> findObstacles(ClusterFacts source, MarkerTopics markers, Attempt attempt)
+  private List<String> findObstacles(Topology source, Topology target, String prefix)
       throws InterruptedException {
-    var topics = source.topology().topics().keySet();
-    var stamped =
-        topics.stream().filter(topic -> source.settingsOf(topic).hasLogAppendTime()).toList();
     var validate = new AlterConfigsOptions().validateOnly(true);
     var rehearsals =
         List.<Tasks.Action>of(
@@ -250,25 +275,21 @@ public final class Preflight {
                 parties
                     .source()
                     .alter(
-                        TopicSettings.MAX_BYTES, topics, TopicSettings.FENCES.getLast(), validate),
+                        TopicSettings.MAX_BYTES,
+                        source.topics().keySet(),
+                        TopicSettings.FENCES.getLast(),
+                        validate),
             () ->
                 parties
                     .target()
                     .alter(
                         TopicSettings.TIMESTAMP_TYPE,
-                        stamped,
-                        TopicSettings.LOG_APPEND_TIME,
+                        target.topics().keySet(),
+                        TopicSettings.CREATE_TIME,
                         validate),
-            () ->
-                markers.create(
-                    markers.markers().decisionMarker(attempt.number()),
-                    Markers.COMMITTED_PARTITIONS,
-                    new CreateTopicsOptions().validateOnly(true)),
             () -> {
-              if (!parties.mirror().isRunning().orElse(true)) {
-                throw new IOException(
-                    "The mirror's connector or one of its tasks is not running. Start or repair it.");
-              }
+              parties.mirror().requireId(Mirror.id(source.clusterId(), target.clusterId(), prefix));
+              parties.mirror().requireRunning();
             });
     var obstacles = new ArrayList<String>();
     for (var rehearsal : rehearsals) {

@@ -16,10 +16,13 @@ public interface ProxyInstance {
   /** Returns the instance's address, without credentials. */
   String name();
 
+  /** Returns the prefix of the virtual cluster's topics, which is empty without one. */
+  String prefix() throws IOException, InterruptedException;
+
   Description describe() throws IOException, InterruptedException;
 
-  /** Makes the instance read the markers and act on them. */
-  MapStatus sync() throws IOException, InterruptedException;
+  /** Makes the instance read the logs and act on them. */
+  SwitchoverStatus sync() throws IOException, InterruptedException;
 
   /**
    * The virtual cluster's configuration and clients.
@@ -33,19 +36,19 @@ public interface ProxyInstance {
       String name,
       String prefix,
       Optional<String> clusterId,
-      Optional<MapStatus> map,
+      Optional<SwitchoverStatus> switchover,
       Set<String> users,
       Map<String, String> neighbors) {}
 
   /**
-   * The state of an instance that has a map, as its management API reports it.
+   * The state of an instance that has a {@code switchover}, as its management API reports it.
    *
    * @param phase {@code ready}, {@code pausing}, {@code paused} or {@code moved}
    */
-  record MapStatus(
+  record SwitchoverStatus(
       String phase,
-      String mapHash,
-      int attempt,
+      @Nullable String targetClusterId,
+      @Nullable String attempt,
       int unansweredRequests,
       List<ApiInUse> apisInUse,
       @Nullable String error) {

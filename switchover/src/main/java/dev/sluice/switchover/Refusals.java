@@ -3,13 +3,15 @@ package dev.sluice.switchover;
 import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.toCollection;
 
+import dev.sluice.filters.switchover.ProducerTable;
 import dev.sluice.filters.switchover.SwitchoverFilterFactory;
 import dev.sluice.filters.switchover.SwitchoverMap;
-import dev.sluice.lifecycle.switchover.Markers;
+import dev.sluice.lifecycle.switchover.ControlLog;
+import dev.sluice.lifecycle.switchover.FenceLog;
 import dev.sluice.switchover.GroupOffsets.Group;
-import dev.sluice.switchover.ProxyInstance.MapStatus;
+import dev.sluice.switchover.LogComparison.Bounds;
+import dev.sluice.switchover.ProxyInstance.SwitchoverStatus;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -25,8 +27,12 @@ import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePatternFilter;
+import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.helpers.MessageFormatter;
 
@@ -35,14 +41,10 @@ import org.slf4j.helpers.MessageFormatter;
  */
 final class Refusals {
 
-  /** The default of {@code transaction.max.timeout.ms}. */
-  static final Duration RECENT_TRANSACTION = Duration.ofMinutes(15);
-
   /** The source's brokers can still hand out the rest of their blocks. */
   static final long PRODUCER_ID_BLOCK = 1_000;
 
-  private static final String PLAN_AGAIN =
-      "Run 'sluice switchover plan' again, and reload the instances if the map changes.";
+  private static final String PREPARE = "Run 'sluice switchover prepare'.";
   private static final Set<TransactionState> ENDED =
       Set.of(
           TransactionState.EMPTY,
@@ -53,75 +55,121 @@ final class Refusals {
 
   private Refusals() {}
 
-  /**
-   * What the command intends.
-   *
-   * @param plan empty until the logs have been found equal
-   * @param starting whether the instances must have the plan's map
-   * @param logs empty until they have been compared
-   */
-  record Intent(
-      Optional<SwitchoverPlan> plan,
-      boolean starting,
-      boolean allowGaps,
-      Map<TopicPartition, LogCursor> logs) {}
-
-  static List<String> of(Situation situation, Intent intent) {
+  /** Checks everything but the records. */
+  static List<String> of(Situation situation, Preflight.Options options) {
     var refusals = new Refusals();
-    if (situation.attempt().state() != Markers.State.NOT_STARTED) {
-      return List.of(
-          situation.attempt().state() == Markers.State.UNDECIDED
-              ? "Attempt "
-                  + situation.attempt().number()
-                  + " is unfinished. Wait for it, or run 'sluice switchover abort'."
-              : "The virtual cluster has already moved. Keep its map file as it is; a second move is not supported.");
-    }
     refusals.found.addAll(situation.obstacles());
-    refusals.checkInstances(situation, intent);
+    refusals.checkInstances(situation);
     refusals.checkTopics(situation);
-    refusals.checkProducers(situation);
+    refusals.checkProducers(situation, options);
     refusals.checkAccess(situation);
     refusals.checkApis(situation);
     refusals.found.addAll(ofGroups(situation.source().groups(), situation.target().groups()));
-    refusals.found.addAll(ofLogs(intent.logs(), intent.plan()));
-    refusals.checkGaps(situation, intent);
-    intent.plan().ifPresent(plan -> refusals.checkPlan(situation, plan));
     return List.copyOf(refusals.found);
   }
 
-  /** Returns what the mirror has not copied, and that may be intended: deletions and settings. */
+  /** Checks that no attempt is committed or unfinished. */
+  static List<String> ofControlLogs(ControlLog control, FenceLog fence) {
+    if (control.isCommitted()) {
+      return List.of("The virtual cluster has already moved. A second move is not supported.");
+    }
+    if (fence.state() == FenceLog.State.CLAIMED && !fence.attempt().equals(control.attempt())) {
+      return List.of(
+          "The virtual cluster may have moved already: the source has attempt %s, which the target's control log does not have. Check target.bootstrapServers."
+              .formatted(fence.attempt()));
+    }
+    return control.isUnfinished() || fence.isUnfinished()
+        ? List.of("An attempt is unfinished. Wait for it, or run 'sluice switchover abort'.")
+        : List.of();
+  }
+
+  /** Checks that no topic is fenced, when neither log has an attempt that would explain it. */
+  static List<String> ofFence(Map<String, TopicSettings> source) {
+    return source.entrySet().stream()
+        .filter(topic -> topic.getValue().isFenced())
+        .map(
+            topic ->
+                "Topic %s is fenced on the source by max.message.bytes=%s, and no log of this switchover explains that. If its clients have moved to another cluster, it must stay so."
+                    .formatted(topic.getKey(), topic.getValue().get(TopicSettings.MAX_BYTES)))
+        .toList();
+  }
+
+  /** Checks that the target's topics with the names of those that move are their copies. */
+  static List<String> ofForeignTopics(Topology target, Preparation preparation) {
+    return target.topics().entrySet().stream()
+        .filter(topic -> preparation.isForeign(topic.getValue().id()))
+        .map(
+            topic ->
+                "Topic %s had records on the target before 'prepare', so it is not this switchover's copy. Find out what uses it there, such as a Connect worker, and give that another topic."
+                    .formatted(topic.getKey()))
+        .toList();
+  }
+
+  static String sameCluster(String clusterId) {
+    return "The source and the target are the same Kafka cluster, %s. Correct their bootstrapServers."
+        .formatted(clusterId);
+  }
+
+  /** Returns what the operator should know about a move that is not refused. */
   static List<String> warningsOf(Situation situation, Map<TopicPartition, LogCursor> logs) {
     var warnings = new TreeSet<String>();
-    situation
-        .extraTopics()
-        .forEach(
-            topic ->
-                warnings.add(
-                    "Topic %s exists only on the target, where clients can read it. Delete it if it was deleted on the source."
-                        .formatted(topic)));
-    situation
-        .source()
+    var source = situation.source();
+    for (var topic : situation.extraTopics().keySet()) {
+      warnings.add(
+          "Topic %s exists only on the target, where clients can read it.".formatted(topic));
+    }
+    source
         .settings()
         .forEach(
-            (topic, settings) ->
-                settings
-                    .findOverridesMissingIn(situation.target().settingsOf(topic))
-                    .forEach(
-                        key ->
-                            warnings.add(
-                                "Topic %s has %s=%s on the source, but another value on the target. Set it there to keep it."
-                                    .formatted(topic, key, settings.get(key)))));
+            (topic, settings) -> {
+              var own = situation.ownSettingsOf(topic).orElseThrow();
+              for (var key :
+                  settings.findOverridesMissingIn(situation.target().settingsOf(topic), own)) {
+                warnings.add(
+                    "Topic %s has %s=%s on the source, but will have another value on the target. To keep it, set it there after the move."
+                        .formatted(topic, key, settings.get(key)));
+              }
+            });
     logs.forEach(
         (partition, log) -> {
-          var original = situation.source().logs().get(partition);
-          var copy = situation.target().logs().get(partition);
-          if (original != null && copy != null && original.start() - log.delta() > copy.start()) {
+          if (log.isShifted()) {
             warnings.add(
-                "Partition %s has records on the target that the source has deleted. To keep them unreadable, delete those before offset %d there."
-                    .formatted(partition, original.start() - log.delta()));
+                "Partition %s has gaps. A consumer that does not resume from its group's commit goes back by up to %d records."
+                    .formatted(partition, log.shift()));
           }
         });
+    source
+        .groups()
+        .forEach(
+            (name, group) -> {
+              if (group.active()
+                  && source.topology().topics().keySet().stream()
+                      .anyMatch(
+                          topic -> topic.startsWith(name + "-") && topic.endsWith("-changelog"))) {
+                warnings.add(
+                    "Kafka Streams application %s processes its uncommitted records again after the move, so its counts and sums can stay too high. To avoid that, stop it for the move."
+                        .formatted(name));
+              }
+            });
+    var controlTopic = ControlLog.topicFor(situation.prefix());
+    var writers =
+        situation.target().acls().stream()
+            .filter(acl -> allowsWriting(acl, controlTopic))
+            .map(acl -> acl.entry().principal())
+            .collect(toCollection(TreeSet::new));
+    if (writers.size() > 1 || writers.contains("User:*")) {
+      warnings.add(
+          "%s may write to topic %s on the target, and so move the clients. Only this command's principal needs that."
+              .formatted(String.join(", ", writers), controlTopic));
+    }
     return List.copyOf(warnings);
+  }
+
+  private static boolean allowsWriting(AclBinding acl, String topic) {
+    return acl.entry().permissionType() == AclPermissionType.ALLOW
+        && Set.of(AclOperation.WRITE, AclOperation.ALL).contains(acl.entry().operation())
+        && new ResourcePatternFilter(ResourceType.TOPIC, topic, PatternType.MATCH)
+            .matches(acl.pattern());
   }
 
   /** Fails with the first refusal. */
@@ -144,19 +192,19 @@ final class Refusals {
     found.add(MessageFormatter.basicArrayFormat(template, arguments));
   }
 
-  private void checkInstances(Situation situation, Intent intent) {
+  private void checkInstances(Situation situation) {
     var sourceId = situation.source().topology().clusterId();
     var prefix = situation.prefix();
-    refuseIf(
-        sourceId.equals(situation.target().topology().clusterId()),
-        "The source and the target are the same Kafka cluster, {}. Correct their bootstrapServers.",
-        sourceId);
+    var targetId = situation.target().topology().clusterId();
+    if (sourceId.equals(targetId)) {
+      found.add(sameCluster(sourceId));
+    }
     for (var instance : situation.instances()) {
       var name = instance.name();
-      if (instance.map().filter(MapStatus::hasMoved).isPresent()) {
+      var status = instance.switchover();
+      if (status.filter(SwitchoverStatus::hasMoved).isPresent()) {
         refuse(
-            "The virtual cluster on instance {} has already moved with a map, and cannot move again. Stop its clients, and point targetCluster to the current cluster without the map.",
-            name);
+            "The virtual cluster on instance {} has already moved, and cannot move again.", name);
         continue;
       }
       refuseIf(
@@ -181,26 +229,24 @@ final class Refusals {
               (neighbor, other) ->
                   refuseIf(
                       other.startsWith(prefix) || prefix.startsWith(other),
-                      "Virtual cluster {} on instance {} uses the same topics, and would stay on the fenced source. Remove it, or give both a TopicPrefix.",
+                      "Virtual cluster {} on instance {} uses the same topics, and would stay on the fenced source. Drain it for good, or give the two separate TopicPrefix filters.",
                       neighbor,
                       name));
-      if (intent.starting()) {
-        var hash = intent.plan().orElseThrow().map().hash();
-        refuseIf(
-            instance.map().filter(map -> map.mapHash().equals(hash)).isEmpty(),
-            "Instance {} has {} instead of map {}. Give it the map file, set 'switchover' in its configuration and reload it.",
+      if (status.isEmpty()) {
+        refuse(
+            "Instance {} has no 'switchover' in the virtual cluster's configuration. Add it, and reload.",
+            name);
+      } else if (status.get().error() != null) {
+        refuse(
+            "Instance {} cannot follow the switchover. {}",
             name,
-            instance.map().map(map -> "map " + map.mapHash()).orElse("no map"),
-            hash);
-        instance
-            .map()
-            .map(MapStatus::error)
-            .ifPresent(
-                error ->
-                    refuse(
-                        "Instance {} cannot follow the switchover. Check its 'switchover.to' settings: {}",
-                        name,
-                        error));
+            String.valueOf(status.get().error()));
+      } else {
+        refuseIf(
+            !targetId.equals(status.get().targetClusterId()),
+            "Instance {} has another Kafka cluster in switchover.to than the target, {}. Correct one of them.",
+            name,
+            targetId);
       }
     }
   }
@@ -215,15 +261,30 @@ final class Refusals {
                 refuse(
                     "Topic {} is hidden on the source. Grant the command's principal Describe, DescribeConfigs, AlterConfigs and Read on it.",
                     topic));
+    refuseIf(situation.preparation().isEmpty(), "The switchover is not prepared. {}", PREPARE);
+    found.addAll(ofFence(source.settings()));
+    situation
+        .preparation()
+        .ifPresent(prepared -> found.addAll(ofForeignTopics(target.topology(), prepared)));
     // A whole cluster's target can have topics of its own, such as the mirror's.
     situation
         .extraTopics()
         .forEach(
-            topic ->
+            (topic, id) -> {
+              if (situation
+                  .preparation()
+                  .flatMap(prepared -> prepared.settingsOf(id))
+                  .isPresent()) {
+                refuse(
+                    "Topic {} was deleted on the source, but its copy is still on the target. Delete it there.",
+                    topic);
+              } else {
                 refuseIf(
                     !situation.prefix().isEmpty(),
-                    "Topic {} exists only on the target, where the tenant could read it. Delete it there.",
-                    topic));
+                    "Topic {} exists only on the target, where the tenant could read it. Find out what uses it there.",
+                    topic);
+              }
+            });
     refuseIf(
         source.topology().topics().isEmpty(),
         "The source has no topic with the prefix '{}', so there is nothing to move. Change targetCluster with a reload instead.",
@@ -233,10 +294,6 @@ final class Refusals {
       var copy = target.settingsOf(topic);
       int partitions = source.topology().partitionCount(topic);
       int copied = target.topology().partitionCount(topic);
-      refuseIf(
-          settings.isFenced(),
-          "Topic {} is fenced on the source. Run 'sluice switchover abort', or restore its max.message.bytes.",
-          topic);
       refuseIf(
           topic.endsWith("heartbeats"),
           "Topic {} cannot move, because MirrorMaker renames topics that end in 'heartbeats'. Use another name.",
@@ -253,19 +310,22 @@ final class Refusals {
             partitions,
             copied);
         refuseIf(
-            copy.hasLogAppendTime(),
-            "Topic {} has LogAppendTime on the target, which overwrites the mirrored timestamps. Set message.timestamp.type=CreateTime there; 'run' restores it.",
-            topic);
+            situation.preparation().isPresent()
+                && (!copy.isCopying() || situation.ownSettingsOf(topic).isEmpty()),
+            "Topic {} does not have the settings for copying on the target, so it could delete or reject records there. {}",
+            topic,
+            PREPARE);
         settings
             .findLackingIn(copy)
             .forEach(
                 key ->
                     refuse(
-                        "Topic {} has {}={} on the source, but {} on the target. Set the source's value there.",
+                        "Topic {} has {}={} on the source, but {} on the target. {}",
                         topic,
                         key,
                         settings.get(key),
-                        copy.get(key)));
+                        copy.get(key),
+                        PREPARE));
       }
     }
     for (var partition : source.topology().partitions()) {
@@ -278,23 +338,23 @@ final class Refusals {
     }
   }
 
-  private void checkProducers(Situation situation) {
-    long recentMs = situation.now().minus(RECENT_TRANSACTION).toEpochMilli();
+  private void checkProducers(Situation situation, Preflight.Options options) {
     new TreeMap<>(situation.transactions())
         .forEach(
             (id, transaction) -> {
-              boolean open = !ENDED.contains(transaction.state());
-              // A fenced ID is empty, but Kafka 3.9 keeps the start time of its last transaction.
-              boolean recent =
-                  transaction.state() != TransactionState.EMPTY
-                      && transaction.transactionStartTimeMs().orElse(0) > recentMs;
-              refuseIf(
-                  open || recent,
-                  "Transactional ID {} {}, and a transactional producer would fail after the move. Stop it, and wait {} minutes or end it with 'kafka-transactions.sh forceTerminateTransaction'.",
-                  id,
-                  open ? "has an open transaction" : "was recently active",
-                  RECENT_TRANSACTION.toMinutes());
+              if (!ENDED.contains(transaction.state())) {
+                refuse(
+                    "Transactional ID {} has an open transaction. Let its application complete it, and then stop that.",
+                    id);
+              } else {
+                refuseIf(
+                    options.stoppedTransactionalIds().stream().noneMatch(id::startsWith),
+                    "Transactional ID {} would fail after the move if its producer is running. Stop it, and add the ID or a prefix of it to stoppedTransactionalIds.",
+                    id);
+              }
             });
+    int entries = situation.source().producers().values().stream().mapToInt(List::size).sum();
+    found.addAll(ofProducerCount(entries));
     long used = situation.source().producerIds().getMax();
     long next = situation.target().producerIds().getMin();
     refuseIf(
@@ -302,6 +362,24 @@ final class Refusals {
         "The source has reached producer ID {}, but the target hands out {}. Producers that share an ID lose records. Run 'sluice switchover prepare' again.",
         used,
         next);
+    situation
+        .target()
+        .producers()
+        .forEach(
+            (partition, producers) ->
+                refuseIf(
+                    producers.stream()
+                        .anyMatch(producer -> producer.producerId() <= used + PRODUCER_ID_BLOCK),
+                    "Topic {} was written to on the target with a producer ID that a client may have too, which loses records. Run 'prepare', restart the mirror, and wait for the target's producer.id.expiration.ms.",
+                    partition.topic()));
+  }
+
+  static List<String> ofProducerCount(int entries) {
+    return entries <= ProducerTable.MAX_ENTRIES
+        ? List.of()
+        : List.of(
+            "The source's partitions remember %,d producers, and the retries of only %,d can be recognized. Lower its producer.id.expiration.ms, but not below the producers' delivery.timeout.ms."
+                .formatted(entries, ProducerTable.MAX_ENTRIES));
   }
 
   private void checkAccess(Situation situation) {
@@ -354,7 +432,7 @@ final class Refusals {
   private void checkApis(Situation situation) {
     var brokers = situation.target().apiVersions();
     for (var instance : situation.instances()) {
-      for (var use : instance.map().map(MapStatus::apisInUse).orElse(List.of())) {
+      for (var use : instance.switchover().map(SwitchoverStatus::apisInUse).orElse(List.of())) {
         // Every broker answers ApiVersions, whatever its version.
         if (use.apiKey() != ApiKeys.API_VERSIONS.id) {
           var api = Optional.of(use.apiKey()).filter(ApiKeys::hasId).map(ApiKeys::forId);
@@ -441,93 +519,52 @@ final class Refusals {
   }
 
   /** Checks the comparison, which continues during the pause. */
-  static List<String> ofLogs(Map<TopicPartition, LogCursor> logs, Optional<SwitchoverPlan> plan) {
+  static List<String> ofLogs(Map<TopicPartition, LogCursor> logs, boolean allowGaps) {
     var refusals = new Refusals();
     logs.forEach(
         (partition, log) -> {
           log.problem().ifPresent(refusals.found::add);
           refusals.refuseIf(
-              log.problem().isEmpty()
-                  && plan.isPresent()
-                  && plan.get().delta(partition) != log.delta(),
-              "Partition {} has got a gap on the source, which changes its delta to {}. {}",
+              log.problem().isEmpty() && log.isShifted() && !allowGaps,
+              "Partition {} has gaps on the source, from compaction or transactions, so the records before them get other offsets. Groups resume exactly, but a consumer that keeps its own position would go back by up to {} records. Accept that with --allow-gaps.",
               partition,
-              log.delta(),
-              PLAN_AGAIN);
+              log.shift());
         });
     return List.copyOf(refusals.found);
   }
 
-  private void checkGaps(Situation situation, Intent intent) {
-    intent
-        .logs()
-        .forEach(
-            (partition, log) -> {
-              long start =
-                  situation.target().logs().getOrDefault(partition, new LogRange(0, 0)).start();
-              if (log.problem().isEmpty() && log.isShifted()) {
-                refuseIf(
-                    !intent.allowGaps() && !intent.starting(),
-                    "Partition {} has gaps on the source, from compaction or transactions, so the records before them get other offsets. Consumers there, and Kafka Streams stores that restore from it, would read some records again. Accept that with --allow-gaps.",
-                    partition);
-                refuseIf(
-                    start > 0 && log.comparedFrom() - log.delta() < start,
-                    "Partition {} has gaps, and a consumer at its offset {} would be sent before the start of the target's log and reset. If no consumer is that far behind, exclude older records with --since.",
-                    partition,
-                    log.comparedFrom());
-              }
-            });
+  /** Checks that the target still has the source's first records. */
+  static List<String> ofStarts(Map<TopicPartition, Bounds> bounds) {
+    var refusals = new Refusals();
+    bounds.forEach(
+        (partition, logs) ->
+            refusals.refuseIf(
+                logs.target().start() > logs.first(),
+                "Partition {} lacks the source's records from offset {} on the target, which has deleted them. {}",
+                partition,
+                logs.source().start(),
+                LogCursor.COPY_AGAIN));
+    return List.copyOf(refusals.found);
   }
 
-  private void checkPlan(Situation situation, SwitchoverPlan plan) {
-    var source = situation.source();
-    found.addAll(ofTopology(source.topology(), situation.target().topology(), plan));
-    refuseIf(
-        !plan.map().prefix().equals(situation.prefix()),
-        "The map is for the topic prefix '{}'. {}",
-        plan.map().prefix(),
-        PLAN_AGAIN);
-    source
-        .settings()
-        .forEach(
-            (topic, settings) -> {
-              var planned = plan.topics().get(topic);
-              refuseIf(
-                  planned != null
-                      && !settings.isFenced()
-                      && (planned.logAppendTime() != settings.hasLogAppendTime()
-                          || !settings
-                              .override(TopicSettings.MAX_BYTES)
-                              .equals(Optional.ofNullable(planned.maxMessageBytes()))),
-                  "Topic {} has changed its max.message.bytes or message.timestamp.type since the plan. {}",
-                  topic,
-                  PLAN_AGAIN);
-            });
-    source
-        .groups()
-        .forEach(
-            (name, group) ->
-                GroupOffsets.translate(group, plan)
-                    .forEach(
-                        (partition, translated) -> {
-                          var log = source.logs().get(partition);
-                          var copy = situation.target().logs().get(partition);
-                          refuseIf(
-                              log != null
-                                  && copy != null
-                                  && requireNonNull(group.offsets().get(partition)).offset()
-                                      >= log.start()
-                                  && translated.offset() < copy.start(),
-                              "Group {} has yet to read records of {} that the target has deleted. Let it catch up.",
-                              name,
-                              partition);
-                        }));
+  /** Checks that both logs end where the comparison did. */
+  static List<String> ofEnds(
+      Map<TopicPartition, Bounds> bounds, Map<TopicPartition, LogCursor> logs) {
+    var refusals = new Refusals();
+    bounds.forEach(
+        (partition, ends) ->
+            refusals.refuseIf(
+                !requireNonNull(logs.get(partition))
+                    .position()
+                    .equals(new LogCursor.Offsets(ends.source().end(), ends.target().end())),
+                "Partition {} was written to during the pause. Stop the producers that bypass the listed instances, on both clusters.",
+                partition));
+    return List.copyOf(refusals.found);
   }
 
   /** Checks that the map describes the topics that move, which is repeated behind the fence. */
-  static List<String> ofTopology(Topology source, Topology target, SwitchoverPlan plan) {
+  static List<String> ofTopology(Topology source, Topology target, SwitchoverMap map) {
     var refusals = new Refusals();
-    var map = plan.map();
     Stream.concat(source.topics().keySet().stream(), map.topics().keySet().stream())
         .forEach(
             name -> {
@@ -536,15 +573,13 @@ final class Refusals {
                   mapped == null
                       || !matches(source.topics().get(name), mapped.sourceId(), mapped)
                       || !matches(target.topics().get(name), mapped.targetId(), mapped),
-                  "Topic {} was created, deleted or given more partitions since the plan. {}",
-                  name,
-                  PLAN_AGAIN);
+                  "Topic {} was created, deleted or given more partitions meanwhile. Run 'prepare', and try again.",
+                  name);
             });
     refusals.refuseIf(
         source.maxLeaderEpoch() >= map.epochShift(),
-        "A leader epoch of the source has reached the map's shift of {}. {}",
-        map.epochShift(),
-        PLAN_AGAIN);
+        "A leader epoch of the source has reached the map's shift of {}. Try again.",
+        map.epochShift());
     return List.copyOf(refusals.found);
   }
 

@@ -1,96 +1,101 @@
 package dev.sluice.switchover;
 
-import static java.util.Objects.requireNonNull;
-
 import dev.sluice.filters.switchover.SwitchoverMap;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
-import java.util.stream.IntStream;
-import org.apache.kafka.common.TopicPartition;
-import org.jspecify.annotations.Nullable;
+import org.apache.kafka.common.Uuid;
 
-/** A map, and what else {@code run} and {@code abort} need from {@code plan}. Immutable. */
-public record SwitchoverPlan(SwitchoverMap map, Map<String, TopicPlan> topics) {
-
-  /** The epoch shift is a multiple of this, so that it outlasts many leader elections. */
-  private static final int EPOCH_ROOM = 10_000;
-
-  /**
-   * A topic of the source.
-   *
-   * @param comparedUntil for each partition, the first offset that was not compared
-   * @param maxMessageBytes the topic's own setting, which the fence replaces; null if it has none
-   */
-  public record TopicPlan(
-      List<Long> comparedUntil, @Nullable String maxMessageBytes, boolean logAppendTime) {}
+/**
+ * What an attempt publishes when it starts: the map, and what any command needs to end it.
+ * Immutable.
+ *
+ * @param targetOverrides by topic, the values that replace the {@linkplain TopicSettings#COPYING
+ *     settings for copying} after the commit. A key that is absent gets the target's default.
+ */
+public record SwitchoverPlan(
+    SwitchoverMap map, Limits limits, Map<String, Map<String, String>> targetOverrides) {
 
   /**
-   * Validates the plan.
+   * What the fence replaces.
    *
-   * @throws IllegalArgumentException if it is not for the map's partitions
+   * @param maxMessageBytes by topic, its own setting on the source, or an empty string
    */
-  public SwitchoverPlan {
-    topics = Collections.unmodifiableMap(new TreeMap<>(topics));
-    for (var topic : map.topics().entrySet()) {
-      var planned = topics.get(topic.getKey());
-      if (planned == null || planned.comparedUntil().size() != topic.getValue().deltas().size()) {
-        throw new IllegalArgumentException("topic " + topic.getKey() + " was not planned");
-      }
-    }
-  }
+  public record Limits(Map<String, String> maxMessageBytes) {}
 
-  /** Creates the plan for logs that were found equal. Keeps the earlier map's shift if it can. */
-  static SwitchoverPlan of(
-      ClusterFacts source,
-      ClusterFacts target,
+  private record TopicJson(
+      String sourceId, String targetId, List<Long> deltas, Map<Integer, Long> floors) {}
+
+  private record PlanJson(
+      String sourceClusterId,
+      String targetClusterId,
       String prefix,
-      Map<TopicPartition, LogCursor> logs,
-      Optional<SwitchoverMap> earlier) {
-    var mapped = new TreeMap<String, SwitchoverMap.Topic>();
-    var planned = new TreeMap<String, TopicPlan>();
-    source
-        .topology()
-        .topics()
+      int epochShift,
+      Map<String, TopicJson> topics,
+      Map<String, String> sourceMaxMessageBytes,
+      Map<String, Map<String, String>> targetOverrides) {}
+
+  /**
+   * Parses the result of {@link #format}.
+   *
+   * @throws IllegalArgumentException with a message for the operator
+   */
+  public static SwitchoverPlan parse(String text) {
+    var json = Payloads.parse(text, PlanJson.class);
+    var topics = new TreeMap<String, SwitchoverMap.Topic>();
+    json.topics()
         .forEach(
-            (name, topic) -> {
-              var cursors =
-                  IntStream.range(0, topic.partitions().size())
-                      .mapToObj(i -> requireNonNull(logs.get(new TopicPartition(name, i))))
-                      .toList();
-              var settings = source.settingsOf(name);
-              var targetId = requireNonNull(target.topology().topics().get(name)).id();
-              mapped.put(
-                  name,
-                  new SwitchoverMap.Topic(
-                      topic.id(), targetId, cursors.stream().map(LogCursor::delta).toList()));
-              planned.put(
-                  name,
-                  new TopicPlan(
-                      cursors.stream().map(LogCursor::comparedUntil).toList(),
-                      settings.override(TopicSettings.MAX_BYTES).orElse(null),
-                      settings.hasLogAppendTime()));
-            });
-    int epoch = source.topology().maxLeaderEpoch();
-    int shift =
-        earlier
-            .map(SwitchoverMap::epochShift)
-            .filter(kept -> kept > epoch)
-            .orElse((epoch / EPOCH_ROOM + 2) * EPOCH_ROOM);
+            (name, topic) ->
+                topics.put(
+                    name,
+                    new SwitchoverMap.Topic(
+                        Uuid.fromString(topic.sourceId()),
+                        Uuid.fromString(topic.targetId()),
+                        topic.deltas(),
+                        topic.floors())));
     return new SwitchoverPlan(
         new SwitchoverMap(
-            source.topology().clusterId(), target.topology().clusterId(), prefix, shift, mapped),
-        planned);
+            json.sourceClusterId(),
+            json.targetClusterId(),
+            json.prefix(),
+            json.epochShift(),
+            topics),
+        new Limits(json.sourceMaxMessageBytes()),
+        json.targetOverrides());
   }
 
-  TopicPlan topic(String name) {
-    return requireNonNull(topics.get(name));
+  /** Returns one line of JSON. */
+  public String format() {
+    var topics = new TreeMap<String, TopicJson>();
+    map.topics()
+        .forEach(
+            (name, topic) ->
+                topics.put(
+                    name,
+                    new TopicJson(
+                        topic.sourceId().toString(),
+                        topic.targetId().toString(),
+                        topic.deltas(),
+                        topic.floors())));
+    return Payloads.format(
+        new PlanJson(
+            map.sourceClusterId(),
+            map.targetClusterId(),
+            map.prefix(),
+            map.epochShift(),
+            topics,
+            limits.maxMessageBytes(),
+            targetOverrides));
   }
 
-  long delta(TopicPartition partition) {
-    var topic = map.topics().get(partition.topic());
-    return topic == null ? 0 : topic.delta(partition.partition());
+  /** Returns the topics whose brokers stamp each record, which they must not do to the mirror's. */
+  List<String> stampedTopics() {
+    return targetOverrides.entrySet().stream()
+        .filter(
+            topic ->
+                TopicSettings.LOG_APPEND_TIME.equals(
+                    topic.getValue().get(TopicSettings.TIMESTAMP_TYPE)))
+        .map(Map.Entry::getKey)
+        .toList();
   }
 }

@@ -1,67 +1,73 @@
 package dev.sluice.switchover;
 
-import static java.util.Objects.requireNonNull;
-
-import dev.sluice.filters.switchover.SwitchoverMap;
-import dev.sluice.lifecycle.switchover.Markers;
+import dev.sluice.lifecycle.switchover.ControlLog;
 import java.io.IOException;
-import java.util.Locale;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The state of a switchover in Kafka.
  *
- * @param phase {@code not_started}, {@code undecided}, {@code aborted}, {@code committed} or {@code
- *     committed_with_other_map}
- * @param attempt the latest one, or 0
+ * @param phase {@code not_prepared}, {@code not_started}, {@code undecided}, {@code aborting},
+ *     {@code aborted}, {@code finishing} (committed, but the copies still delete nothing), {@code
+ *     committed} or {@code unknown}
+ * @param attempt the latest one, if any
  * @param fencedTopics absent if the source cannot be read
- * @param mirrorLag the records that the target lacks; absent if unknown, and after the move
- * @param error why something is absent
+ * @param mirrorLag an estimate of the records that the target lacks; absent after the move
+ * @param error why something is absent or unknown
  */
 public record SwitchoverSummary(
     String phase,
-    int attempt,
-    String mapHash,
+    @Nullable String attempt,
     @Nullable Long fencedTopics,
     @Nullable Long mirrorLag,
     @Nullable String error) {
 
   /** Reads the state. Only the target must be reachable. */
-  public static SwitchoverSummary read(SwitchoverParties parties, SwitchoverMap map)
+  public static SwitchoverSummary read(SwitchoverParties parties)
       throws IOException, InterruptedException {
-    var markers = parties.markersOf(map);
-    markers.requireVisible();
-    var attempt = markers.interpret(parties.target().topology(map.targetClusterId()));
-    boolean idle = attempt.state() == Markers.State.NOT_STARTED;
-    int latest = idle ? attempt.number() - 1 : attempt.number();
-    var phase = idle && latest > 0 ? "aborted" : attempt.state().name().toLowerCase(Locale.ROOT);
+    var prefix = parties.prefix();
+    var log = ControlTopic.onTarget(parties.target(), prefix).read();
+    var phase =
+        switch (log.state()) {
+          case EMPTY -> "not_prepared";
+          case READY -> "not_started";
+          case STARTED -> "undecided";
+          case ABORTED -> "aborting";
+          case UNFENCED -> "aborted";
+          case COMMITTED -> "finishing";
+          case FINISHED -> "committed";
+          case DAMAGED -> "unknown";
+        };
+    var attempt = log.attempt().isEmpty() ? null : log.attempt();
     try {
-      var partitions =
-          parties.source().topology(map.sourceClusterId()).partitions().stream()
-              .filter(partition -> map.topics().containsKey(partition.topic()))
-              .toList();
-      long fenced =
-          parties.source().settings(map.topics().keySet()).values().stream()
-              .filter(TopicSettings::isFenced)
-              .count();
-      Long lag = null;
-      if (idle || attempt.state() == Markers.State.UNDECIDED) {
-        var copies = new KafkaLogReader(parties.target()).ranges(partitions);
-        lag =
-            new KafkaLogReader(parties.source())
-                .ranges(partitions).entrySet().stream()
-                    .mapToLong(
-                        log ->
-                            log.getValue().end()
-                                - requireNonNull(copies.get(log.getKey())).end()
-                                - requireNonNull(map.topics().get(log.getKey().topic()))
-                                    .delta(log.getKey().partition()))
-                    .filter(behind -> behind > 0)
-                    .sum();
+      var source = parties.source().topology().moving(prefix);
+      long fenced = parties.source().findFenced(source.topics().keySet()).size();
+      var fence = ControlTopic.onSource(parties.source(), prefix).read();
+      if (fence.isUnfinished() && !fence.attempt().equals(log.attempt())) {
+        return new SwitchoverSummary(
+            "unknown",
+            fence.attempt(),
+            fenced,
+            null,
+            "The source has an attempt that the control log does not have.");
       }
-      return new SwitchoverSummary(phase, latest, map.hash(), fenced, lag, null);
+      Long lag = null;
+      if (!log.isCommitted() && log.state() != ControlLog.State.EMPTY) {
+        var copies = parties.target().topology();
+        var partitions =
+            source.partitions().stream().filter(it -> copies.partition(it).isPresent()).toList();
+        lag =
+            new LogComparison(
+                    new KafkaLogReader(parties.source()),
+                    new KafkaLogReader(parties.target()),
+                    Duration.ZERO,
+                    _ -> {})
+                .estimateLag(partitions);
+      }
+      return new SwitchoverSummary(phase, attempt, fenced, lag, null);
     } catch (IOException e) {
-      return new SwitchoverSummary(phase, latest, map.hash(), null, null, e.getMessage());
+      return new SwitchoverSummary(phase, attempt, null, null, e.getMessage());
     }
   }
 }

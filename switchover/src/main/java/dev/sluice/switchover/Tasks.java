@@ -70,9 +70,12 @@ final class Tasks {
     try {
       return future.get();
     } catch (ExecutionException e) {
-      throw e.getCause() instanceof IOException failure
-          ? failure
-          : new IOException("Unexpected error: " + e.getCause(), e.getCause());
+      switch (e.getCause()) {
+        case IOException failure -> throw failure;
+        case InterruptedException _ -> throw new InterruptedException();
+        case RuntimeException bug -> throw bug;
+        case null, default -> throw new IllegalStateException(e.getCause());
+      }
     }
   }
 }

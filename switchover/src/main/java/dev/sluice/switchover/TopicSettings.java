@@ -1,11 +1,12 @@
 package dev.sluice.switchover;
 
-import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.record.TimestampType;
@@ -32,15 +33,40 @@ record TopicSettings(Map<String, String> values, Set<String> overridden) {
 
   private static final String CLEANUP = TopicConfig.CLEANUP_POLICY_CONFIG;
 
-  /** With a lower value, the target would reject or lose records that the source keeps. */
+  private static final String UNCLEAN = TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG;
+
+  /**
+   * What a copy has until the commit. It then accepts every record that the source has accepted,
+   * although the mirror compresses it anew, and it deletes none, so nothing excuses a missing one.
+   */
+  static final Map<String, String> COPYING =
+      Map.of(
+          CLEANUP,
+          TopicConfig.CLEANUP_POLICY_DELETE,
+          TopicConfig.RETENTION_MS_CONFIG,
+          "-1",
+          TopicConfig.RETENTION_BYTES_CONFIG,
+          "-1",
+          MAX_BYTES,
+          Integer.toString(100 << 20),
+          TIMESTAMP_TYPE,
+          CREATE_TIME,
+          TopicConfig.MESSAGE_TIMESTAMP_BEFORE_MAX_MS_CONFIG,
+          Long.toString(Long.MAX_VALUE),
+          TopicConfig.MESSAGE_TIMESTAMP_AFTER_MAX_MS_CONFIG,
+          Long.toString(Long.MAX_VALUE));
+
+  /** The target keeps its own value of these, unless the source's is safer. */
+  private static final List<String> DURABILITY =
+      List.of(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, UNCLEAN);
+
+  /** With a weaker value, the target would lose records that the source keeps. */
   private static final List<String> LOWER_BOUNDS =
       List.of(
-          MAX_BYTES,
-          TopicConfig.RETENTION_MS_CONFIG,
-          TopicConfig.RETENTION_BYTES_CONFIG,
           TopicConfig.DELETE_RETENTION_MS_CONFIG,
           TopicConfig.MIN_COMPACTION_LAG_MS_CONFIG,
-          TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG);
+          TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG,
+          UNCLEAN);
 
   /** These name the source's brokers, or were removed in Kafka 4.0. */
   private static final Pattern NOT_COPIED =
@@ -63,45 +89,85 @@ record TopicSettings(Map<String, String> values, Set<String> overridden) {
     return get(CLEANUP).contains(TopicConfig.CLEANUP_POLICY_COMPACT);
   }
 
-  boolean hasLogAppendTime() {
-    return get(TIMESTAMP_TYPE).equals(LOG_APPEND_TIME);
+  /** Returns whether this copy has the settings for copying. */
+  boolean isCopying() {
+    return COPYING.keySet().stream().allMatch(this::isCopying);
   }
 
-  /** Returns the settings of this topic's copy. */
+  boolean isCopying(String key) {
+    return override(key).equals(Optional.ofNullable(COPYING.get(key)));
+  }
+
+  /** Returns the overrides that this topic's copy is created with. */
   Map<String, String> forTarget() {
     var copy = new TreeMap<>(values);
-    copy.keySet()
-        .removeIf(
-            key ->
-                !overridden.contains(key) && !LOWER_BOUNDS.contains(key) && !key.equals(CLEANUP));
+    copy.keySet().retainAll(overridden);
+    copy.keySet().removeAll(DURABILITY);
     copy.keySet().removeIf(NOT_COPIED.asMatchPredicate());
-    copy.put(TIMESTAMP_TYPE, CREATE_TIME);
     return copy;
   }
 
-  /** Returns the important keys for which the copy of this topic has an unsuitable value. */
-  List<String> findLackingIn(TopicSettings target) {
-    var keys = new ArrayList<>(LOWER_BOUNDS);
-    keys.removeIf(key -> target.limit(key) >= limit(key));
-    if (!policies().equals(target.policies())) {
-      keys.add(CLEANUP);
+  /**
+   * Returns this copy's own values of the settings for copying.
+   *
+   * @param earlier what was returned before they were last applied
+   */
+  TopicSettings remember(Optional<TopicSettings> earlier) {
+    var own = new TreeMap<String, String>();
+    var set = new TreeSet<String>();
+    for (var key : COPYING.keySet()) {
+      var known = earlier.filter(_ -> isCopying(key)).orElse(this);
+      own.put(key, known.get(key));
+      known.override(key).ifPresent(_ -> set.add(key));
     }
-    return keys;
+    return new TopicSettings(own, set);
   }
 
-  /** Returns the keys that are set on this topic and have another value in its copy. */
-  List<String> findOverridesMissingIn(TopicSettings target) {
-    return forTarget().entrySet().stream()
-        .filter(
-            entry ->
-                overridden.contains(entry.getKey())
-                    && !entry.getValue().equals(target.get(entry.getKey())))
-        .map(Map.Entry::getKey)
-        .toList();
+  /**
+   * Returns the overrides that replace the settings for copying in this topic's copy: its own,
+   * except where the source keeps or accepts more.
+   *
+   * @param own see {@link #remember}
+   */
+  Map<String, String> afterMove(TopicSettings own) {
+    var overrides = new TreeMap<String, String>();
+    for (var key : COPYING.keySet()) {
+      boolean suitable =
+          switch (key) {
+            case CLEANUP -> policies().equals(own.policies());
+            case TIMESTAMP_TYPE -> get(key).equals(CREATE_TIME) && own.get(key).equals(CREATE_TIME);
+            default -> own.strength(key) >= strength(key);
+          };
+      (suitable ? own.override(key) : Optional.of(get(key)))
+          .ifPresent(value -> overrides.put(key, value));
+    }
+    return overrides;
   }
 
-  private long limit(String key) {
-    long value = Long.parseLong(values.getOrDefault(key, "0"));
+  /** Returns the other important keys for which the copy of this topic has a weaker value. */
+  List<String> findLackingIn(TopicSettings target) {
+    return LOWER_BOUNDS.stream().filter(key -> target.strength(key) < strength(key)).toList();
+  }
+
+  /**
+   * Returns the keys that are set on this topic, and will have another value in its copy.
+   *
+   * @param own see {@link #remember}
+   */
+  List<String> findOverridesMissingIn(TopicSettings target, TopicSettings own) {
+    var later = new HashMap<>(target.values);
+    later.putAll(own.values);
+    later.putAll(afterMove(own));
+    var missing = forTarget();
+    missing.entrySet().removeIf(entry -> entry.getValue().equals(later.get(entry.getKey())));
+    return List.copyOf(missing.keySet());
+  }
+
+  private long strength(String key) {
+    if (key.equals(UNCLEAN)) {
+      return get(key).equals("false") ? 1 : 0;
+    }
+    long value = get(key).isEmpty() ? 0 : Long.parseLong(get(key));
     return value < 0 ? Long.MAX_VALUE : value;
   }
 

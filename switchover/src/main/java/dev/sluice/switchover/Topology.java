@@ -3,6 +3,7 @@ package dev.sluice.switchover;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
@@ -59,6 +60,13 @@ record Topology(String clusterId, List<Node> brokers, SortedMap<String, Topic> t
     var moving = new TreeMap<>(topics);
     moving.keySet().removeIf(name -> !moves(name, prefix));
     return new Topology(clusterId, brokers, moving);
+  }
+
+  /** Returns this view with only the named topics. */
+  Topology only(Set<String> names) {
+    var kept = new TreeMap<>(topics);
+    kept.keySet().retainAll(names);
+    return new Topology(clusterId, brokers, kept);
   }
 
   int partitionCount(String topic) {

@@ -2,6 +2,7 @@ package dev.sluice.switchover;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.sluice.switchover.LogReader.Position;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -26,7 +27,7 @@ final class InMemoryLog implements LogReader {
 
   static final TopicPartition PARTITION = new TopicPartition("orders", 0);
 
-  private static final long PRODUCER_ID = 7;
+  static final long PRODUCER_ID = 7;
 
   private final TreeMap<Long, MemoryRecords> batches = new TreeMap<>();
   private final List<AbortedTransaction> aborted = new ArrayList<>();
@@ -59,25 +60,43 @@ final class InMemoryLog implements LogReader {
     return this;
   }
 
-  InMemoryLog appendTransaction(int number, ControlRecordType outcome) {
+  InMemoryLog appendTransaction(SimpleRecord record, ControlRecordType outcome) {
     if (outcome == ControlRecordType.ABORT) {
       aborted.add(new AbortedTransaction().setProducerId(PRODUCER_ID).setFirstOffset(end));
     }
     batches.put(
         end,
         MemoryRecords.withTransactionalRecords(
-            end, Compression.NONE, PRODUCER_ID, (short) 0, 0, 0, record(number)));
+            end, Compression.NONE, PRODUCER_ID, (short) 0, 0, 0, record));
     batches.put(
         end + 1,
         MemoryRecords.withEndTransactionMarker(
             end + 1,
-            1_000L + number,
+            record.timestamp(),
             0,
             PRODUCER_ID,
             (short) 0,
             new EndTransactionMarker(outcome, 0)));
     end += 2;
     return this;
+  }
+
+  /** Appends a batch of one record from an idempotent producer. */
+  InMemoryLog appendIdempotent(int number, int sequence) {
+    batches.put(
+        end,
+        MemoryRecords.withIdempotentRecords(
+            end, Compression.NONE, PRODUCER_ID, (short) 0, sequence, 0, record(number)));
+    end++;
+    return this;
+  }
+
+  InMemoryLog appendTransaction(int number, ControlRecordType outcome) {
+    return appendTransaction(record(number), outcome);
+  }
+
+  long end() {
+    return end;
   }
 
   InMemoryLog compact(long... offsets) {

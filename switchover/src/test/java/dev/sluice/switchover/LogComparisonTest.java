@@ -3,11 +3,13 @@ package dev.sluice.switchover;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.switchover.LogComparison.Hint;
+import dev.sluice.filters.switchover.ProducerTable;
+import dev.sluice.switchover.LogCursor.Hint;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -40,7 +42,7 @@ class LogComparisonTest {
 
     assertEqual(cursor, START);
     assertThat(cursor.matched()).isEqualTo(20);
-    assertThat(comparison.findUncompared()).isEmpty();
+    assertThat(uncompared()).isEmpty();
   }
 
   @Test
@@ -49,7 +51,7 @@ class LogComparisonTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"7, 0", "0, 7", "7, 12", "12, 7", "20, 0", "20, 20"})
+  @CsvSource({"7, 0", "12, 7", "20, 0", "20, 20"})
   void shouldFindDeltaAfterRetention(int deletedOnSource, int deletedOnTarget) throws Exception {
     source.append(0, 20).deleteBefore(START + deletedOnSource);
     target.append(0, 20).deleteBefore(deletedOnTarget);
@@ -89,7 +91,7 @@ class LogComparisonTest {
     target.beforeFetch(() -> target.append(InMemoryLog.record(mirrored.getAndIncrement())));
 
     assertEqual(findDelta(), START);
-    assertThat(comparison.findUncompared()).containsExactly(InMemoryLog.PARTITION);
+    assertThat(uncompared()).hasSize(1);
   }
 
   @Test
@@ -98,7 +100,7 @@ class LogComparisonTest {
     target.append(0, 15);
 
     assertThat(findDelta().problem().orElseThrow())
-        .contains("orders-0", "offsets 1015 to 1019", "behind");
+        .contains("orders-0", "from offset 1015", "still copying");
   }
 
   /** A position of -1 has no fault. Both faults together leave the ends as they should be. */
@@ -132,12 +134,55 @@ class LogComparisonTest {
   }
 
   @Test
-  void shouldRefuseNegativeDelta() throws Exception {
-    source.append(0, 5);
-    IntStream.rangeClosed(0, (int) START).forEach(_ -> target.append(InMemoryLog.record(-1)));
-    target.append(0, 5);
+  void shouldRefuseRecordsThatOnlyTargetHasDeleted() throws Exception {
+    source.append(0, 110);
+    target.append(0, 110).deleteBefore(100);
 
-    assertThat(findDelta().problem().orElseThrow()).contains("negative delta of -1");
+    assertThat(findDelta().problem().orElseThrow()).contains("lacks the source's record");
+  }
+
+  @Test
+  void shouldRefuseDeletionOnTargetAfterComparison() throws Exception {
+    source.append(0, 20);
+    target.append(0, 20);
+    assertEqual(findDelta(), START);
+
+    target.deleteBefore(3);
+
+    assertThat(Refusals.ofStarts(comparison.readBounds()))
+        .singleElement()
+        .asString()
+        .contains("from offset 1000");
+  }
+
+  @Test
+  void shouldBlameMirrorForDuplicatesInLogThatStartsAtZero() throws Exception {
+    target.append(0, 10).append(7, 20);
+    comparison =
+        new LogComparison(new InMemoryLog(0, 3).append(0, 20), target, Duration.ZERO, _ -> {});
+
+    assertThat(findDelta().problem().orElseThrow()).contains("the mirror has duplicated");
+  }
+
+  @Test
+  void shouldRefuseKeyWhoseTombstoneWasNotCopied() throws Exception {
+    compacted = true;
+    source.append(0, 6).compact(START + 2, START + 4);
+    target.append(0, 4).append(5, 6);
+
+    assertThat(findDelta().problem().orElseThrow())
+        .contains("1 keys on the target that the source has deleted");
+  }
+
+  @Test
+  void shouldKeepLastBatchesOfProducer() throws Exception {
+    IntStream.range(0, 8).forEach(i -> source.appendIdempotent(i, 50 + i));
+    target.append(0, 8);
+
+    assertThat(findDelta().lastBatches(InMemoryLog.PRODUCER_ID, 0, 57))
+        .hasSize(5)
+        .endsWith(new ProducerTable.Batch(57, 57, 7));
+    assertThat(cursor().lastBatches(InMemoryLog.PRODUCER_ID, 1, 57)).isEmpty();
   }
 
   static Stream<SimpleRecord> variants() {
@@ -163,18 +208,6 @@ class LogComparisonTest {
   }
 
   @Test
-  void shouldRefuseFaultsAfterPlan() throws Exception {
-    source.append(0, 20);
-    target.append(0, 13).append(12, 15).append(16, 20);
-
-    comparison.resume(
-        Map.of(InMemoryLog.PARTITION, new Hint(false, OptionalLong.of(START), START + 10)));
-    comparison.catchUp();
-
-    assertThat(cursor().problem().orElseThrow()).contains("differs between offset 1013");
-  }
-
-  @Test
   void shouldRefuseDuplicateAtEndWhileCatchingUp() throws Exception {
     source.append(0, 5);
     target.append(0, 5);
@@ -182,19 +215,26 @@ class LogComparisonTest {
 
     target.append(4, 5);
 
-    assertThat(comparison.findUncompared()).isNotEmpty();
+    assertThat(uncompared()).isNotEmpty();
     comparison.catchUp();
-    assertThat(cursor().problem().orElseThrow()).contains("1 more offsets on the target");
+    assertThat(cursor().problem().orElseThrow())
+        .contains("offset 5 of the target that the source does not have");
   }
 
   @Test
-  void shouldCompareFromGivenTimeOrOldestCommit() throws Exception {
-    source.append(0, 20);
-    target.append(0, 5).append(4, 20);
+  void shouldCountRecordsThatItSkips() throws Exception {
+    source.append(0, 40);
+    target.append(0, 40);
+    assertEqual(findDelta(START + 35), START);
+    assertThat(cursor().matched()).isLessThan(10);
 
-    assertEqual(findDelta(1_010, Long.MAX_VALUE), START - 1);
-    comparison = withMaxLag(Duration.ZERO);
-    assertThat(findDelta(1_010, START + 2).problem()).isPresent();
+    for (var faulty :
+        List.of(
+            new InMemoryLog(0, 5).append(0, 20).append(17, 40),
+            new InMemoryLog(0, 5).append(30, 40))) {
+      comparison = new LogComparison(source, faulty, Duration.ZERO, _ -> {});
+      assertThat(findDelta(START + 35).problem().orElseThrow()).doesNotContain("--since");
+    }
   }
 
   @Test
@@ -211,7 +251,7 @@ class LogComparisonTest {
     assertThat(cursor.problem()).isEmpty();
     assertThat(cursor.delta()).isEqualTo(START + 6);
     assertThat(cursor.isShifted()).isTrue();
-    assertThat(comparison.findUncompared()).isEmpty();
+    assertThat(uncompared()).isEmpty();
   }
 
   @Test
@@ -231,18 +271,18 @@ class LogComparisonTest {
   }
 
   @Test
-  void shouldKeepOffsetsOfLogsThatWereCompactedAfterMirroring() throws Exception {
+  void shouldRefuseRecordThatOnlyTargetHasCompacted() throws Exception {
     compacted = true;
-    source.append(0, 20).compact(START, START + 3, START + 4, START + 9);
-    target.append(0, 20).compact(1, 4, 5, 12);
+    source.append(0, 20);
+    target.append(0, 20).compact(4);
 
-    assertEqual(findDelta(), START);
+    assertThat(findDelta().problem()).isPresent();
   }
 
   @Test
   void shouldUseLastDeltaOfLogThatWasCompactedBeforeMirroring() throws Exception {
     compacted = true;
-    source.append(0, 20).compact(START + 3, START + 4, START + 9, START + 15);
+    source.append(0, 20).compact(START + 3, START + 4, START + 9);
     target.append(0, 3).append(5, 9).append(10, 20);
 
     var cursor = findDelta();
@@ -257,14 +297,17 @@ class LogComparisonTest {
   }
 
   private LogCursor findDelta() throws Exception {
-    return findDelta(0, Long.MAX_VALUE);
+    return findDelta(0);
   }
 
-  private LogCursor findDelta(long sinceMs, long oldestCommit) throws Exception {
-    comparison.findDeltas(
-        Map.of(InMemoryLog.PARTITION, new Hint(compacted, OptionalLong.empty(), oldestCommit)),
-        sinceMs);
+  private LogCursor findDelta(long skipUntil) throws Exception {
+    comparison.add(Map.of(InMemoryLog.PARTITION, new Hint(compacted, skipUntil, Set.of(), 0)));
+    comparison.catchUp();
     return cursor();
+  }
+
+  private List<String> uncompared() throws Exception {
+    return Refusals.ofEnds(comparison.readBounds(), comparison.cursors());
   }
 
   private LogCursor cursor() {

@@ -2,16 +2,13 @@ package dev.sluice.switchover;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.filters.switchover.ProducerTable;
 import dev.sluice.filters.switchover.SwitchoverMap;
-import dev.sluice.lifecycle.switchover.Markers;
-import dev.sluice.lifecycle.switchover.Markers.Attempt;
 import dev.sluice.switchover.GroupOffsets.Group;
-import dev.sluice.switchover.LogComparison.Hint;
-import dev.sluice.switchover.ProxyInstance.MapStatus;
-import dev.sluice.switchover.Refusals.Intent;
+import dev.sluice.switchover.LogCursor.Hint;
+import dev.sluice.switchover.ProxyInstance.SwitchoverStatus;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -20,12 +17,15 @@ import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.NodeApiVersions;
+import org.apache.kafka.clients.admin.ProducerState;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.clients.admin.TransactionDescription;
 import org.apache.kafka.clients.admin.TransactionState;
@@ -50,7 +50,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 class RefusalsTest {
 
-  private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
   private static final String TOPIC = "orders";
   private static final TopicPartition PARTITION = InMemoryLog.PARTITION;
   private static final Node BROKER = new Node(1, "broker", 9092);
@@ -59,23 +58,24 @@ class RefusalsTest {
   private static final class Side {
     final String id;
     final TreeMap<String, Topology.Topic> topics = new TreeMap<>();
-    final Map<String, String> settings =
-        new HashMap<>(
-            Map.of(
-                "cleanup.policy", "delete", "retention.ms", "1000", "max.message.bytes", "5000"));
+    final Map<String, String> settings = new HashMap<>(TopicSettings.COPYING);
     final Set<String> overridden = new HashSet<>();
+    final List<ProducerState> producers = new ArrayList<>();
     final Set<TopicPartition> unavailable = new HashSet<>();
     final Map<String, Group> groups = new TreeMap<>();
     final Set<AclBinding> acls = new HashSet<>();
     final Map<String, Set<ScramMechanism>> users = new HashMap<>();
     final LongSummaryStatistics producerIds = new LongSummaryStatistics();
     NodeApiVersions versions = NodeApiVersions.create();
-    LogRange log = new LogRange(0, 2_000);
 
     Side(String id, long producerId) {
       this.id = id;
       producerIds.accept(producerId);
       topics.put(TOPIC, topic(Uuid.randomUuid(), 1, 6));
+    }
+
+    Uuid topicId() {
+      return topics.firstEntry().getValue().id();
     }
 
     void changeTopic(int partitions, int epoch) {
@@ -87,7 +87,8 @@ class RefusalsTest {
           new Topology(id, List.of(BROKER), topics),
           Map.of(TOPIC, new TopicSettings(settings, overridden)),
           unavailable,
-          Map.of(PARTITION, log),
+          Map.of(),
+          Map.of(PARTITION, producers),
           groups,
           acls,
           users,
@@ -106,14 +107,30 @@ class RefusalsTest {
 
   private String prefix = "";
   private Map<TopicPartition, LogCursor> logs =
-      compare(new InMemoryLog(1_000, 9).append(0, 4), new InMemoryLog(0, 9).append(0, 4));
-  private SwitchoverPlan plan = plan(Optional.empty());
-  private Optional<MapStatus> status = status("ready", plan.map().hash(), null);
-  private Markers.State state = Markers.State.NOT_STARTED;
+      compare(new InMemoryLog(1_000, 9).append(0, 4), new InMemoryLog(0, 9).append(0, 4)).cursors();
+  private final SwitchoverMap map =
+      new SwitchoverMap(
+          "source",
+          "target",
+          "",
+          20_000,
+          new TreeMap<>(
+              Map.of(
+                  TOPIC,
+                  new SwitchoverMap.Topic(source.topicId(), target.topicId(), List.of(1_000L)))));
+  private Optional<SwitchoverStatus> status = status("ready", "target", null);
+  private final Set<String> foreign = new HashSet<>();
+  private final Map<String, TopicSettings> copies = new HashMap<>();
+  private final List<String> stoppedIds = new ArrayList<>();
   private String servedCluster = "source";
-  private boolean starting = true;
+  private boolean prepared = true;
   private boolean allowGaps;
-  private final Set<String> extra = new HashSet<>();
+  private final Map<String, Uuid> extra = new HashMap<>();
+
+  RefusalsTest() {
+    target.overridden.addAll(TopicSettings.COPYING.keySet());
+    copies.put(target.topicId().toString(), new TopicSettings(TopicSettings.COPYING, Set.of()));
+  }
 
   record Case(String expected, Consumer<RefusalsTest> change) {
     @Override
@@ -124,20 +141,40 @@ class RefusalsTest {
 
   static Stream<Case> refused() {
     return Stream.of(
-        new Case("Attempt 1 is unfinished", test -> test.state = Markers.State.UNDECIDED),
-        new Case("has already moved", test -> test.state = Markers.State.COMMITTED_WITH_OTHER_MAP),
         new Case(
             "instance proxy-1 has already moved",
             test -> test.status = test.status("moved", "other", null)),
-        new Case("Instance proxy-1 has no map", test -> test.status = Optional.empty()),
-        new Case(
-            "Instance proxy-1 has map other",
-            test -> test.status = test.status("ready", "other", null)),
+        new Case("Instance proxy-1 has no 'switchover'", test -> test.status = Optional.empty()),
         new Case(
             "Instance proxy-1 cannot follow",
-            test -> test.status = test.status("ready", test.plan.map().hash(), "no markers")),
+            test -> test.status = test.status("ready", "target", "no markers")),
         new Case(
             "Instance proxy-1 serves Kafka cluster third", test -> test.servedCluster = "third"),
+        new Case(
+            "another Kafka cluster in switchover.to",
+            test -> test.status = test.status("ready", "third", null)),
+        new Case("is not prepared", test -> test.prepared = false),
+        new Case(
+            "had records on the target before",
+            test -> test.foreign.add(test.target.topicId().toString())),
+        new Case(
+            "does not have the settings for copying",
+            test -> test.target.settings.put("retention.ms", "604800000")),
+        new Case(
+            "min.insync.replicas=2 on the source",
+            test -> test.source.settings.put("min.insync.replicas", "2")),
+        new Case(
+            "Topic gone was deleted on the source",
+            test -> test.extra.put("gone", test.target.topicId())),
+        new Case("ID payments would fail", test -> test.transaction(TransactionState.EMPTY)),
+        new Case(
+            "a producer ID that a client may have too",
+            test -> test.target.producers.add(producer(12))),
+        new Case(
+            "remember 50,001 producers",
+            test ->
+                test.source.producers.addAll(
+                    Collections.nCopies(ProducerTable.MAX_ENTRIES + 1, producer(1)))),
         new Case("Virtual cluster billing", test -> test.neighbors.put("billing", "billing.")),
         new Case(
             "Cannot control the mirror", test -> test.obstacles.add("Cannot control the mirror")),
@@ -146,7 +183,7 @@ class RefusalsTest {
             "Topic ord.gone exists only on the target",
             test -> {
               test.prefix = "ord";
-              test.extra.add("ord.gone");
+              test.extra.put("ord.gone", Uuid.randomUuid());
             }),
         new Case(
             "Topic heartbeats cannot move",
@@ -158,18 +195,6 @@ class RefusalsTest {
         new Case(
             "Topic orders is fenced", test -> test.source.settings.put("max.message.bytes", "1")),
         new Case(
-            "Topic orders has LogAppendTime",
-            test -> test.target.settings.put("message.timestamp.type", "LogAppendTime")),
-        new Case(
-            "retention.ms=-1 on the source, but 1000",
-            test -> test.source.settings.put("retention.ms", "-1")),
-        new Case(
-            "cleanup.policy=compact on the source",
-            test -> test.source.settings.put("cleanup.policy", "compact")),
-        new Case(
-            "Topic orders has changed its max.message.bytes",
-            test -> test.source.overridden.add("max.message.bytes")),
-        new Case(
             "Topic orders was created, deleted",
             test -> test.source.topics.put(TOPIC, topic(Uuid.randomUuid(), 1, 0))),
         new Case(
@@ -179,12 +204,7 @@ class RefusalsTest {
         new Case(
             "orders-0 is offline, under-replicated or being reassigned on the target",
             test -> test.target.unavailable.add(PARTITION)),
-        new Case(
-            "ID payments has an open",
-            test -> test.transaction(TransactionState.ONGOING, Duration.ofDays(1))),
-        new Case(
-            "ID payments was recently active",
-            test -> test.transaction(TransactionState.COMPLETE_COMMIT, Duration.ofMinutes(14))),
+        new Case("ID payments has an open", test -> test.transaction(TransactionState.ONGOING)),
         new Case(
             "producer ID 5000, but the target hands out 5900",
             test -> test.target.producerIds.accept(5_900)),
@@ -236,47 +256,27 @@ class RefusalsTest {
             "Group g has an offset for orders-0 only on the target",
             test -> test.target.groups.put("g", group(false, 2))),
         new Case(
-            "Group g has yet to read records of orders-0",
-            test -> {
-              test.source.groups.put("g", group(false, 1_002));
-              test.target.log = new LogRange(3, 4);
-            }),
-        new Case(
             "Partition orders-0 differs",
             test ->
                 test.logs =
                     compare(
-                        new InMemoryLog(1_000, 9).append(0, 4),
-                        new InMemoryLog(0, 9).append(0, 3).append(2, 3))),
-        new Case("changes its delta to 1001", test -> test.logs = logsWithGap()),
-        new Case("Accept that with --allow-gaps", test -> test.planWithGap(false)),
-        new Case(
-            "would be sent before the start of the target's log",
-            test -> {
-              test.planWithGap(true);
-              test.target.log = new LogRange(1, 4);
-            }));
+                            new InMemoryLog(1_000, 9).append(0, 4),
+                            new InMemoryLog(0, 9).append(0, 3).append(2, 3))
+                        .cursors()),
+        new Case("Accept that with --allow-gaps", test -> test.planWithGap(false)));
   }
 
   static Stream<Case> accepted() {
     return Stream.of(
         new Case("nothing changed", _ -> {}),
+        new Case("the mirror's producer", test -> test.target.producers.add(producer(15_000))),
         new Case(
-            "plan before the instance has a map",
+            "stopped transactional producer",
             test -> {
-              test.starting = false;
-              test.status = Optional.empty();
+              test.transaction(TransactionState.COMPLETE_COMMIT);
+              test.stoppedIds.add("pay");
             }),
         new Case("allowed gaps", test -> test.planWithGap(true)),
-        new Case(
-            "longer retention on the target",
-            test -> test.target.settings.put("retention.ms", "-1")),
-        new Case(
-            "old transaction",
-            test -> test.transaction(TransactionState.COMPLETE_COMMIT, Duration.ofMinutes(16))),
-        new Case(
-            "fenced transactional ID",
-            test -> test.transaction(TransactionState.EMPTY, Duration.ZERO)),
         new Case(
             "cluster ACL of a broker",
             test -> test.source.acls.add(acl(ResourceType.CLUSTER, "kafka-cluster", "broker"))),
@@ -291,8 +291,7 @@ class RefusalsTest {
             "other tenant",
             test -> {
               test.prefix = "ord";
-              test.plan = test.plan(Optional.empty());
-              test.status = test.status("ready", test.plan.map().hash(), null);
+              test.status = test.status("ready", "target", null);
               test.neighbors.put("billing", "billing.");
               test.source.acls.add(acl(ResourceType.TOPIC, "billing.invoices", "bob"));
             }));
@@ -315,41 +314,78 @@ class RefusalsTest {
   }
 
   @Test
-  void shouldKeepMapWhileEpochsAreBelowItsShift() {
-    source.changeTopic(1, plan.map().epochShift() - 1);
-    assertThat(plan(Optional.of(plan.map())).map()).isEqualTo(plan.map());
+  void shouldResumeGroupAtFirstUncommittedRecordWithoutLeaderEpoch() throws Exception {
+    var original = new InMemoryLog(0, 9);
+    IntStream.range(0, 100).forEach(i -> original.appendTransaction(i, ControlRecordType.COMMIT));
+    var comparison = compare(original, new InMemoryLog(0, 9).append(0, 100));
 
-    source.changeTopic(1, plan.map().epochShift());
-    assertThat(plan(Optional.of(plan.map())).map().epochShift())
-        .isGreaterThan(plan.map().epochShift());
+    assertThat(GroupOffsets.translate(Map.of("g", group(false, 119)), comparison))
+        .containsEntry("g", Map.of(PARTITION, new OffsetAndMetadata(60, "note")));
   }
 
   @Test
-  void shouldTranslateOffsetsWithoutLeaderEpoch() {
-    assertThat(GroupOffsets.translate(group(false, 1_003), plan))
-        .containsEntry(PARTITION, new OffsetAndMetadata(3, "note"));
-    assertThat(GroupOffsets.translate(group(false, 7), plan))
-        .containsEntry(PARTITION, new OffsetAndMetadata(0, "note"));
-  }
-
-  @Test
-  void shouldWarnOfDeletionsAndSettingsThatWereNotMirrored() {
+  void shouldWarnOfWhatMoveWillChange() {
     assertThat(Refusals.warningsOf(situation(), logs)).isEmpty();
-
-    extra.add("gone");
-    source.log = new LogRange(1_003, 1_004);
+    extra.put("own", Uuid.randomUuid());
     source.settings.put("retention.ms", "1");
     source.overridden.add("retention.ms");
+    source.topics.put("counter-counts-changelog", topic(Uuid.randomUuid(), 1, 0));
+    source.groups.put("counter", group(true, 1));
+    var everything = new ResourcePattern(ResourceType.TOPIC, "*", PatternType.LITERAL);
+    target.acls.add(
+        new AclBinding(
+            everything,
+            new AccessControlEntry("User:*", "*", AclOperation.ALL, AclPermissionType.ALLOW)));
 
     assertThat(Refusals.warningsOf(situation(), logs))
         .satisfiesExactly(
-            warning -> assertThat(warning).contains("orders-0", "before offset 3"),
-            warning -> assertThat(warning).contains("Topic gone exists only on the target"),
-            warning -> assertThat(warning).contains("retention.ms=1 on the source"));
+            warning -> assertThat(warning).contains("Streams application counter"),
+            warning -> assertThat(warning).contains("retention.ms=1 on the source"),
+            warning -> assertThat(warning).contains("Topic own exists only on the target"),
+            warning -> assertThat(warning).contains("User:* may write to topic"));
+  }
+
+  @Test
+  void shouldRestoreStrongerOfEachSettingAfterMove() {
+    var defaults = new HashMap<>(TopicSettings.COPYING);
+    defaults.putAll(Map.of("retention.ms", "7", "max.message.bytes", "1000"));
+    var values = new HashMap<>(defaults);
+    values.putAll(
+        Map.of("retention.ms", "30", "max.message.bytes", "500", "cleanup.policy", "compact"));
+    var original = new TopicSettings(values, Set.of());
+    var own = new TopicSettings(defaults, Set.of()).remember(Optional.empty());
+    var copying = new TopicSettings(TopicSettings.COPYING, TopicSettings.COPYING.keySet());
+
+    assertThat(original.afterMove(copying.remember(Optional.of(own))))
+        .isEqualTo(Map.of("retention.ms", "30", "cleanup.policy", "compact"));
+    assertThat(
+            new TopicSettings(Map.of("min.insync.replicas", "1"), Set.of("min.insync.replicas"))
+                .forTarget())
+        .isEmpty();
+  }
+
+  @Test
+  void shouldShowMirrorFailureWithoutConfiguration() {
+    var trace =
+        "org.apache.kafka.connect.errors.ConnectException: Unrecoverable\n\tat a\nCaused by: ";
+
+    assertThat(
+            ConnectMirror.rootCause(
+                trace
+                    + "org.apache.kafka.common.errors.RecordTooLargeException: Too large.\n\tat b"))
+        .isEqualTo("RecordTooLargeException: Too large");
+    assertThat(ConnectMirror.rootCause(trace + "java.lang.IllegalArgumentException: key 'hunter2'"))
+        .isEqualTo("java.lang.IllegalArgumentException");
   }
 
   private List<String> refusals() {
-    return Refusals.of(situation(), new Intent(Optional.of(plan), starting, allowGaps, logs));
+    var situation = situation();
+    return Stream.of(
+            Refusals.of(situation, new Preflight.Options(Optional.empty(), allowGaps, stoppedIds)),
+            Refusals.ofLogs(logs, allowGaps),
+            Refusals.ofTopology(situation.source().topology(), situation.target().topology(), map))
+        .flatMap(List::stream)
+        .toList();
   }
 
   private Situation situation() {
@@ -357,7 +393,6 @@ class RefusalsTest {
         new ProxyInstance.Description(
             "proxy-1", prefix, Optional.of(servedCluster), status, Set.of("alice"), neighbors);
     return new Situation(
-        NOW,
         prefix,
         List.of(instance),
         source.facts(),
@@ -365,56 +400,45 @@ class RefusalsTest {
         hidden,
         extra,
         transactions,
-        new Attempt(1, state),
+        prepared ? Optional.of(new Preparation("source", foreign, copies)) : Optional.empty(),
         obstacles);
   }
 
-  private SwitchoverPlan plan(Optional<SwitchoverMap> earlier) {
-    return SwitchoverPlan.of(source.facts(), target.facts(), prefix, logs, earlier);
-  }
-
   private void planWithGap(boolean allowed) {
-    starting = false;
     allowGaps = allowed;
-    logs = logsWithGap();
-    plan = plan(Optional.empty());
+    var original =
+        new InMemoryLog(1_000, 9).appendTransaction(0, ControlRecordType.COMMIT).append(1, 4);
+    logs = compare(original, new InMemoryLog(0, 9).append(0, 4)).cursors();
   }
 
-  private Optional<MapStatus> status(String phase, String hash, @Nullable String error) {
-    return Optional.of(new MapStatus(phase, hash, 1, 0, apis, error));
+  private Optional<SwitchoverStatus> status(String phase, String targetId, @Nullable String error) {
+    return Optional.of(new SwitchoverStatus(phase, targetId, null, 0, apis, error));
+  }
+
+  private static ProducerState producer(long id) {
+    return new ProducerState(id, 0, 0, 0, OptionalInt.empty(), OptionalLong.empty());
   }
 
   private void use(ApiKeys api, int version) {
     apis.add(new ProxyInstance.ApiInUse(api.id, (short) version, "app"));
   }
 
-  private void transaction(TransactionState transactionState, Duration age) {
+  private void transaction(TransactionState transactionState) {
     transactions.put(
         "payments",
         new TransactionDescription(
-            1,
-            transactionState,
-            1,
-            0,
-            60_000,
-            OptionalLong.of(NOW.minus(age).toEpochMilli()),
-            Set.of()));
+            1, transactionState, 1, 0, 60_000, OptionalLong.of(0), Set.of()));
   }
 
-  private static Map<TopicPartition, LogCursor> logsWithGap() {
-    return compare(
-        new InMemoryLog(1_000, 9).appendTransaction(0, ControlRecordType.COMMIT).append(1, 4),
-        new InMemoryLog(0, 9).append(0, 4));
-  }
-
-  private static Map<TopicPartition, LogCursor> compare(InMemoryLog original, InMemoryLog copy) {
+  private static LogComparison compare(InMemoryLog original, InMemoryLog copy) {
     var comparison = new LogComparison(original, copy, Duration.ZERO, _ -> {});
     try {
-      comparison.findDeltas(Map.of(PARTITION, new Hint(false, OptionalLong.empty(), 0)), 0);
+      comparison.add(Map.of(PARTITION, new Hint(false, 0, Set.of(), 0)));
+      comparison.catchUp();
     } catch (IOException | InterruptedException e) {
       throw new AssertionError(e);
     }
-    return comparison.cursors();
+    return comparison;
   }
 
   private static Topology.Topic topic(Uuid id, int partitions, int epoch) {

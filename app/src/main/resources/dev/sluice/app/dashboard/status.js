@@ -86,11 +86,10 @@ export function findProblems(cluster) {
 
 export const renderProblem = ({ tone, message }) => notice(tone, message);
 
-/** Renders the phase of a switchover, the Kafka cluster that is served, and the mirror's lag. */
-export function renderSwitchover({ phase, serving, sourceClusterId, targetClusterId, mirrorLag }) {
-  const served = serving ? [`serving the ${serving}, `, element("code", {}, serving === "source" ? sourceClusterId : targetClusterId)] : ["serving neither cluster"];
-  const lag = mirrorLag === undefined ? "" : ` Mirror lag: ${pluralize(mirrorLag, "record")}.`;
-  return notice(SWITCHOVER_TONES[phase], element("strong", {}, `Switchover ${phase}:`), " ", ...served, `.${lag}`);
+/** Renders the phase of a switchover, and the Kafka cluster that is served. */
+export function renderSwitchover({ phase, serving, targetClusterId }) {
+  const served = serving === "target" ? ["serving the target, ", element("code", {}, targetClusterId)] : [serving ? "serving the source" : "serving neither cluster"];
+  return notice(SWITCHOVER_TONES[phase], element("strong", {}, `Switchover ${phase}:`), " ", ...served, ".");
 }
 
 /** Renders the progress of draining the virtual cluster or its previous generation. */

@@ -132,11 +132,6 @@ class GuideTest {
   void shouldAcceptYamlExamples(MarkdownCodeBlock block) throws IOException {
     Files.writeString(directory.resolve("client.properties"), "");
     Files.writeString(directory.resolve("token"), "any");
-    Files.writeString(
-        directory.resolve("orders-map.json"),
-        """
-        { "sourceClusterId": "a", "targetClusterId": "b", "epochShift": 1, "topics": {} }
-        """);
     assertThat(issues(block.text()))
         .filteredOn(issue -> issue.severity() == Severity.ERROR)
         .extracting(issue -> issue.format(block.toString()))

@@ -64,7 +64,6 @@ class MetricsScrapeTest {
           "sluice_gateway_broker_port",
           "sluice_switchover_phase",
           "sluice_switchover_serving",
-          "sluice_switchover_mirror_lag",
           "sluice_removed_api_requests_total",
           "sluice_upstream_broker_reachable",
           "sluice_upstream_broker_last_response_timestamp_seconds",

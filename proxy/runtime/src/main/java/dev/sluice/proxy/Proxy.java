@@ -239,8 +239,7 @@ public final class Proxy {
   }
 
   /**
-   * Reads the markers of a virtual cluster's switchover now, and acts on them. Allowed in any
-   * state.
+   * Reads the logs of a virtual cluster's switchover now, and acts on them. Allowed in any state.
    *
    * @return empty if the cluster does not exist. The stage is empty if it has no switchover, and
    *     waits for the read, which can take as long as the connect timeout for each server.

@@ -1,7 +1,9 @@
 package dev.sluice.proxy;
 
+import dev.sluice.lifecycle.switchover.FenceLog;
 import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.protocol.Endpoint;
+import dev.sluice.protocol.MessageCodec;
 import dev.sluice.protocol.MetadataProbeCodec;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -11,6 +13,7 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,8 +22,10 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
+import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +52,7 @@ public final class StubBroker implements AutoCloseable {
   private final CountDownLatch closed = new CountDownLatch(1);
   private volatile CountDownLatch probeGate = new CountDownLatch(0);
   private volatile boolean hung;
+  private volatile boolean ignoresFenceLog = true;
 
   /** Advertises itself as every node, without a cluster ID. */
   public StubBroker(Script script) {
@@ -153,6 +159,12 @@ public final class StubBroker implements AutoCloseable {
     return this;
   }
 
+  /** Passes the proxy's lookups of a switchover's fence log to the script. */
+  public StubBroker scriptFenceLog() {
+    ignoresFenceLog = false;
+    return this;
+  }
+
   public void releaseProbes() {
     probeGate.countDown();
   }
@@ -204,10 +216,34 @@ public final class StubBroker implements AutoCloseable {
       client.awaitData(); // Kafka leaves it to the prober to close the connection.
     } else if (client.skipIfNext(bytesOf(MetadataProbeCodec::metadataRequest))) {
       discoveryScript.serve(client);
+    } else if (ignoresFenceLog && client.skipIfNext(fenceLogLookup())) {
+      client.close(); // As a broker before Kafka 2.8 would.
     } else {
       connectionCount.incrementAndGet();
       script.serve(client);
     }
+  }
+
+  private static byte[] fenceLogLookup() {
+    short version = 10;
+    var header =
+        new RequestHeaderData()
+            .setRequestApiKey(ApiKeys.METADATA.id)
+            .setRequestApiVersion(version)
+            .setClientId("sluice-switchover");
+    var request =
+        new MetadataRequestData()
+            .setAllowAutoTopicCreation(false)
+            .setTopics(
+                List.of(new MetadataRequestData.MetadataRequestTopic().setName(FenceLog.TOPIC)));
+    return bytesOf(
+        allocator ->
+            MessageCodec.encode(
+                header,
+                ApiKeys.METADATA.requestHeaderVersion(version),
+                request,
+                version,
+                allocator));
   }
 
   private static byte[] bytesOf(Function<ByteBufAllocator, ByteBuf> request) {

@@ -70,7 +70,7 @@ class ModuleDependenciesTest {
       dependsOnlyOn(TAKE_OVER, TAKE_OVER, PROXY, LIFECYCLE, PROTOCOL);
 
   @ArchTest
-  static final ArchRule SWITCHOVER_DEPENDS_ONLY_ON_MARKERS_AND_MAP =
+  static final ArchRule SWITCHOVER_DEPENDS_ONLY_ON_CONTROL_LOG_AND_MAP =
       dependsOnlyOn(SWITCHOVER, SWITCHOVER, LIFECYCLE, FILTERS);
 
   @ArchTest static final ArchRule AUDIT_IS_INDEPENDENT = dependsOnlyOn(AUDIT, AUDIT);

@@ -46,7 +46,9 @@ class RepositoryLayoutTest {
 
   @Test
   void shouldSimulateOnlyPureModules() throws Exception {
-    assertThat(select("tests/simulation", DEPENDENCIES)).containsOnly("lifecycle", "planner");
+    // Of the filters it can use only what needs no Kafka class, because its POM bans those.
+    assertThat(select("tests/simulation", DEPENDENCIES))
+        .containsOnly("lifecycle", "planner", "filters");
   }
 
   @Test

@@ -1,6 +1,5 @@
 package dev.sluice.app.cli.proxy;
 
-import dev.sluice.app.console.Plurals;
 import dev.sluice.app.console.TableFormatter;
 import dev.sluice.app.proxy.api.GatewayJson;
 import dev.sluice.app.proxy.api.UpstreamJson;
@@ -45,18 +44,12 @@ final class StatusDetails {
     }
     var serving =
         switch (Objects.toString(switchover.serving(), "")) {
-          case "source" -> "the source (" + switchover.sourceClusterId() + ")";
+          case "source" -> "the source";
           case "target" -> "the target (" + switchover.targetClusterId() + ")";
           default -> "neither cluster";
         };
-    var lag = switchover.mirrorLag();
     var line =
-        "%s: switchover %s, serving %s%s."
-            .formatted(
-                cluster.name(),
-                switchover.phase(),
-                serving,
-                lag == null ? "" : ", mirror lag " + Plurals.count(lag, "record"));
+        "%s: switchover %s, serving %s.".formatted(cluster.name(), switchover.phase(), serving);
     return switchover.error() == null
         ? List.of(line)
         : List.of(line, cluster.name() + ": " + switchover.error());

@@ -7,7 +7,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -32,8 +31,13 @@ final class CommandMirror implements Mirror {
   }
 
   @Override
-  public Optional<Boolean> isRunning() {
-    return Optional.empty();
+  public void requireId(String id) {
+    // The operator's commands are opaque.
+  }
+
+  @Override
+  public void requireRunning() {
+    // Only the comparison can tell.
   }
 
   @Override

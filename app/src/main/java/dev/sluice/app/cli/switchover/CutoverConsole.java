@@ -12,6 +12,7 @@ import dev.sluice.switchover.Preflight;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Runs {@code run} and {@code abort} on a terminal, with a confirmation, progress and signals. */
@@ -21,10 +22,11 @@ final class CutoverConsole implements Cutover.Operator {
   private final SwitchoverSession session;
   private final boolean yes;
   private volatile boolean interrupted;
+  private String aborting = "";
 
   private record EndingJson(
       String phase,
-      int attempt,
+      @Nullable String attempt,
       @Nullable String message,
       List<RefusalJson> refusals,
       @Nullable Long pauseMs,
@@ -36,18 +38,26 @@ final class CutoverConsole implements Cutover.Operator {
     this.yes = yes;
   }
 
-  /** Runs the steps and prints the result. */
+  /**
+   * Runs the steps and prints the result.
+   *
+   * @param comparison empty to only abort
+   */
   static Cutover.Ending execute(
-      Terminal terminal, SwitchoverOptions options, boolean moving, boolean yes)
+      Terminal terminal,
+      SwitchoverOptions options,
+      Optional<ComparisonOptions> comparison,
+      boolean yes)
       throws IOException, InterruptedException {
     try (var session = options.open(terminal)) {
       var console = new CutoverConsole(terminal, session, yes);
-      var ending = new Cutover(session.parties(), session.readPlan(), console).run(moving);
+      var chosen = comparison.orElseGet(ComparisonOptions::new).with(session.file());
+      var ending = new Cutover(session.parties(), chosen, console).run(comparison.isPresent());
       session.progress().clear();
       var json =
           new EndingJson(
               Json.label(ending.phase()),
-              ending.attempt(),
+              ending.attempt().isEmpty() ? null : ending.attempt(),
               ending.problem().orElse(null),
               RefusalJson.of(ending.refusals()),
               ending.pause().map(Duration::toMillis).orElse(null),
@@ -75,12 +85,12 @@ final class CutoverConsole implements Cutover.Operator {
   }
 
   @Override
-  public void onStep(Step step, int attempt) {
+  public void onStep(Step step, String attempt) {
     switch (step) {
-      case WAIT ->
+      case WAIT, SETTLE ->
           print(
-              "Waiting %ds for late requests of attempt %d"
-                  .formatted(CutoverState.QUIET_PERIOD.toSeconds(), attempt - 1));
+              "Waiting %ds for late requests of the last attempt"
+                  .formatted(CutoverState.QUIET_PERIOD.toSeconds()));
       case START -> {
         // Until now, a signal could end the process without leaving anything behind.
         Signals.onTermination(
@@ -95,10 +105,16 @@ final class CutoverConsole implements Cutover.Operator {
       case FENCE -> print("Fencing the source");
       case COMMIT -> print("Committing the move");
       case RELEASE -> print("Waiting for the instances to serve the target");
-      case ABORT -> print("Aborting attempt " + attempt);
-      case UNFENCE -> print("Restoring the topics' settings");
+      case FINISH -> print("Restoring the retention and cleanup policy of the target's topics");
+      case ABORT, REOPEN -> {
+        if (!attempt.equals(aborting)) {
+          aborting = attempt;
+          print("Aborting attempt " + attempt);
+        }
+      }
+      case UNFENCE -> print("Removing the fence");
       case START_MIRROR -> print("Starting the mirror");
-      case READ, CHECK, PAUSE, VERIFY, READ_DECISION, DONE -> {}
+      case READ, CHECK, PAUSE, ANNOUNCE_FENCE, VERIFY, CLAIM, CONFIRM, RESUME, DONE -> {}
     }
   }
 

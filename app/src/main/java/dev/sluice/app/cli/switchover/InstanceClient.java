@@ -3,7 +3,6 @@ package dev.sluice.app.cli.switchover;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.app.cli.client.ManagementClient;
 import dev.sluice.app.cli.proxy.ApiPaths;
-import dev.sluice.app.config.YamlDocument;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.api.UpstreamJson;
@@ -11,6 +10,7 @@ import dev.sluice.switchover.ProxyInstance;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -27,9 +27,14 @@ record InstanceClient(String name, ManagementClient client, String virtualCluste
   private record ClusterJson(
       String name,
       String state,
+      @Nullable String topicPrefix,
       List<String> targetBootstrapServers,
       @Nullable UpstreamJson upstream,
-      @Nullable MapStatus switchover) {
+      @Nullable SwitchoverStatus switchover) {
+
+    String prefix() {
+      return Objects.requireNonNullElse(topicPrefix, "");
+    }
 
     Optional<String> clusterId() {
       return Optional.ofNullable(upstream).map(UpstreamJson::clusterId);
@@ -55,12 +60,12 @@ record InstanceClient(String name, ManagementClient client, String virtualCluste
       if (!other.name().equals(virtualCluster)
           && !other.state().equals("stopped")
           && other.sharesKafkaWith(own)) {
-        neighbors.put(other.name(), readPrefix(other.name()));
+        neighbors.put(other.name(), other.prefix());
       }
     }
     return new Description(
         name,
-        readPrefix(virtualCluster),
+        own.prefix(),
         own.clusterId(),
         Optional.ofNullable(own.switchover()),
         readUsers(),
@@ -71,20 +76,9 @@ record InstanceClient(String name, ManagementClient client, String virtualCluste
     return get(ApiPaths.cluster(virtualCluster));
   }
 
-  private String readPrefix(String cluster) throws IOException, InterruptedException {
-    var yaml = get(ApiPaths.cluster(cluster) + "/config").path("yaml").asText();
-    var prefix = "";
-    for (var filter : YamlDocument.parseWithoutEnvironment(yaml).root().path("filterDefinitions")) {
-      if (filter.path("type").asText().equals("TopicPrefix")) {
-        prefix = filter.at("/config/prefix").asText() + prefix;
-      }
-    }
-    if (!prefix.matches("[\\w.-]*")) {
-      throw new IOException(
-          "Instance %s does not reveal the topic prefix of virtual cluster %s. Write it without an environment variable."
-              .formatted(name, cluster));
-    }
-    return prefix;
+  @Override
+  public String prefix() throws IOException, InterruptedException {
+    return Json.fromTree(status(), ClusterJson.class).prefix();
   }
 
   private Set<String> readUsers() throws IOException, InterruptedException {
@@ -105,10 +99,10 @@ record InstanceClient(String name, ManagementClient client, String virtualCluste
   }
 
   @Override
-  public MapStatus sync() throws IOException, InterruptedException {
+  public SwitchoverStatus sync() throws IOException, InterruptedException {
     return Json.fromTree(
         send(() -> client.post(ApiPaths.cluster(virtualCluster) + "/switchover/sync")),
-        MapStatus.class);
+        SwitchoverStatus.class);
   }
 
   private JsonNode get(String path) throws IOException, InterruptedException {

@@ -1,5 +1,6 @@
 package dev.sluice.app.cli.switchover;
 
+import dev.sluice.switchover.Mirror;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -34,16 +35,20 @@ final class MirrorSettings {
           "compression.type",
           "gzip",
           "max.request.size",
-          Integer.toString(32 << 20));
+          "100000000",
+          "buffer.memory",
+          Integer.toString(128 << 20));
 
-  private static final Map<String, String> CONSUMER = Map.of("isolation.level", "read_committed");
+  /** By default, the consumer would create a topic again that is deleted on the source. */
+  private static final Map<String, String> CONSUMER =
+      Map.of("isolation.level", "read_committed", "allow.auto.create.topics", "false");
 
   private final SortedMap<String, String> settings = new TreeMap<>();
 
   private MirrorSettings() {}
 
   /** Returns the configuration of a connector for Kafka Connect. */
-  static SortedMap<String, String> forConnector(SwitchoverFile file, String prefix)
+  static SortedMap<String, String> forConnector(SwitchoverFile file, String prefix, String id)
       throws IOException {
     var target = clientOf(file.target());
     return new MirrorSettings()
@@ -63,6 +68,7 @@ final class MirrorSettings {
                 "header.converter",
                 BYTES))
         .add("", flow(prefix))
+        .add("", Map.of(Mirror.ID_KEY, id))
         .add("source.cluster.", clientOf(file.source()))
         .add("source.consumer.", CONSUMER)
         .add("target.cluster.", target)

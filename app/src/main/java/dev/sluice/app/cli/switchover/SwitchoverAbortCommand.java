@@ -4,6 +4,7 @@ import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.lifecycle.switchover.CutoverState.Phase;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -12,7 +13,7 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "abort",
     description =
-        "Abort the current attempt, remove the fence and start the mirror. Fails if the move is committed.",
+        "Abort the current attempt, remove the fence and start the mirror. Fails if the move is committed. Without the target, it still reopens the source, unless a commit may have been sent.",
     footer = {"", "Examples:", "  sluice switchover abort -c switchover.yaml"})
 final class SwitchoverAbortCommand implements Callable<Integer> {
 
@@ -26,10 +27,13 @@ final class SwitchoverAbortCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    var phase = CutoverConsole.execute(terminal, options, false, true).phase();
+    var ending = CutoverConsole.execute(terminal, options, Optional.empty(), true);
+    var phase = ending.phase();
     if (phase == Phase.COMMITTED) {
       terminal.err().println("It is too late to abort.");
     }
-    return phase == Phase.ABORTED ? ExitStatus.SUCCESS : ExitStatus.FAILURE;
+    return (phase == Phase.ABORTED || phase == Phase.NOT_STARTED) && ending.problem().isEmpty()
+        ? ExitStatus.SUCCESS
+        : ExitStatus.FAILURE;
   }
 }

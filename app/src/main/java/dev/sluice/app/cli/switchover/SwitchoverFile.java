@@ -28,7 +28,7 @@ public record SwitchoverFile(
     List<URI> instances,
     Cluster source,
     Cluster target,
-    Path map,
+    List<String> stoppedTransactionalIds,
     MirrorControl mirror) {
 
   /** The source or the target. */

@@ -16,7 +16,7 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "prepare",
     description = {
-      "Create the missing topics on the target, use up its low producer IDs, and print the configuration for MirrorMaker 2.",
+      "Create the missing topics on the target, switch off their retention until the move, use up its low producer IDs, and print the configuration for MirrorMaker 2.",
       "With mirror.connectUrl, that is the body for PUT /connectors/NAME/config, and otherwise an mm2.properties. Secrets are references to the properties files."
     },
     footer = {"", "Examples:", "  sluice switchover prepare -c switchover.yaml > mm2.properties"})
@@ -38,13 +38,13 @@ final class SwitchoverPrepareCommand implements Callable<Integer> {
       terminal
           .err()
           .println(
-              "Created %s on the target, whose producer IDs now start at %d. Start MirrorMaker 2 with this configuration, and then run 'sluice switchover plan'."
+              "Created %s on the target, whose producer IDs now start at %d. The copies delete nothing until the move, so watch its disks. Start MirrorMaker 2 with this configuration unless it is running, and then run 'sluice switchover plan'."
                   .formatted(
                       count(prepared.createdTopics().size(), "topic"), prepared.nextProducerId()));
       boolean connect = session.file().mirror().connectUrl().isPresent();
       var settings =
           connect
-              ? MirrorSettings.forConnector(session.file(), prepared.prefix())
+              ? MirrorSettings.forConnector(session.file(), prepared.prefix(), prepared.mirrorId())
               : MirrorSettings.forDedicatedProcess(session.file(), prepared.prefix());
       var json = Json.toTree(settings);
       options

@@ -28,8 +28,8 @@ final class SwitchoverReport {
     int partitions = map.topics().values().stream().mapToInt(topic -> topic.deltas().size()).sum();
     var lines = new ArrayList<String>();
     lines.add(
-        "Virtual cluster %s can move from Kafka cluster %s to %s with map %s."
-            .formatted(virtualCluster, map.sourceClusterId(), map.targetClusterId(), map.hash()));
+        "Virtual cluster %s can move from Kafka cluster %s to %s."
+            .formatted(virtualCluster, map.sourceClusterId(), map.targetClusterId()));
     lines.add(
         "%s%s, %s and %s. Compared %s."
             .formatted(
@@ -38,6 +38,14 @@ final class SwitchoverReport {
                 count(partitions, "partition"),
                 count(verdict.groups(), "group"),
                 count(verdict.comparedRecords(), "record")));
+    lines.add(
+        "The copies take %,d MB on the target, and grow until the move.%s"
+            .formatted(
+                Math.ceilDiv(verdict.copyBytes(), 1_000_000),
+                verdict.surplusOffsets() == 0
+                    ? ""
+                    : " 'run' deletes %s there that the source has deleted."
+                        .formatted(count(verdict.surplusOffsets(), "record"))));
     lines.addAll(list("warning: ", verdict.warnings()));
     return lines;
   }
@@ -73,11 +81,13 @@ final class SwitchoverReport {
                   .formatted(virtualCluster, pause);
           case COMMITTED ->
               ending.problem().isEmpty()
-                  ? "Virtual cluster %s has moved to the target. The source stays fenced; do not start the mirror again.%s"
+                  ? "Virtual cluster %s has moved to the target. Do not start the mirror again, or remove the fence from the source.%s"
                       .formatted(virtualCluster, pause)
-                  : "The move is committed, but not confirmed on every instance. Run 'sluice switchover run' again.";
-          case ABORTING, UNKNOWN ->
-              "The source may be fenced, and the mirror stopped. Run 'sluice switchover abort'.";
+                  : "The move is committed, but not complete. Run 'sluice switchover run' again.";
+          case REOPENED ->
+              "The source accepts writes, but the mirror may be stopped. Once the error is fixed, run 'sluice switchover abort' to start it.";
+          case UNKNOWN ->
+              "The source may be fenced, and the mirror stopped. Once the error is fixed, run 'sluice switchover abort'. It does not undo a commit.";
         });
     return lines;
   }

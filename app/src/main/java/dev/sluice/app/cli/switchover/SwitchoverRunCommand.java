@@ -3,6 +3,7 @@ package dev.sluice.app.cli.switchover;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -12,7 +13,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "run",
     description = {
-      "Pause the clients, stop the mirror, copy the groups' offsets, fence the source and move every instance to the target.",
+      "Compare the logs, pause the clients, stop the mirror, copy the groups' offsets, fence the source and move every instance to the target.",
       "An interrupted attempt is finished first. SIGINT or SIGTERM aborts the attempt unless it is committed.",
       "Exit status: 0 if every instance serves the target, 3 if the switchover was refused or cleanly aborted, and otherwise 1."
     },
@@ -22,6 +23,7 @@ final class SwitchoverRunCommand implements Callable<Integer> {
   private final Terminal terminal;
 
   @Mixin private final SwitchoverOptions options = new SwitchoverOptions();
+  @Mixin private final ComparisonOptions comparison = new ComparisonOptions();
 
   @Option(
       names = {"-y", "--yes"},
@@ -35,11 +37,11 @@ final class SwitchoverRunCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    var ending = CutoverConsole.execute(terminal, options, true, yes);
+    var ending = CutoverConsole.execute(terminal, options, Optional.of(comparison), yes);
     return switch (ending.phase()) {
       case COMMITTED -> ending.problem().isEmpty() ? ExitStatus.SUCCESS : ExitStatus.FAILURE;
       case NOT_STARTED, ABORTED -> ExitStatus.HALTED_FOR_SAFETY;
-      case ABORTING, UNKNOWN -> ExitStatus.FAILURE;
+      case REOPENED, UNKNOWN -> ExitStatus.FAILURE;
     };
   }
 }

@@ -35,21 +35,18 @@ final class SwitchoverStatusCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     try (var session = options.open(terminal)) {
-      var progress = SwitchoverSummary.read(session.parties(), session.readMap().map());
+      var progress = SwitchoverSummary.read(session.parties());
       var json = Json.toTree(progress);
       var lines = new ArrayList<String>();
       lines.add(
-          "Switchover of %s with map %s: %s"
-              .formatted(
-                  session.file().virtualCluster(),
-                  progress.mapHash(),
-                  progress.phase().replace('_', ' ')));
+          "Switchover of %s: %s"
+              .formatted(session.file().virtualCluster(), progress.phase().replace('_', ' ')));
       Optional.ofNullable(progress.mirrorLag())
-          .ifPresent(lag -> lines.add("Mirror lag: " + count(lag, "record")));
+          .ifPresent(lag -> lines.add("Mirror lag: about " + count(lag, "record")));
       Optional.ofNullable(progress.fencedTopics())
           .ifPresent(fenced -> lines.add("Fenced on the source: " + count(fenced, "topic")));
       Optional.ofNullable(progress.error()).ifPresent(lines::add);
-      var rows = new ArrayList<>(List.of(List.of("INSTANCE", "PHASE", "SERVING", "MAP", "ERROR")));
+      var rows = new ArrayList<>(List.of(List.of("INSTANCE", "PHASE", "SERVING", "ERROR")));
       for (var instance : session.instances()) {
         var view = json.withArrayProperty("instances").addObject().put("url", instance.name());
         try {
@@ -58,7 +55,7 @@ final class SwitchoverStatusCommand implements Callable<Integer> {
           view.put("error", e.getMessage());
         }
         rows.add(
-            Stream.of("url", "phase", "serving", "mapHash", "error")
+            Stream.of("url", "phase", "serving", "error")
                 .map(field -> view.path(field).asText("-"))
                 .toList());
       }

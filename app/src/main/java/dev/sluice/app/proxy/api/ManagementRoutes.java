@@ -187,6 +187,9 @@ final class ManagementRoutes {
       return Map.of(name, "cannot follow its switchover: " + stuck.get());
     }
 
+    if (status.discovery().departure().isPresent()) {
+      return Map.of(name, "refuses all clients. " + status.discovery().departure().get());
+    }
     if (requiresDiscovery && status.discovery().overlap().isPresent()) {
       return Map.of(name, "refuses all clients: the " + status.discovery().overlap().get() + ".");
     }

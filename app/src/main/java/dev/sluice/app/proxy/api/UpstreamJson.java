@@ -37,7 +37,9 @@ public record UpstreamJson(
 
   static UpstreamJson of(UpstreamHealth health, DiscoveryStatus discovery) {
     return new UpstreamJson(
-        discovery.overlap().isPresent() ? "refused" : Json.label(health.status()),
+        discovery.overlap().or(discovery::departure).isPresent()
+            ? "refused"
+            : Json.label(health.status()),
         discovery.clusterId().orElse(null),
         health.brokers().stream().map(Broker::of).toList(),
         discovery.error().orElse(null));

@@ -34,6 +34,7 @@ public record VirtualClusterJson(
     List<String> bootstrapAddresses,
     List<GatewayJson> gateways,
     List<Filter> filters,
+    @Nullable String topicPrefix,
     List<String> targetBootstrapServers,
     boolean targetTls,
     @Nullable UpstreamJson upstream,
@@ -63,6 +64,9 @@ public record VirtualClusterJson(
 
     /** Without discovery credentials, an overlap of tenants shows only after the first login. */
     static Reason serving(DiscoveryStatus discovery) {
+      if (discovery.departure().isPresent()) {
+        return new Reason("switched_over", "Refusing all clients. " + discovery.departure().get());
+      }
       return discovery
           .overlap()
           .map(
@@ -159,7 +163,7 @@ public record VirtualClusterJson(
     boolean moved = status.switchover().filter(it -> it.serving() == Serve.TARGET).isPresent();
     var config =
         moved && status.config().switchover().isPresent()
-            ? status.config().onTarget()
+            ? status.config().onTarget(Optional.empty())
             : status.config();
     var gateways =
         status.config().gateways().stream()
@@ -184,6 +188,7 @@ public record VirtualClusterJson(
         gateways.stream().map(GatewayJson::bootstrapAddress).toList(),
         gateways,
         config.filters().stream().map(Filter::of).toList(),
+        config.topicPrefix().isEmpty() ? null : config.topicPrefix(),
         config.bootstrapServers().stream().map(Object::toString).toList(),
         config.upstreamTls().isPresent(),
         UpstreamJson.of(status.upstream(), status.discovery()),

@@ -1,11 +1,8 @@
 package dev.sluice.app.proxy.config;
 
 import dev.sluice.proxy.config.ProxyConfig;
-import dev.sluice.proxy.config.SwitchoverTarget;
-import dev.sluice.proxy.tls.FileReference;
 import java.nio.file.Path;
 import java.util.Collections;
-import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -29,15 +26,6 @@ public record ProxyServerConfig(
     proxy.virtualClusters().stream()
         .flatMap(cluster -> cluster.files().stream())
         .forEach(file -> files.put(file.path(), file.digest()));
-    switchoverMaps().forEach(file -> files.put(file.path(), file.digest()));
     return Collections.unmodifiableSortedMap(files);
-  }
-
-  /** Returns the referenced files whose content is part of this configuration. */
-  public List<FileReference> switchoverMaps() {
-    return proxy.virtualClusters().stream()
-        .flatMap(cluster -> cluster.switchover().stream())
-        .map(SwitchoverTarget::mapFile)
-        .toList();
   }
 }

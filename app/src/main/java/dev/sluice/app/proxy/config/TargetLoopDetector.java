@@ -6,6 +6,7 @@ import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.LocalAddresses;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.util.List;
+import java.util.Optional;
 
 /** Detects target clusters that point back at a gateway of this proxy, without resolving names. */
 final class TargetLoopDetector {
@@ -32,7 +33,7 @@ final class TargetLoopDetector {
       ConfigNode section, VirtualClusterConfig cluster, List<VirtualClusterConfig> owners) {
     check(section, section.has("target") ? "target" : "targetCluster", cluster, owners);
     if (cluster.switchover().isPresent()) {
-      check(section.child("switchover"), "to", cluster.onTarget(), owners);
+      check(section.child("switchover"), "to", cluster.onTarget(Optional.empty()), owners);
     }
   }
 

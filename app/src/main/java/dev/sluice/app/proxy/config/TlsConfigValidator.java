@@ -7,6 +7,7 @@ import dev.sluice.proxy.tls.TlsMaterialException;
 import dev.sluice.proxy.upstream.DiscoveryCredentials;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Verifies that all keys, certificates and discovery credentials in a configuration can be loaded.
@@ -40,7 +41,7 @@ public final class TlsConfigValidator {
     var name = "virtual cluster " + cluster.name();
     check(name + ", target", () -> loadTarget(cluster));
     if (cluster.switchover().isPresent()) {
-      check(name + ", switchover.to", () -> loadTarget(cluster.onTarget()));
+      check(name + ", switchover.to", () -> loadTarget(cluster.onTarget(Optional.empty())));
     }
     for (var gateway : cluster.gateways()) {
       gateway

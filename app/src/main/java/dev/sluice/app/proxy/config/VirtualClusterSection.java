@@ -54,6 +54,6 @@ record VirtualClusterSection(
         target.flatMap(TargetSection::discoveryProperties),
         target.flatMap(TargetSection::clusterId),
         ConfigRedactor.redact(this, filterConfigs, shared),
-        switchover.flatMap(section -> section.toConfig(target, filterConfigs)));
+        switchover.flatMap(SwitchoverSection::toConfig));
   }
 }

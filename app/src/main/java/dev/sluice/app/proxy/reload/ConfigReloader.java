@@ -176,8 +176,7 @@ public final class ConfigReloader {
    * file I/O.
    */
   boolean isOutdated() {
-    return !isFileApplied()
-        || watchedConfig.switchoverMaps().stream().anyMatch(map -> !map.reread().equals(map));
+    return !isFileApplied();
   }
 
   /**

@@ -59,10 +59,8 @@ class StatusTableTest {
                 """
                 {"name":"orders","state":"serving","since":"2026-01-01T00:00:00Z",
                  "reason":{"message":"Accepting connections."},"switchover":{"phase":"ready",
-                 "serving":"source","sourceClusterId":"old","mirrorLag":12,"error":"No port."}}"""))
-        .endsWith(
-            "orders: switchover ready, serving the source (old), mirror lag 12 records.",
-            "orders: No port.");
+                 "serving":"source","error":"No port."}}"""))
+        .endsWith("orders: switchover ready, serving the source.", "orders: No port.");
   }
 
   @Test

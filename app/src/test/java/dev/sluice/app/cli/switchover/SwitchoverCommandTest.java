@@ -6,25 +6,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.sluice.app.cli.CommandLineFactory;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
-import dev.sluice.switchover.SwitchoverMapFile;
-import dev.sluice.filters.switchover.SwitchoverMap;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.stream.Stream;
-import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class SwitchoverCommandTest {
 
@@ -53,26 +46,7 @@ class SwitchoverCommandTest {
       })
   void shouldReportInvalidMirror(String mirror, String problem) throws IOException {
     assertThat(run("plan", mirror)).isEqualTo(ExitStatus.FAILURE);
-    assertThat(output.toString()).contains("switchover.yaml:6:", problem).doesNotContain("hunter2");
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"run", "abort", "status"})
-  void shouldAskForPlanWithoutMapFile(String command) throws IOException {
-    assertThat(run(command, COMMANDS)).isEqualTo(ExitStatus.FAILURE);
-    assertThat(output.toString())
-        .contains(directory.resolve("map.json") + " does not exist", "switchover plan");
-  }
-
-  @Test
-  void shouldNotRunHandwrittenMap() throws IOException {
-    var topic = new SwitchoverMap.Topic(Uuid.randomUuid(), Uuid.randomUuid(), List.of(0L));
-    var map = new SwitchoverMap("a", "b", "", 1, new TreeMap<>(Map.of("orders", topic)));
-    Files.writeString(
-        directory.resolve("map.json"), new SwitchoverMapFile(map, Optional.empty()).format());
-
-    assertThat(run("run", COMMANDS)).isEqualTo(ExitStatus.FAILURE);
-    assertThat(output.toString()).contains("has no plan for its topics");
+    assertThat(output.toString()).contains("switchover.yaml:5:", problem).doesNotContain("hunter2");
   }
 
   @Test
@@ -81,7 +55,6 @@ class SwitchoverCommandTest {
     assertThat(output.toString())
         .contains("\"message\" : \"Instance http://127.0.0.1:1: Cannot connect")
         .doesNotContain("hunter2");
-    assertThat(directory.resolve("map.json")).doesNotExist();
   }
 
   @Test
@@ -102,7 +75,7 @@ class SwitchoverCommandTest {
   @Test
   void shouldReferToSecretsInMirrorSettings() throws IOException {
     var reference = "${file:" + directory.resolve("old.properties") + ":sasl.jaas.config}";
-    var connector = MirrorSettings.forConnector(parse(), "shop.");
+    var connector = MirrorSettings.forConnector(parse(), "shop.", "id");
     var process = MirrorSettings.forDedicatedProcess(parse(), "shop.");
 
     assertThat(connector)
@@ -145,7 +118,6 @@ class SwitchoverCommandTest {
         instances: [ "http://user:hunter2@127.0.0.1:1" ]
         source: { bootstrapServers: "127.0.0.1:1", propertiesFile: old.properties }
         target: { bootstrapServers: "127.0.0.1:1" }
-        map: map.json
         mirror: %s
         """
         .formatted(mirror);

@@ -566,8 +566,7 @@ class ManagementServerTest {
   @Test
   void shouldDocumentEveryFieldOfSwitchover() throws Exception {
     var apis = List.of(new SwitchoverJson.ApiUse((short) 0, (short) 9, "billing"));
-    var switchover =
-        new SwitchoverJson("ready", "source", "hash", "old", "new", 1, 0, 3L, apis, "No port.");
+    var switchover = new SwitchoverJson("ready", "source", "new", "a1", 0, apis, "No port.");
     OpenApiValidator.validateBody("Switchover", Json.serialize(switchover));
   }
 

@@ -60,7 +60,7 @@ class ConfigRedactorTest {
             bootstrapAddress bindAddress nodeStartPort nodePortCount start end
             advertisedBootstrapAddress advertisedNodeStartPort advertisedBrokerAddressPattern
             mode trustedSenders certificateFile privateKeyFile storeFile storeType crlFile
-            insecure clientAuth allowed denied type timeout prefix map
+            insecure clientAuth allowed denied type timeout prefix
             """
                 .split("\\s+"));
   }

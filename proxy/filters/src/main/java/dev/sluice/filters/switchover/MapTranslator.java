@@ -8,10 +8,12 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Translates topic IDs, offsets and leader epochs between clients and the target. Immutable.
@@ -23,6 +25,7 @@ final class MapTranslator {
   private final int epochShift;
   private final Map<String, Topic> byName;
   private final Map<Uuid, Topic> byTargetId = new HashMap<>();
+  private final Map<Uuid, String> names = new HashMap<>();
 
   /**
    * Exchanges each pair of IDs in both directions. A client that names a target ID therefore asks
@@ -33,6 +36,7 @@ final class MapTranslator {
   MapTranslator(SwitchoverMap map) {
     epochShift = map.epochShift();
     byName = new HashMap<>(map.topics());
+    byName.forEach((name, topic) -> names.put(topic.targetId(), name));
     for (var topic : byName.values()) {
       byTargetId.put(topic.targetId(), topic);
       swappedIds.put(topic.sourceId(), topic.targetId());
@@ -65,7 +69,11 @@ final class MapTranslator {
       @Override
       public long offset(Uuid topicId, String name, int partition, long offset) {
         long delta = delta(topicId, name, partition, offset, mappedNames);
-        return delta == 0 ? offset : Math.max(0, offset - delta);
+        if (delta == 0) {
+          return offset;
+        }
+        var topic = topicId.equals(Uuid.ZERO_UUID) ? byName.get(name) : byTargetId.get(topicId);
+        return Math.max(Objects.requireNonNull(topic).floor(partition), offset - delta);
       }
 
       @Override
@@ -90,10 +98,11 @@ final class MapTranslator {
     return new ToClient(mappedNames);
   }
 
-  /** Returns whether the map has a partition, given the target's topic ID or else the name. */
-  boolean isMapped(Uuid topicId, String name, int partition) {
-    var topic = topicId.equals(Uuid.ZERO_UUID) ? byName.get(name) : byTargetId.get(topicId);
-    return topic != null && partition >= 0 && partition < topic.deltas().size();
+  /** Returns the topic's name if the map has a partition, given the target's ID or the name. */
+  @Nullable String findMapped(Uuid topicId, String name, int partition) {
+    var mapped = topicId.equals(Uuid.ZERO_UUID) ? name : names.get(topicId);
+    var topic = byName.get(mapped);
+    return topic != null && partition >= 0 && partition < topic.deltas().size() ? mapped : null;
   }
 
   /** Returns whether a leader epoch that a client has sent is one of the source's. */

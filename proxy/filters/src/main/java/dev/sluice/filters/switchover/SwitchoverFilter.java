@@ -6,11 +6,13 @@ import dev.sluice.filter.Forward;
 import dev.sluice.filter.InlineFilter;
 import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.ResponseFilterResult;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
@@ -46,14 +48,26 @@ final class SwitchoverFilter implements InlineFilter {
 
   private final MapTranslator translator;
   private final TopicNameVerifier verifier;
+  private final Supplier<ProducerTable> producers;
   private final LongSupplier nanoClock;
   private final long startNanos;
+  private final Instant startTime = Instant.now();
 
-  SwitchoverFilter(SwitchoverMap map, LongSupplier nanoClock) {
+  /**
+   * Creates a filter.
+   *
+   * @param producers first called after the commit
+   */
+  SwitchoverFilter(SwitchoverMap map, Supplier<ProducerTable> producers, LongSupplier nanoClock) {
     translator = new MapTranslator(map);
     verifier = new TopicNameVerifier(map, nanoClock);
+    this.producers = producers;
     this.nanoClock = nanoClock;
     startNanos = nanoClock.getAsLong();
+  }
+
+  private Instant now() {
+    return startTime.plusNanos(nanoClock.getAsLong() - startNanos);
   }
 
   @Override
@@ -98,15 +112,20 @@ final class SwitchoverFilter implements InlineFilter {
           context.attach(new JoinedMember());
       default -> {}
     }
+    var names =
+        request instanceof ProduceRequestData produce
+            ? SequenceGuard.namesToVerify(produce, producers.get(), now())
+            : translator.namesToVerify(request);
     return verifier
-        .verify(translator.namesToVerify(request), context.upstream())
+        .verify(names, context.upstream())
         .thenApply(
             mappedNames -> {
               translator.translateRequest(request, mappedNames);
               if (request instanceof FetchRequestData) {
                 context.patchResponse(translator.fetchPatch(mappedNames));
-              } else if (request instanceof ProduceRequestData produce) {
-                sequenceGuard(context).onRequest(context, produce, translator);
+              } else if (request instanceof ProduceRequestData batches) {
+                sequenceGuard(context)
+                    .onRequest(context, batches, translator, mappedNames, producers.get(), now());
               }
               return new Forward(request);
             });
@@ -117,7 +136,7 @@ final class SwitchoverFilter implements InlineFilter {
       FilterContext context, ApiMessage response) {
     verifier.observe(response);
     if (response instanceof ProduceResponseData produce) {
-      sequenceGuard(context).onResponse(context, produce, translator);
+      sequenceGuard(context).onResponse(context, produce, producers.get());
     }
     return verifier
         .verify(translator.namesToVerify(response), context.upstream())

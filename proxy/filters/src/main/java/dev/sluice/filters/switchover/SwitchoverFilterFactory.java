@@ -6,13 +6,48 @@ import dev.sluice.filter.FilterFactoryContext;
 import dev.sluice.filter.Setting;
 import dev.sluice.filter.Settings;
 import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
- * Creates the filter that applies a map. It is not a configurable filter type: the proxy adds it as
- * the last filter of a virtual cluster that has moved. Factories of equal maps are equal.
+ * Creates one of the filters of a switchover. They are not configurable: the proxy adds them after
+ * a virtual cluster's own filters.
  */
-public record SwitchoverFilterFactory(SwitchoverMap map) implements FilterFactory {
+public final class SwitchoverFilterFactory implements FilterFactory {
+
+  private final Supplier<Filter> filter;
+  private final boolean translating;
+
+  private SwitchoverFilterFactory(Supplier<Filter> filter, boolean translating) {
+    this.filter = filter;
+    this.translating = translating;
+  }
+
+  /**
+   * Returns the factory of the filter that applies a map, which must be the last one.
+   *
+   * @param producers first called after the commit
+   */
+  public static SwitchoverFilterFactory forMap(
+      SwitchoverMap map, Supplier<ProducerTable> producers) {
+    return new SwitchoverFilterFactory(
+        () -> new SwitchoverFilter(map, producers, System::nanoTime), true);
+  }
+
+  /** Returns the factory of the filter that makes the fence's error retriable. */
+  public static SwitchoverFilterFactory forFence(BooleanSupplier mayBeFenced) {
+    return new SwitchoverFilterFactory(() -> new FenceErrorFilter(mayBeFenced), false);
+  }
+
+  /**
+   * Returns the factory of the filter that keeps clients away from the topics with a prefix.
+   *
+   * @param committed whether records no longer matter, so that Produce requests need no check
+   */
+  public static SwitchoverFilterFactory forControlTopics(String prefix, boolean committed) {
+    return new SwitchoverFilterFactory(() -> new ControlTopicFilter(prefix, committed), false);
+  }
 
   /**
    * Returns whether clients may use a version of an API after the move. The others are withheld.
@@ -34,11 +69,11 @@ public record SwitchoverFilterFactory(SwitchoverMap map) implements FilterFactor
   /** To clients, other offsets are as different as other names. */
   @Override
   public boolean rewritesNames() {
-    return true;
+    return translating;
   }
 
   @Override
   public Filter create(Settings settings, FilterFactoryContext context) {
-    return new SwitchoverFilter(map, System::nanoTime);
+    return filter.get();
   }
 }

@@ -1,12 +1,9 @@
 package dev.sluice.filters.switchover;
 
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Collections;
 import java.util.HashSet;
-import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
@@ -33,12 +30,24 @@ public record SwitchoverMap(
    * One mirrored topic.
    *
    * @param deltas for each partition, a record's offset on the source minus that on the target
+   * @param floors the lowest offset that a request gets, for each partition in which a position
+   *     before a gap could otherwise fall before the start of the target's log
    */
-  public record Topic(Uuid sourceId, Uuid targetId, List<Long> deltas) {
+  public record Topic(Uuid sourceId, Uuid targetId, List<Long> deltas, Map<Integer, Long> floors) {
 
-    /** Copies the deltas. */
+    /** Copies the collections. */
     public Topic {
       deltas = List.copyOf(deltas);
+      floors = Collections.unmodifiableMap(new TreeMap<>(floors));
+    }
+
+    /** Creates a topic without gaps. */
+    public Topic(Uuid sourceId, Uuid targetId, List<Long> deltas) {
+      this(sourceId, targetId, deltas, Map.of());
+    }
+
+    long floor(int partition) {
+      return floors.isEmpty() ? 0 : floors.getOrDefault(partition, 0L);
     }
 
     /** Returns the delta of a partition, which is 0 for one that was added later. */
@@ -80,37 +89,6 @@ public record SwitchoverMap(
   private static void require(boolean condition, String problem) {
     if (!condition) {
       throw new IllegalArgumentException(problem);
-    }
-  }
-
-  /**
-   * Returns 16 hexadecimal digits that identify the content. They are stored in Kafka, so they must
-   * not change between releases.
-   */
-  public String hash() {
-    var text =
-        new StringBuilder(
-            "%s %s %s %s".formatted(sourceClusterId, targetClusterId, prefix, epochShift));
-    topics.forEach(
-        (name, topic) -> {
-          text.append(" %s %s %s".formatted(name, topic.sourceId(), topic.targetId()));
-          topic.deltas().forEach(delta -> text.append(',').append(delta));
-        });
-    return digest(text.toString());
-  }
-
-  /** Returns 16 hexadecimal digits that identify what moves, and are the same for all its maps. */
-  public String switchoverId() {
-    return digest(sourceClusterId + " " + prefix);
-  }
-
-  private static String digest(String text) {
-    try {
-      var bytes =
-          MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
-      return HexFormat.of().formatHex(bytes, 0, Long.BYTES);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("SHA-256 is not available", e);
     }
   }
 }

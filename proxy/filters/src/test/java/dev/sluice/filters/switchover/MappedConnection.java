@@ -38,7 +38,9 @@ final class MappedConnection implements FilterKafkaClient {
           EPOCH_SHIFT,
           new TreeMap<>(
               Map.of(
-                  TOPIC, new SwitchoverMap.Topic(SOURCE_ID, TARGET_ID, List.of(7L, DELTA, 20L)))));
+                  TOPIC,
+                  new SwitchoverMap.Topic(
+                      SOURCE_ID, TARGET_ID, List.of(7L, DELTA, 20L), Map.of(2, 5L)))));
 
   long nowNanos;
   int lookups;
@@ -46,7 +48,8 @@ final class MappedConnection implements FilterKafkaClient {
   /** What the broker says about the topic. */
   MetadataResponseData metadata = metadata(TARGET_ID, Errors.NONE);
 
-  final SwitchoverFilter filter = new SwitchoverFilter(MAP, () -> nowNanos);
+  final SwitchoverFilter filter =
+      new SwitchoverFilter(MAP, () -> ProducerTable.EMPTY, () -> nowNanos);
 
   static MetadataResponseData metadata(Uuid id, Errors error) {
     var response = new MetadataResponseData();

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.filter.ClientIdentity;
 import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.FilterExecutor;
-import dev.sluice.filter.FilterKafkaClient;
 import dev.sluice.filter.RequestHeader;
 import java.net.InetSocketAddress;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -16,6 +16,7 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
@@ -41,10 +42,17 @@ class SequenceGuardTest {
           "",
           10,
           new TreeMap<>(
-              Map.of("t", new SwitchoverMap.Topic(SOURCE_ID, new Uuid(2, 2), List.of(0L, 0L)))));
+              Map.of("t", new SwitchoverMap.Topic(SOURCE_ID, new Uuid(2, 2), List.of(100L, 0L)))));
 
   private final AtomicLong nanos = new AtomicLong();
-  private final SwitchoverFilter filter = new SwitchoverFilter(MAP, nanos::get);
+  private ProducerTable table = ProducerTable.EMPTY;
+  private short epoch;
+  private short acks = -1;
+  private long lastOffset;
+  private int forwarded;
+  private Uuid topicId = new Uuid(2, 2);
+  private final MappedConnection broker = new MappedConnection();
+  private final SwitchoverFilter filter = new SwitchoverFilter(MAP, () -> table, nanos::get);
   private final ConcurrentMap<Class<?>, Object> connection = new ConcurrentHashMap<>();
 
   @ParameterizedTest
@@ -77,6 +85,83 @@ class SequenceGuardTest {
     assertThat(produce((short) 13, 8)).containsExactly(Errors.NONE);
   }
 
+  @ParameterizedTest
+  @ValueSource(shorts = {12, 13})
+  void shouldAnswerRetryOfSourceBatchWithItsOffset(short version) {
+    fenceAfter(7, new ProducerTable.Batch(7, 7, 40));
+
+    assertThat(produce(version, 6)).containsExactly(Errors.DUPLICATE_SEQUENCE_NUMBER);
+    assertThat(produce(version, 7)).containsExactly(Errors.NONE);
+    assertThat(lastOffset).isEqualTo(140);
+    assertThat(forwarded).isZero();
+    assertThat(produce(version, 8)).containsExactly(Errors.NONE);
+    assertThat(forwarded).isEqualTo(1);
+  }
+
+  @Test
+  void shouldRecognizeRetryUntilNoneCanBeInFlight() {
+    fenceAfter(7, new ProducerTable.Batch(7, 7, 40));
+    for (int sequence : new int[] {8, 9, 10, 11, 11, 11, 7}) {
+      var _ = produce((short) 13, sequence);
+    }
+    assertThat(forwarded).isEqualTo(6);
+
+    var _ = produce((short) 13, 12);
+    var _ = produce((short) 13, 7);
+    assertThat(forwarded).as("once the sequence numbers have wrapped").isEqualTo(8);
+  }
+
+  @Test
+  void shouldKeepOrderAndRecognizeRetryAcrossWrap() {
+    fenceAfter(Integer.MAX_VALUE - 1);
+
+    assertThat(produce((short) 13, 0)).containsExactly(Errors.NOT_ENOUGH_REPLICAS);
+    assertThat(produce((short) 13, Integer.MAX_VALUE - 1))
+        .containsExactly(Errors.DUPLICATE_SEQUENCE_NUMBER);
+    assertThat(produce((short) 13, Integer.MAX_VALUE)).containsExactly(Errors.NONE);
+    assertThat(produce((short) 13, 0)).containsExactly(Errors.NONE);
+    assertThat(forwarded).isEqualTo(2);
+  }
+
+  @Test
+  void shouldNotMistakeNewBatchForRetry() {
+    fenceAfter(0, new ProducerTable.Batch(0, 0, 40));
+    epoch = 1;
+    var _ = produce((short) 13, 0);
+    assertThat(forwarded).as("of another epoch").isEqualTo(1);
+
+    epoch = 0;
+    nanos.set(ProducerTable.EXPIRY.plusMinutes(1).toNanos());
+    var _ = produce((short) 13, 0);
+    assertThat(forwarded).as("after the expiry").isEqualTo(2);
+  }
+
+  @Test
+  void shouldNotMistakeBatchForRecreatedTopicForRetry() {
+    fenceAfter(0, new ProducerTable.Batch(0, 0, 40));
+    topicId = new Uuid(3, 3);
+
+    var _ = produce((short) 12, 0);
+    var _ = produce((short) 12, 0);
+
+    assertThat(forwarded).isPositive();
+  }
+
+  @Test
+  void shouldForwardBatchThatNothingWouldRetry() {
+    acks = 0;
+
+    assertThat(produce((short) 13, 8)).containsExactly(Errors.NONE);
+  }
+
+  private void fenceAfter(int lastSequence, ProducerTable.Batch... batches) {
+    var entries =
+        Map.of(
+            new ProducerTable.Key("t", 0, 1),
+            new ProducerTable.Entry(0, lastSequence, List.of(batches)));
+    table = ProducerTable.parse(new ProducerTable(Instant.now(), entries).format());
+  }
+
   /** Sends a batch with each sequence to the next partition, and returns their errors. */
   private List<Errors> produce(short version, int... sequences) {
     var topic =
@@ -89,21 +174,27 @@ class SequenceGuardTest {
           sequences[i] < 0
               ? MemoryRecords.withRecords(Compression.NONE, record)
               : MemoryRecords.withIdempotentRecords(
-                  Compression.NONE, 1, (short) 0, sequences[i], record);
+                  Compression.NONE, 1, epoch, sequences[i], record);
       topic.partitionData().add(new PartitionProduceData().setIndex(i).setRecords(records));
     }
-    var request = new ProduceRequestData();
+    var request = new ProduceRequestData().setAcks(acks);
     request.topicData().add(topic);
     var context =
         new FilterContext(
             new RequestHeader(ApiKeys.PRODUCE.id, version, 1, "client"),
             InetSocketAddress.createUnresolved("client", 1),
             ClientIdentity.ANONYMOUS,
-            FilterKafkaClient.UNAVAILABLE,
+            broker,
             FilterExecutor.DIRECT,
             () -> {},
             connection);
+    broker.metadata.topics().clear();
+    broker
+        .metadata
+        .topics()
+        .add(new MetadataResponseData.MetadataResponseTopic().setName("t").setTopicId(topicId));
     assertThat(filter.tryFilterRequest(context, request)).isTrue();
+    forwarded += topic.partitionData().size();
 
     var response = new ProduceResponseData();
     if (!topic.partitionData().isEmpty()) {
@@ -122,6 +213,8 @@ class SequenceGuardTest {
     assertThat(response.responses())
         .map(TopicProduceResponse::topicId)
         .containsExactly(version < 13 ? Uuid.ZERO_UUID : SOURCE_ID);
+    lastOffset =
+        response.responses().iterator().next().partitionResponses().getFirst().baseOffset();
     return response.responses().iterator().next().partitionResponses().stream()
         .map(result -> Errors.forCode(result.errorCode()))
         .toList();

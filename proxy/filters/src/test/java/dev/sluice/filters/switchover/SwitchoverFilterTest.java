@@ -14,6 +14,7 @@ import dev.sluice.filter.CloseConnection;
 import dev.sluice.filter.FetchResponsePatch.TopicPatch;
 import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.FilterKafkaClient;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.apache.kafka.common.Uuid;
@@ -76,6 +77,22 @@ class SwitchoverFilterTest {
 
     assertThat(partition(request).currentLeaderEpoch()).isEqualTo(broker);
     assertThat(partition(request).lastFetchedEpoch()).isEqualTo(broker);
+  }
+
+  @Test
+  void shouldNotSendPositionBeforeGapOutOfRange() {
+    var connection = new MappedConnection();
+    var partition = new FetchRequestData.FetchPartition().setPartition(2).setFetchOffset(21);
+    var topic =
+        new FetchRequestData.FetchTopic()
+            .setTopicId(MappedConnection.SOURCE_ID)
+            .setPartitions(List.of(partition));
+
+    connection.toBroker(
+        connection.context(ApiKeys.FETCH, 13),
+        new FetchRequestData().setTopics(new ArrayList<>(List.of(topic))));
+
+    assertThat(partition.fetchOffset()).isEqualTo(5);
   }
 
   @Test

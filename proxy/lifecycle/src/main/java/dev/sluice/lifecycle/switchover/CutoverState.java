@@ -1,6 +1,5 @@
 package dev.sluice.lifecycle.switchover;
 
-import dev.sluice.lifecycle.switchover.Markers.Attempt;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -9,78 +8,88 @@ import java.util.Optional;
  * Decides the next step of {@code sluice switchover run} and {@code sluice switchover abort}.
  * Immutable.
  *
- * <p>An attempt pauses the instances, stops the mirror, fences the source, verifies both logs and
- * creates the commit marker. Any failure, and any attempt that an earlier command left unfinished,
- * leads to the abort marker. Its creation also settles a commit whose outcome is unknown.
+ * <p>An attempt runs from {@code START} to {@code FINISH}. Any failure before its commit, and any
+ * attempt that an earlier command has left unfinished, is cleaned up:
  *
- * <p>Commands hold no lock, so a killed one delays nobody. Two rules keep one command from removing
- * the fence of another:
+ * <ol>
+ *   <li>A commit is ruled out. Either the abort wins in the {@link ControlLog}, or the reopening
+ *       wins against the claim in the {@link FenceLog}, or the owner has not sent one.
+ *   <li>The fence is removed, and removed again later if a request to set it may be on its way.
+ *   <li>Both logs record that, which lets the instances resume, and the logs are read again.
+ * </ol>
+ *
+ * <p>Commands hold no lock, so a killed one delays nobody. Kafka cannot make a change of settings
+ * conditional, so two rules keep a suspended one from changing the fence of a later attempt:
  *
  * <ul>
- *   <li>A command removes the fence only within {@link #UNFENCE_WINDOW} of creating an abort marker
- *       itself. If the marker already exists, it aborts the next attempt, started or not.
- *   <li>An attempt starts only {@link #QUIET_PERIOD} after the previous abort marker was seen.
+ *   <li>A command changes settings only within {@link #LEASE} of sending a record that allows it.
+ *   <li>An attempt begins only if neither log has changed for {@link #QUIET_PERIOD}.
  * </ul>
  *
  * <p>This assumes that a request takes effect no later than the difference, ten seconds, after its
  * timeout.
  *
- * @param moving whether the command is to start an attempt once no other is unfinished
- * @param since the time from which the step's limit counts
- * @param aborts the abort markers that this command has tried to create in a row
- * @param problem why the command has not achieved its goal
+ * @param since when the step began
+ * @param deadline the time after which the step must send no request
  */
 public record CutoverState(
-    Step step,
-    boolean moving,
-    int attempt,
-    Instant since,
-    int aborts,
-    Phase phase,
-    Optional<String> problem) {
+    Step step, Instant since, Instant deadline, Attempt attempt, Progress progress) {
 
   /** The source is not fenced later than this after the pause began. */
   public static final Duration FENCE_LIMIT = Duration.ofSeconds(10);
 
-  public static final Duration UNFENCE_WINDOW = Duration.ofSeconds(5);
+  public static final Duration LEASE = Duration.ofSeconds(5);
   public static final Duration QUIET_PERIOD = Duration.ofSeconds(15);
 
   /** Leaves time to abort before the instances end their pause. */
-  private static final Duration COMMIT_LIMIT = InstanceState.MAX_PAUSE.minus(UNFENCE_WINDOW);
+  private static final Duration COMMIT_LIMIT = InstanceState.MAX_PAUSE.minus(LEASE);
 
-  private static final int MAX_ABORTS = 5;
+  private static final Duration APPEND_LIMIT = Duration.ofSeconds(15);
+  private static final int MAX_RETRIES = 6;
 
   /** What the command does next. A step that is not complete within its limit has failed. */
   public enum Step {
-    /** Reads the markers, and looks for what an aborted attempt has left behind. */
+    /** Reads both logs. */
     READ(Duration.ofMinutes(2)),
+    START_MIRROR(Duration.ofMinutes(3)),
     /** Succeeds at its limit. */
     WAIT(QUIET_PERIOD),
     /** Does everything that can be done before the pause. */
     CHECK(Duration.ofDays(30)),
-    /** Creates the start marker. */
+    /** Appends {@code started} on the target. The limits up to the commit count from here. */
     START(FENCE_LIMIT),
-    /** Waits until every listed instance has paused, with no Produce request unanswered. */
+    /** Waits until every listed instance has paused. */
     PAUSE(FENCE_LIMIT),
     /** Compares the logs up to the source's end. */
     CATCH_UP(FENCE_LIMIT),
     /** Stops the mirror, and meanwhile copies the group offsets. */
     STOP_MIRROR(FENCE_LIMIT),
+    /** Appends {@code fenced} on the source. */
+    ANNOUNCE_FENCE(FENCE_LIMIT),
     /** Fences the source, and confirms it on every broker. */
     FENCE(COMMIT_LIMIT),
-    /** Checks that both logs end where the comparison did, and that the instances are paused. */
+    /** Checks that both logs start and end alike, and reads the source's producers. */
     VERIFY(COMMIT_LIMIT),
-    /** Creates the commit marker. */
+    /** Appends {@code claimed} on the source. */
+    CLAIM(COMMIT_LIMIT),
+    /** Appends {@code committed} on the target. */
     COMMIT(COMMIT_LIMIT),
     /** Waits until every listed instance serves the target. */
     RELEASE(Duration.ofSeconds(60)),
-    /** Creates the abort marker. */
-    ABORT(Duration.ofSeconds(15)),
-    /** Reads the markers until they show the attempt's decision, which is known to exist. */
-    READ_DECISION(Duration.ofSeconds(30)),
-    /** Restores the settings of the topics, and confirms it on every broker. */
-    UNFENCE(UNFENCE_WINDOW),
-    START_MIRROR(Duration.ofMinutes(3)),
+    /** Gives the target's topics their final settings, unless the log says that they have them. */
+    FINISH(Duration.ofMinutes(2)),
+    /** Appends {@code aborted} on the target. */
+    ABORT(APPEND_LIMIT),
+    /** Appends {@code reopened} on the source, or {@code aborted} if a commit is ruled out. */
+    REOPEN(APPEND_LIMIT),
+    /** Removes the fence. */
+    UNFENCE(LEASE),
+    /** Succeeds at its limit, when no request to set the fence can arrive any more. */
+    SETTLE(QUIET_PERIOD),
+    /** Appends {@code unfenced} on the source. */
+    CONFIRM(APPEND_LIMIT),
+    /** Lets the target's topics keep mirrored timestamps, and appends {@code unfenced} there. */
+    RESUME(LEASE),
     DONE(Duration.ZERO);
 
     private final Duration limit;
@@ -90,42 +99,104 @@ public record CutoverState(
     }
   }
 
-  /** What the command knows about the switchover. */
+  /** What the command has observed about the switchover. */
   public enum Phase {
     UNKNOWN,
     NOT_STARTED,
-    /** The attempt is aborted, but the source may be fenced or the mirror stopped. */
-    ABORTING,
+    /** The source accepts writes, but the mirror may be stopped or the control log incomplete. */
+    REOPENED,
     ABORTED,
     COMMITTED
   }
 
+  /** What is known about the fence of an attempt. */
+  public enum Fence {
+    /** A request to set it may still take effect. */
+    IN_FLIGHT,
+    SETTLED,
+    /** It was never set, or the source's log says that it is gone. */
+    ABSENT
+  }
+
+  /**
+   * The attempt that the command works on.
+   *
+   * @param mayCommit whether a commit may have been sent, or may still be, and has not lost
+   * @param since when this command began it
+   */
+  public record Attempt(String id, boolean mayCommit, Fence fence, Instant since) {
+
+    Attempt with(boolean commitPossible, Fence known) {
+      return new Attempt(id, commitPossible, known, since);
+    }
+  }
+
+  /**
+   * The command's goal, and how far it has come.
+   *
+   * @param nextAttempt the ID of the attempt to start once no other is unfinished, if any
+   * @param controlPosition as last read, and so is {@code fencePosition}
+   * @param problem why the command has not achieved its goal
+   */
+  public record Progress(
+      Optional<String> nextAttempt,
+      int controlPosition,
+      int fencePosition,
+      int retries,
+      Phase phase,
+      Optional<String> problem) {
+
+    Progress in(Phase known) {
+      return new Progress(nextAttempt, controlPosition, fencePosition, retries, known, problem);
+    }
+
+    Progress at(int control, int fence) {
+      return new Progress(nextAttempt, control, fence, retries, phase, problem);
+    }
+
+    Progress retry() {
+      return new Progress(nextAttempt, controlPosition, fencePosition, retries + 1, phase, problem);
+    }
+
+    Progress fail(String reason) {
+      var all = Optional.of(problem.map(earlier -> earlier + " " + reason).orElse(reason));
+      return new Progress(Optional.empty(), controlPosition, fencePosition, retries, phase, all);
+    }
+  }
+
   /** The result of a step. */
   public sealed interface Result {
+
     record Succeeded() implements Result {}
 
     /** The step may have taken effect nevertheless, or may still do so. */
     record Failed(String problem) implements Result {}
 
-    /** The marker that was to be created exists. */
-    record Exists() implements Result {}
+    /** The control log, read at least as far as the record that the step has appended. */
+    record OnTarget(ControlLog log) implements Result {}
 
-    /**
-     * The markers, as a broker that may lag has them.
-     *
-     * @param leftovers whether a topic or the mirror may be as an attempt has left it
-     */
-    record Read(Attempt attempt, boolean leftovers) implements Result {}
+    /** The same for the fence log. */
+    record OnSource(FenceLog log) implements Result {}
+
+    /** The first result, unless the control log has a commit or cannot be read. */
+    record Read(ControlLog control, FenceLog fence) implements Result {}
+
+    /** The first result if only the source's log can be read. */
+    record TargetUnreadable(String problem, FenceLog fence) implements Result {}
   }
 
-  /** Returns the first state of a command, which only aborts unless it is moving. */
-  public static CutoverState start(boolean moving, Instant now) {
-    return new CutoverState(Step.READ, moving, 1, now, 0, Phase.UNKNOWN, Optional.empty());
-  }
-
-  /** Returns the time after which the step must send no request. */
-  public Instant deadline() {
-    return since.plus(step.limit);
+  /**
+   * Returns the first state of a command.
+   *
+   * @param nextAttempt a random ID, or empty for a command that only aborts
+   */
+  public static CutoverState start(Optional<String> nextAttempt, Instant now) {
+    return new CutoverState(
+        Step.READ,
+        now,
+        now.plus(Step.READ.limit),
+        new Attempt("", true, Fence.IN_FLIGHT, now),
+        new Progress(nextAttempt, 0, 0, 0, Phase.UNKNOWN, Optional.empty()));
   }
 
   /**
@@ -134,105 +205,190 @@ public record CutoverState(
    * @param interrupted whether the operator has asked to stop
    */
   public CutoverState next(Result result, boolean interrupted, Instant now) {
-    if (interrupted
-        && moving
-        && step.compareTo(Step.START) >= 0
-        && step.compareTo(Step.VERIFY) <= 0) {
-      return onFailure("The command was interrupted.", now);
+    var next =
+        switch (result) {
+          case Result.Succeeded() -> onSuccess(now);
+          case Result.Failed(var reason) -> onFailure(reason, now);
+          case Result.OnTarget(var log) -> onTarget(log, now);
+          case Result.OnSource(var log) -> onSource(log, now);
+          case Result.Read(var control, var fence) -> onRead(control, fence, now);
+          case Result.TargetUnreadable(var reason, var fence) -> withoutTarget(reason, fence, now);
+        };
+    if (!isInPause(step) || !isInPause(next.step)) {
+      return next;
     }
-    return switch (result) {
-      case Result.Succeeded() -> onSuccess(now);
-      case Result.Failed(var reason) -> onFailure(reason, now);
-      case Result.Read(var read, var leftovers) -> onRead(read, leftovers, now);
-      case Result.Exists() ->
-          step == Step.ABORT
-              ? begin(Step.READ_DECISION, attempt, phase, now)
-              : onFailure("Another command is acting on attempt " + attempt + ".", now);
-    };
+    if (interrupted) {
+      return giveUp("The command was interrupted.", now);
+    }
+    return now.isBefore(deadline)
+        ? next
+        : giveUp("The pause has reached its limit of " + step.limit.toSeconds() + "s.", now);
   }
 
-  private CutoverState onRead(Attempt read, boolean leftovers, Instant now) {
-    int number = read.number();
-    return switch (read.state()) {
-      case COMMITTED ->
-          new CutoverState(Step.RELEASE, false, number, now, 0, Phase.COMMITTED, Optional.empty());
-      case COMMITTED_WITH_OTHER_MAP ->
-          begin(step, number, Phase.COMMITTED, now)
-              .fail("The virtual cluster has moved with another map. Restore that map file.")
-              .proceed(Step.DONE);
-      case UNDECIDED -> abort(number, Phase.UNKNOWN, now);
-      case NOT_STARTED -> {
-        if (!moving || step == Step.READ_DECISION || (number > 1 && leftovers)) {
-          yield abort(number, Phase.UNKNOWN, now);
-        }
-        yield number > 1
-            ? begin(Step.WAIT, number, Phase.ABORTED, now)
-            : begin(Step.CHECK, number, Phase.NOT_STARTED, now);
+  private static boolean isInPause(Step step) {
+    return step.compareTo(Step.START) >= 0 && step.compareTo(Step.COMMIT) <= 0;
+  }
+
+  private CutoverState onRead(ControlLog control, FenceLog fence, Instant now) {
+    if (fence.isUnfinished() && !fence.attempt().equals(control.attempt())) {
+      return withoutTarget("The control log does not have that attempt.", fence, now);
+    }
+    if (fence.isUnfinished() || control.isUnfinished()) {
+      var known = adopt(control.attempt(), now);
+      return with(fence.hasReopened(known.id) ? known.with(false, Fence.ABSENT) : known)
+          .with(progress.in(Phase.UNKNOWN))
+          .begin(Step.ABORT, now);
+    }
+    var clean = progress.at(control.position(), fence.position());
+    if (control.position() > 0 || fence.position() > 0) {
+      return with(clean.in(Phase.REOPENED)).begin(Step.START_MIRROR, now);
+    }
+    return with(clean.in(Phase.NOT_STARTED))
+        .begin(progress.nextAttempt.isPresent() ? Step.CHECK : Step.DONE, now);
+  }
+
+  private CutoverState withoutTarget(String reason, FenceLog fence, Instant now) {
+    if (!fence.isUnfinished()) {
+      var phase = fence.state() == FenceLog.State.OPEN ? Phase.REOPENED : Phase.UNKNOWN;
+      return with(progress.in(phase)).stop(reason, now);
+    }
+    var next = with(adopt(fence.attempt(), now)).with(progress.in(Phase.UNKNOWN));
+    if (fence.state() == FenceLog.State.CLAIMED && next.attempt.mayCommit) {
+      return next.stop(
+          "Attempt %s may have been committed, so the source stays fenced. %s"
+              .formatted(fence.attempt(), reason),
+          now);
+    }
+    return next.begin(Step.REOPEN, now);
+  }
+
+  /** Keeps what the command knows about an attempt, except that its fence is gone. */
+  private Attempt adopt(String id, Instant now) {
+    if (!id.equals(attempt.id)) {
+      return new Attempt(id, true, Fence.IN_FLIGHT, now);
+    }
+    return attempt.fence == Fence.ABSENT ? attempt.with(attempt.mayCommit, Fence.SETTLED) : attempt;
+  }
+
+  private CutoverState onTarget(ControlLog log, Instant now) {
+    if (log.isCommitted()) {
+      return with(new Attempt(log.attempt(), true, Fence.SETTLED, now))
+          .with(new Progress(Optional.empty(), 0, 0, 0, Phase.COMMITTED, Optional.empty()))
+          .begin(Step.RELEASE, now);
+    }
+    boolean own = log.attempt().equals(attempt.id);
+    if (step == Step.START && !own) {
+      return stop("Another command has changed the control log.", now);
+    }
+    if (step == Step.START && log.state() == ControlLog.State.STARTED) {
+      return begin(Step.PAUSE, now);
+    }
+    if (isInPause(step)) {
+      return giveUp("Another command has aborted the attempt.", now);
+    }
+    if (step == Step.ABORT && own && log.state() != ControlLog.State.STARTED) {
+      var aborted = with(attempt.with(false, attempt.fence));
+      if (attempt.fence != Fence.ABSENT) {
+        return aborted.begin(Step.REOPEN, now);
       }
-    };
+      if (log.state() == ControlLog.State.ABORTED) {
+        return aborted.lease(Step.RESUME, now);
+      }
+    }
+    return retry(Step.READ, "Another command is running.", now);
+  }
+
+  private CutoverState onSource(FenceLog log, Instant now) {
+    var state = log.attempt().equals(attempt.id) ? log.state() : FenceLog.State.EMPTY;
+    if (step == Step.ANNOUNCE_FENCE && state == FenceLog.State.FENCED) {
+      return lease(Step.FENCE, now);
+    }
+    if (step == Step.CLAIM && state == FenceLog.State.CLAIMED) {
+      return with(attempt.with(true, attempt.fence)).begin(Step.COMMIT, now);
+    }
+    if (isInPause(step)) {
+      return giveUp("Another command is aborting the attempt.", now);
+    }
+    if (step == Step.REOPEN && state == FenceLog.State.REOPENING) {
+      return with(attempt.with(false, attempt.fence)).lease(Step.UNFENCE, now);
+    }
+    if (step == Step.CONFIRM && state == FenceLog.State.OPEN) {
+      return with(attempt.with(false, Fence.ABSENT)).begin(Step.ABORT, now);
+    }
+    return retry(Step.READ, "Another command is running.", now);
   }
 
   private CutoverState onSuccess(Instant now) {
     return switch (step) {
-      case WAIT -> begin(Step.CHECK, attempt, phase, now);
-      case CHECK -> new CutoverState(Step.START, moving, attempt, now, 0, Phase.UNKNOWN, problem);
-      case START -> proceedInTime(Step.PAUSE, now);
-      case PAUSE -> proceedInTime(Step.CATCH_UP, now);
-      case CATCH_UP -> proceedInTime(Step.STOP_MIRROR, now);
-      case STOP_MIRROR -> proceedInTime(Step.FENCE, now);
-      case FENCE -> proceedInTime(Step.VERIFY, now);
-      case VERIFY -> proceedInTime(Step.COMMIT, now);
-      case COMMIT -> begin(Step.RELEASE, attempt, Phase.COMMITTED, now);
-      case ABORT ->
-          now.isBefore(since.plus(UNFENCE_WINDOW))
-              ? begin(Step.UNFENCE, attempt, Phase.ABORTING, since)
-              : abort(attempt + 1, Phase.ABORTING, now);
-      case UNFENCE -> begin(Step.START_MIRROR, attempt, phase, now);
       case START_MIRROR ->
-          moving
-              ? begin(Step.WAIT, attempt + 1, Phase.ABORTED, now)
-              : begin(Step.DONE, attempt, Phase.ABORTED, now);
-      case RELEASE -> proceed(Step.DONE);
-      case READ, READ_DECISION, DONE -> throw new IllegalStateException(step + " cannot succeed");
+          with(progress.in(Phase.ABORTED))
+              .begin(progress.nextAttempt.isPresent() ? Step.WAIT : Step.DONE, now);
+      case WAIT -> begin(Step.CHECK, now);
+      case CHECK ->
+          with(new Attempt(progress.nextAttempt.orElseThrow(), false, Fence.ABSENT, now))
+              .with(progress.in(Phase.UNKNOWN))
+              .begin(Step.START, now);
+      case PAUSE -> begin(Step.CATCH_UP, now);
+      case CATCH_UP -> begin(Step.STOP_MIRROR, now);
+      case STOP_MIRROR -> with(attempt.with(false, Fence.SETTLED)).begin(Step.ANNOUNCE_FENCE, now);
+      case FENCE -> begin(Step.VERIFY, now);
+      case VERIFY -> begin(Step.CLAIM, now);
+      case RELEASE -> begin(Step.FINISH, now);
+      case FINISH -> begin(Step.DONE, now);
+      case UNFENCE -> begin(attempt.fence == Fence.IN_FLIGHT ? Step.SETTLE : Step.CONFIRM, now);
+      case SETTLE -> with(attempt.with(false, Fence.SETTLED)).begin(Step.REOPEN, now);
+      case READ, START, ANNOUNCE_FENCE, CLAIM, COMMIT, ABORT, REOPEN, CONFIRM, RESUME, DONE ->
+          throw new IllegalStateException(step + " must return a log");
     };
   }
 
   private CutoverState onFailure(String reason, Instant now) {
     return switch (step) {
-      case START, PAUSE, CATCH_UP, STOP_MIRROR, FENCE, VERIFY, COMMIT ->
-          fail(reason).abort(attempt, phase, now);
-      case ABORT, READ_DECISION ->
-          aborts < MAX_ABORTS ? abort(attempt, phase, now) : fail(reason).proceed(Step.DONE);
-      case UNFENCE ->
-          aborts < MAX_ABORTS ? abort(attempt + 1, phase, now) : fail(reason).proceed(Step.DONE);
-      case READ, WAIT, CHECK, RELEASE, START_MIRROR, DONE -> fail(reason).proceed(Step.DONE);
+      // The commit sets the timestamp type, which can be late like the fence.
+      case FENCE, COMMIT ->
+          with(attempt.with(attempt.mayCommit, Fence.IN_FLIGHT)).giveUp(reason, now);
+      case START, PAUSE, CATCH_UP, STOP_MIRROR, ANNOUNCE_FENCE, VERIFY, CLAIM ->
+          giveUp(reason, now);
+      case UNFENCE -> retry(Step.REOPEN, reason, now);
+      case ABORT, REOPEN, SETTLE, CONFIRM, RESUME -> retry(Step.READ, reason, now);
+      case RELEASE -> with(progress.fail(reason)).begin(Step.FINISH, now);
+      case READ, START_MIRROR, WAIT, CHECK, FINISH, DONE -> stop(reason, now);
     };
   }
 
-  private CutoverState abort(int number, Phase known, Instant now) {
-    return aborts < MAX_ABORTS
-        ? new CutoverState(Step.ABORT, moving, number, now, aborts + 1, known, problem)
-        : begin(Step.DONE, number, known, now)
-            .fail("The target responds too slowly, or another command is running.");
+  /** Begins to clean up this command's own attempt, on the source unless it needs the target. */
+  private CutoverState giveUp(String reason, Instant now) {
+    boolean targetFirst = attempt.mayCommit || attempt.fence == Fence.ABSENT;
+    return with(progress.fail(reason)).begin(targetFirst ? Step.ABORT : Step.REOPEN, now);
   }
 
-  /** Continues the pause, unless the current step has ended after its limit. */
-  private CutoverState proceedInTime(Step next, Instant now) {
-    return now.isBefore(deadline())
-        ? proceed(next)
-        : onFailure("The pause has reached its limit of " + step.limit.toSeconds() + "s.", now);
+  private CutoverState retry(Step next, String reason, Instant now) {
+    return progress.retries < MAX_RETRIES
+        ? with(progress.retry()).begin(next, now)
+        : stop(reason, now);
   }
 
-  private CutoverState proceed(Step next) {
-    return begin(next, attempt, phase, since);
+  private CutoverState stop(String reason, Instant now) {
+    return with(progress.fail(reason)).begin(Step.DONE, now);
   }
 
-  private CutoverState begin(Step next, int number, Phase known, Instant from) {
-    return new CutoverState(next, moving, number, from, aborts, known, problem);
+  private CutoverState begin(Step next, Instant now) {
+    var from = isInPause(next) ? attempt.since : now;
+    return new CutoverState(next, now, from.plus(next.limit), attempt, progress);
   }
 
-  private CutoverState fail(String reason) {
-    var all = problem.map(earlier -> earlier + " " + reason).orElse(reason);
-    return new CutoverState(step, false, attempt, since, aborts, phase, Optional.of(all));
+  /**
+   * Begins a step that the current step's record allows, which was sent no earlier than it began.
+   */
+  private CutoverState lease(Step next, Instant now) {
+    return new CutoverState(next, now, since.plus(LEASE), attempt, progress);
+  }
+
+  private CutoverState with(Attempt known) {
+    return new CutoverState(step, since, deadline, known, progress);
+  }
+
+  private CutoverState with(Progress made) {
+    return new CutoverState(step, since, deadline, attempt, made);
   }
 }

@@ -3,8 +3,7 @@ package dev.sluice.lifecycle.switchover;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lifecycle.switchover.InstanceState.Serve;
-import dev.sluice.lifecycle.switchover.Markers.Attempt;
-import dev.sluice.lifecycle.switchover.Markers.State;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -13,56 +12,62 @@ class InstanceStateTest {
 
   private static final Instant START = Instant.EPOCH;
   private static final Instant PAUSE_END = START.plus(InstanceState.MAX_PAUSE);
+  private static final Instant MUCH_LATER = START.plus(Duration.ofDays(1));
+  private static final ControlLog READY = ControlLog.empty("id").apply("prepared - 0 ");
+  private static final ControlLog STARTED = READY.apply("started a 0 plan");
+  private static final FenceLog FENCED =
+      FenceLog.empty("id").apply("prepared - 0 orders").apply("fenced a 0 limits");
 
-  private final InstanceState paused =
-      InstanceState.UNREAD.observe(new Attempt(2, State.UNDECIDED), START);
-
-  @Test
-  void shouldServeNothingBeforeFirstRead() {
-    assertThat(InstanceState.UNREAD.serve(START)).isEqualTo(Serve.NOTHING);
-    assertThat(InstanceState.UNREAD.attemptToRead()).isEqualTo(1);
-    assertThat(InstanceState.UNREAD.observe(new Attempt(1, State.NOT_STARTED), START).serve(START))
-        .isEqualTo(Serve.SOURCE);
-  }
+  private final InstanceState paused = InstanceState.UNREAD.observe(STARTED, START);
 
   @Test
   void shouldPauseOnceForEachAttempt() {
-    var later = paused.observe(new Attempt(2, State.UNDECIDED), PAUSE_END);
+    var later = paused.observe(STARTED, PAUSE_END);
+    var next = STARTED.apply("aborted a 0 ").apply("unfenced a 0 ").apply("started b 3 plan");
 
     assertThat(later.serve(PAUSE_END.minusMillis(1))).isEqualTo(Serve.PAUSE);
     assertThat(later.serve(PAUSE_END)).isEqualTo(Serve.SOURCE);
-    assertThat(later.observe(new Attempt(3, State.UNDECIDED), PAUSE_END).serve(PAUSE_END))
-        .isEqualTo(Serve.PAUSE);
-    assertThat(later.observe(new Attempt(2, State.COMMITTED), PAUSE_END).serve(PAUSE_END))
-        .isEqualTo(Serve.TARGET);
+    assertThat(later.observe(next, PAUSE_END).serve(PAUSE_END)).isEqualTo(Serve.PAUSE);
   }
 
   @Test
-  void shouldGiveCommandTimeToRemoveFenceAfterAbort() {
-    var next = new Attempt(3, State.NOT_STARTED);
-    var aborted = paused.observe(next, START);
+  void shouldExpectFenceUntilEitherLogSaysThatItIsGone() {
+    var log = STARTED.apply("aborted a 0 ");
+    var aborted = paused.observe(log, START);
+    assertThat(aborted.serve(START.plusSeconds(10))).isEqualTo(Serve.PAUSE);
+    assertThat(aborted.mayBeFenced(MUCH_LATER)).isTrue();
 
-    assertThat(aborted.serve(START)).isEqualTo(Serve.PAUSE);
-    assertThat(aborted.serve(START.plus(InstanceState.PAUSE_AFTER_ABORT))).isEqualTo(Serve.SOURCE);
-    assertThat(paused.observe(next, PAUSE_END).serve(PAUSE_END)).isEqualTo(Serve.SOURCE);
+    for (var open :
+        List.of(
+            aborted.observe(log.apply("unfenced a 0 "), START),
+            paused.observe(FENCED.apply("reopened a 0 ").apply("unfenced a 0 "), START))) {
+      assertThat(open.serve(START)).isEqualTo(Serve.SOURCE);
+      assertThat(open.mayBeFenced(START)).as("for responses on their way").isTrue();
+      assertThat(open.mayBeFenced(START.plus(InstanceState.RESPONSE_AGE))).isFalse();
+    }
   }
 
   @Test
-  void shouldIgnoreStaleRead() {
-    assertThat(paused.observe(new Attempt(2, State.NOT_STARTED), START)).isEqualTo(paused);
-    assertThat(paused.observe(new Attempt(1, State.UNDECIDED), START)).isEqualTo(paused);
+  void shouldIgnoreOutdatedReadAndDeletedTopic() {
+    for (var read : List.of(READY, ControlLog.empty(""), ControlLog.empty("recreated"))) {
+      assertThat(paused.observe(read, START)).isEqualTo(paused);
+    }
   }
 
   @Test
   void shouldKeepCommitWhateverIsRead() {
-    for (var commit : List.of(State.COMMITTED, State.COMMITTED_WITH_OTHER_MAP)) {
-      var committed = paused.observe(new Attempt(2, commit), START);
-      assertThat(committed.serve(Instant.MAX))
-          .isEqualTo(commit == State.COMMITTED ? Serve.TARGET : Serve.NOTHING);
-      for (var read : State.values()) {
-        assertThat(committed.observe(new Attempt(2, read), START)).isEqualTo(committed);
-        assertThat(committed.observe(new Attempt(3, read), START)).isEqualTo(committed);
-      }
-    }
+    var committed = paused.observe(STARTED.apply("committed a 0 "), START);
+    var other = ControlLog.empty("other").apply("prepared - 0 ").apply("started b 0 plan");
+
+    assertThat(committed.observe(other, START).serve(START)).isEqualTo(Serve.TARGET);
+  }
+
+  @Test
+  void shouldNotServeSourceWithClaimThatControlLogLacks() {
+    var claimed = FENCED.apply("claimed a 0 ");
+
+    assertThat(InstanceState.UNREAD.observe(READY, START).observe(claimed, START).serve(START))
+        .isEqualTo(Serve.NOTHING);
+    assertThat(paused.observe(claimed, START).serve(PAUSE_END)).isEqualTo(Serve.SOURCE);
   }
 }

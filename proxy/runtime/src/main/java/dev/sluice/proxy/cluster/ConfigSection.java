@@ -1,6 +1,7 @@
 package dev.sluice.proxy.cluster;
 
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.proxy.config.SwitchoverFilters;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.tls.TlsConfig;
 import java.util.Collection;
@@ -63,7 +64,10 @@ public enum ConfigSection {
       case DRAIN_TIMEOUT -> config.drain();
       case LIMITS -> config.limits();
       case CERTIFICATES -> tlsByGateway(config, TlsConfig::files);
-      case FILTERS -> config.filters();
+      case FILTERS ->
+          config.filters().stream()
+              .filter(filter -> !filter.factory().type().equals(SwitchoverFilters.TYPE))
+              .toList();
       case UPSTREAM_ADDRESSES -> List.of(config.bootstrapServers(), config.clusterId());
       case UPSTREAM_TLS -> config.upstreamTls();
       case DISCOVERY -> config.discoveryProperties();

@@ -73,6 +73,8 @@ final class GenerationFactory {
   /** The same for a new target, or a login while another generation or process serves. */
   private static final Duration LONG_DISCOVERY_TIMEOUT = Duration.ofSeconds(10);
 
+  private static final Duration DEPARTURE_TIMEOUT = Duration.ofSeconds(5);
+
   /** The resources that all generations of a virtual cluster share. */
   record ClusterResources(
       ProxyContext proxy,
@@ -231,6 +233,13 @@ final class GenerationFactory {
     await(() -> toStage(upstream.discover(discoveryTimeout(), previous)));
     await(this::afterEarlierTenants);
     failIfPresent(onControlThread(() -> findUpstreamError(context).or(this::claimTenant)));
+
+    // A virtual cluster that is serving these topics already checks afterwards, so as not to delay
+    // a renewal.
+    if (serving.filter(current -> current.config().switchover().isEmpty()).isEmpty()) {
+      begin("looking for a switchover that has left the Kafka cluster");
+      failIfPresent(await(() -> findDeparture(upstream)));
+    }
 
     var _ = tls.reloadCrls(); // A revocation since the files were loaded has not reached this
     // generation.
@@ -410,6 +419,21 @@ final class GenerationFactory {
         .or(() -> rejection(upstream))
         .filter(_ -> previous.isPresent())
         .or(() -> upstream.findTargetError(previous, wasAnonymous));
+  }
+
+  /** A check that fails or takes too long is repeated while the generation serves. */
+  private static CompletionStage<Optional<InitializationException>> findDeparture(
+      UpstreamCluster upstream) {
+    var check = upstream.checkDeparture();
+    if (check.isEmpty()) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    return toStage(check.get())
+        .toCompletableFuture()
+        .thenApply(
+            found -> found.map(reason -> new InitializationException("switched_over", reason)))
+        .exceptionally(_ -> Optional.empty())
+        .completeOnTimeout(Optional.empty(), DEPARTURE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   private Optional<InitializationException> claimTenant() {

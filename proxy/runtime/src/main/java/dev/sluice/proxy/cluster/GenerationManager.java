@@ -344,7 +344,8 @@ public final class GenerationManager {
         discoveryComplete,
         upstream.flatMap(UpstreamCluster::discoveryError),
         upstream.flatMap(UpstreamCluster::clusterId),
-        upstream.flatMap(it -> it.identity().overlap()));
+        upstream.flatMap(it -> it.identity().overlap()),
+        upstream.flatMap(it -> it.identity().departure()));
   }
 
   /** Returns the advertised addresses of known brokers by gateway name and ID. Thread-safe. */

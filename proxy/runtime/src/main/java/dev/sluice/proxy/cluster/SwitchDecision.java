@@ -22,11 +22,6 @@ public record SwitchDecision(SwitchMode mode, Set<ConfigSection> changedSections
    */
   static SwitchDecision choose(Generation current, Generation next, boolean closeConnections) {
     var changed = new TreeSet<>(ConfigSection.differences(current.config(), next.config()));
-    if (changed.contains(ConfigSection.SWITCHOVER)
-        && current.clusterId().equals(next.clusterId())
-        && current.config().bootstrapServers().equals(next.config().bootstrapServers())) {
-      changed.remove(ConfigSection.UPSTREAM_ADDRESSES); // A map only pins the ID that is in use.
-    }
     return choose(changed, current.clusterId(), next.clusterId(), closeConnections);
   }
 

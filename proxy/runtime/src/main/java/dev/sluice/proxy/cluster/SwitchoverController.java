@@ -12,12 +12,19 @@ import dev.sluice.lifecycle.VirtualClusterState.Initializing;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Setup;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
+import dev.sluice.lifecycle.switchover.ControlLog;
+import dev.sluice.lifecycle.switchover.FenceLog;
 import dev.sluice.lifecycle.switchover.InstancePhase;
 import dev.sluice.lifecycle.switchover.InstanceState;
 import dev.sluice.lifecycle.switchover.InstanceState.Serve;
-import dev.sluice.lifecycle.switchover.Markers;
+import dev.sluice.proxy.cluster.SwitchoverMonitor.View;
+import dev.sluice.proxy.config.GatewayConfig;
+import dev.sluice.proxy.config.GatewayHostnameChecker;
 import dev.sluice.proxy.config.InitializationException;
+import dev.sluice.proxy.config.NodeAddressMapping;
+import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.drain.CloseOperation;
 import dev.sluice.proxy.metrics.SwitchoverMetrics;
 import dev.sluice.proxy.metrics.VirtualClusterMetrics;
 import dev.sluice.proxy.net.NettyFutures;
@@ -29,8 +36,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -42,7 +51,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The pause is a generation change in drain mode. The target's generation is prepared while the
  * source is served, but after the drain it is installed only once the attempt is committed. If the
- * attempt is aborted or the pause ends, the drained generation takes its place.
+ * attempt is cleaned up or the pause ends, the drained generation takes its place.
  *
  * <p>A commit that finds the source still served closes its connections at once, in any state. New
  * ones are queued until the target's generation is ready.
@@ -70,7 +79,7 @@ final class SwitchoverController {
   /** That of the current configuration, if it has a switchover. */
   private volatile @Nullable SwitchoverMonitor monitor;
 
-  /** That of the last reload, which has read the markers once. */
+  /** That of the last reload, which has read the logs once. */
   private @Nullable SwitchoverMonitor candidate;
 
   /** Why the target's generation could not be prepared. */
@@ -119,14 +128,27 @@ final class SwitchoverController {
     }
   }
 
+  /** A commit is final. Anything else is known only about the logs that it was read from. */
   private SwitchoverMonitor newMonitor(VirtualClusterConfig config) {
-    var hash = config.switchover().orElseThrow().mapHash();
-    var known =
-        Stream.concat(Stream.ofNullable(monitor), Stream.ofNullable(candidate))
-            .filter(other -> other.switchover().mapHash().equals(hash))
-            .map(SwitchoverMonitor::state)
-            .reduce((first, second) -> first.observe(second.attempt(), proxy.clock().instant()));
-    return new SwitchoverMonitor(config, known.orElse(InstanceState.UNREAD), clusterIds, proxy);
+    var servers = config.switchover().orElseThrow().bootstrapServers();
+    var known = View.UNREAD;
+    for (var other :
+        Stream.concat(Stream.ofNullable(monitor), Stream.ofNullable(candidate)).toList()) {
+      boolean sameLogs =
+          other.config().switchover().orElseThrow().bootstrapServers().equals(servers);
+      if (other.config().topicPrefix().equals(config.topicPrefix())
+          && !known.isCommitted()
+          && (other.view().isCommitted() || (sameLogs && known.targetClusterId().isEmpty()))) {
+        known = other.view();
+      }
+    }
+    return new SwitchoverMonitor(config, known, clusterIds, proxy);
+  }
+
+  /** Called on event loops. */
+  private boolean mayBeFenced() {
+    var current = monitor;
+    return current != null && current.view().state().mayBeFenced(proxy.clock().instant());
   }
 
   /**
@@ -140,10 +162,15 @@ final class SwitchoverController {
     if (config.switchover().isEmpty()) {
       return check(config, clusterIds, proxy);
     }
-    if (current == null || !current.config().switchover().equals(config.switchover())) {
+    if (current == null
+        || !current.config().switchover().equals(config.switchover())
+        || !current.config().topicPrefix().equals(config.topicPrefix())) {
       var next = newMonitor(config);
       candidate = dryRun ? candidate : next;
-      return readOnce(next, clusterIds, proxy);
+      return NettyFutures.then(
+          requireRead(next, proxy).addListener(_ -> next.close()),
+          control,
+          _ -> select(config, next, dryRun));
     }
     if (!(cluster.state() instanceof Serving)) {
       return NettyFutures.then(
@@ -151,28 +178,29 @@ final class SwitchoverController {
     }
     // Any other change is applied first, so that an abort can return to the drained generation.
     if (current.serve() == Serve.PAUSE && config.equals(current.config())) {
-      return current
-          .exposureError()
+      return findUnexposed(current)
           .map(error -> fail("switchover_unexposed", error, proxy))
-          .orElseGet(() -> select(config, Serve.TARGET, clusterIds, proxy));
+          .orElseGet(() -> check(config.onTarget(current.view().move()), clusterIds, proxy));
     }
-    return select(config, current.serve(), clusterIds, proxy);
+    return select(config, current, dryRun);
   }
 
   /** Like {@link #choose}, for the dry run of a virtual cluster that is not serving. */
   static Future<VirtualClusterConfig> predict(
       VirtualClusterConfig config, ClusterIdRegistry clusterIds, ProxyContext proxy) {
-    return config.switchover().isEmpty()
-        ? check(config, clusterIds, proxy)
-        : readOnce(
-            new SwitchoverMonitor(config, InstanceState.UNREAD, clusterIds, proxy),
-            clusterIds,
-            proxy);
+    if (config.switchover().isEmpty()) {
+      return check(config, clusterIds, proxy);
+    }
+    var once = new SwitchoverMonitor(config, View.UNREAD, clusterIds, proxy);
+    return NettyFutures.then(
+        requireRead(once, proxy).addListener(_ -> once.close()),
+        proxy.controlExecutor(),
+        _ -> select(config, once, () -> false, clusterIds, proxy));
   }
 
   private Future<VirtualClusterConfig> chooseAfterPause(SwitchoverMonitor current) {
     if (current.isClosed() || current.serve() != Serve.PAUSE) {
-      return select(current.config(), current.serve(), clusterIds, proxy);
+      return select(current.config(), current, false);
     }
     var _ = sync();
     var control = proxy.controlExecutor();
@@ -181,33 +209,47 @@ final class SwitchoverController {
     return NettyFutures.then(later, control, _ -> chooseAfterPause(current));
   }
 
-  private static Future<VirtualClusterConfig> readOnce(
-      SwitchoverMonitor once, ClusterIdRegistry clusterIds, ProxyContext proxy) {
-    return NettyFutures.then(
-        requireRead(once, proxy).addListener(_ -> once.close()),
-        proxy.controlExecutor(),
-        _ -> select(once.config(), once.serve(), clusterIds, proxy));
-  }
-
-  private static Future<VirtualClusterConfig> requireRead(
-      SwitchoverMonitor reader, ProxyContext proxy) {
+  /** Only the control log must be readable. The source may be down, or come back later. */
+  private static Future<Boolean> requireRead(SwitchoverMonitor reader, ProxyContext proxy) {
     var control = proxy.controlExecutor();
     return NettyFutures.then(
-        reader.read(),
+        reader.readTarget(),
         control,
         _ ->
-            reader
-                .readError()
-                .map(error -> fail("switchover_unreadable", error, proxy))
-                .orElseGet(() -> control.newSucceededFuture(reader.config())));
+            reader.targetError().isPresent()
+                ? control.newFailedFuture(
+                    new InitializationException(
+                        "switchover_unreadable", reader.targetError().get()))
+                : reader.readSource());
+  }
+
+  private Future<VirtualClusterConfig> select(
+      VirtualClusterConfig config, SwitchoverMonitor reader, boolean dryRun) {
+    if (!dryRun) {
+      rememberCommit(reader);
+    }
+    return select(config, reader, this::mayBeFenced, clusterIds, proxy);
+  }
+
+  /** Must precede the first client of the target, so that no reload can take the map away. */
+  private void rememberCommit(SwitchoverMonitor reader) {
+    var view = reader.view();
+    if (view.isCommitted()) {
+      clusterIds.onCommitted(
+          reader.config(), view.move().orElseThrow().sourceClusterId(), view.state().control());
+    }
   }
 
   private static Future<VirtualClusterConfig> select(
-      VirtualClusterConfig config, Serve serve, ClusterIdRegistry clusterIds, ProxyContext proxy) {
-    return switch (serve) {
-      case SOURCE, PAUSE -> check(config.onSource(), clusterIds, proxy);
-      case TARGET -> check(config.onTarget(), clusterIds, proxy);
-      case NOTHING -> fail("switchover_conflict", otherMapError(config), proxy);
+      VirtualClusterConfig config,
+      SwitchoverMonitor reader,
+      BooleanSupplier mayBeFenced,
+      ClusterIdRegistry clusterIds,
+      ProxyContext proxy) {
+    return switch (reader.serve()) {
+      case SOURCE, PAUSE -> check(config.onSource(mayBeFenced), clusterIds, proxy);
+      case TARGET -> check(config.onTarget(reader.view().move()), clusterIds, proxy);
+      case NOTHING -> fail("switched_over", unexplainedClaim(config), proxy);
     };
   }
 
@@ -224,9 +266,52 @@ final class SwitchoverController {
     return proxy.controlExecutor().newFailedFuture(new InitializationException(code, message));
   }
 
-  private static String otherMapError(VirtualClusterConfig config) {
-    return "The switchover was committed with another map than %s. Replace that file with the map that was used."
-        .formatted(config.switchover().orElseThrow().mapFile().path());
+  private static String unexplainedClaim(VirtualClusterConfig config) {
+    return "A switchover has moved these topics to another Kafka cluster, according to topic %s, but topic %s in switchover.to does not have it. Check switchover.to. If that topic was deleted, only a running instance still has the map."
+        .formatted(FenceLog.TOPIC, ControlLog.topicFor(config.topicPrefix()));
+  }
+
+  /** Returns which of the target's brokers clients could not reach after the move, if any. */
+  private Optional<String> findUnexposed(SwitchoverMonitor current) {
+    var view = current.view();
+    var tls =
+        generations
+            .find(cluster.lifecycle().generation())
+            .map(it -> it.tlsContexts().gatewayContexts())
+            .orElse(Map.of());
+    for (var gateway :
+        view.isCommitted() ? List.<GatewayConfig>of() : current.config().gateways()) {
+      var mapping = new NodeAddressMapping(gateway);
+      var _ = mapping.assignPorts(view.brokerIds(), true, 0);
+      var missing = view.brokerIds().stream().filter(id -> !mapping.exposes(id)).sorted().toList();
+      if (!missing.isEmpty()) {
+        return Optional.of(
+            "Gateway %s has no port for these brokers of the switchover's target: %s. %s."
+                .formatted(
+                    gateway.name(),
+                    TruncatedListFormat.format(missing),
+                    gateway.hasAutomaticPorts()
+                        ? "Increase nodePortCount"
+                        : "Add their IDs at the end of nodeIdRanges"));
+      }
+      // Clients cannot be verifying the names of a certificate that lacks the current ones.
+      var context = tls.get(gateway.name());
+      if (context != null
+          && GatewayHostnameChecker.findMismatch(gateway, context.subjectAltNames()).isEmpty()) {
+        var hosts =
+            view.brokerIds().stream()
+                .map(gateway::advertisedBrokerHost)
+                .filter(host -> !context.subjectAltNames().covers(host))
+                .sorted()
+                .toList();
+        if (!hosts.isEmpty()) {
+          return Optional.of(
+              "The certificate of gateway %s does not cover these brokers of the switchover's target: %s."
+                  .formatted(gateway.name(), TruncatedListFormat.format(hosts)));
+        }
+      }
+    }
+    return Optional.empty();
   }
 
   /** Returns whether a prepared generation is that of an attempt which has ended meanwhile. */
@@ -234,8 +319,14 @@ final class SwitchoverController {
     var current = monitor;
     return prepared.config().hasMoved()
         && current != null
-        && current.config().onTarget().equals(prepared.config())
-        && current.serve() == Serve.SOURCE;
+        && current.config().onTarget(prepared.config().move()).equals(prepared.config())
+        && !isWanted(current, prepared);
+  }
+
+  private static boolean isWanted(SwitchoverMonitor current, Generation target) {
+    var serve = current.serve();
+    return (serve == Serve.PAUSE || serve == Serve.TARGET)
+        && current.view().move().equals(target.config().move());
   }
 
   /**
@@ -260,25 +351,55 @@ final class SwitchoverController {
     return Collections.min(List.of(cluster.config().drainTimeout(), MAX_DRAIN));
   }
 
-  /** Reads the markers and acts on them. The future succeeds even if they cannot be read. */
+  /** Reads both logs and acts on them. The future always succeeds, and waits for the target's. */
   Future<?> sync() {
     var current = monitor;
     reconcile(); // The pause must also end while a read hangs.
     if (current == null) {
       return proxy.controlExecutor().newSucceededFuture(true);
     }
-    current.maybeReadLag();
-    return current.read().addListener(_ -> reconcile());
+    var _ = current.readSource();
+    return current.readTarget().addListener(_ -> reconcile());
   }
 
-  /** Like {@link #sync}, for the periodic check. Does nothing without a switchover. */
+  /** Like {@link #sync}, for the periodic check. */
   void poll() {
     if (monitor != null) {
       var _ = sync();
+    } else if (cluster.state() instanceof Serving(int number, _)) {
+      var generation = generations.get(number);
+      generation
+          .upstream()
+          .checkDeparture()
+          .ifPresent(
+              check ->
+                  check.addListener(
+                      _ -> {
+                        if (check.isSuccess()) {
+                          setDeparture(generation, check.getNow());
+                        }
+                      }));
     }
   }
 
-  /** Takes the next step towards what the markers say. Idempotent. */
+  /** Closes the connections to a Kafka cluster that has been left, and refuses new ones. */
+  private void setDeparture(Generation generation, Optional<String> reason) {
+    var identity = generation.upstream().identity();
+    boolean news = reason.isPresent() && identity.departure().isEmpty();
+    identity.setDeparture(reason);
+    if (news) {
+      LOG.atError()
+          .addKeyValue("virtualCluster", cluster.config().name())
+          .log("Refusing all clients. {}", reason.get());
+      var _ =
+          CloseOperation.start(
+              generation.connections().stream().toList(),
+              cluster.config().drain(),
+              proxy.controlExecutor());
+    }
+  }
+
+  /** Takes the next step towards what the logs say. Idempotent. */
   void reconcile() {
     var current = monitor;
     if (current == null) {
@@ -293,21 +414,29 @@ final class SwitchoverController {
   private void act(SwitchoverMonitor current) {
     var serve = current.serve();
     var now = proxy.clock().instant();
-    if (current.state().isFinal()) {
-      clusterIds.onCommitted(current.config(), current.state().attempt());
+    if (current.view().isCommitted()) {
+      rememberCommit(current);
       generations.closeAbandoned();
     }
     var state = cluster.state();
-    boolean onSource =
-        generations.find(state.generation()).filter(it -> !it.config().hasMoved()).isPresent();
-    boolean mustMove = onSource && (serve == Serve.PAUSE || serve == Serve.TARGET);
-    if (serve != Serve.PAUSE
-        && isMoving(state)
+    var source = generations.find(state.generation()).filter(it -> !it.config().hasMoved());
+    source.ifPresent(
+        it ->
+            setDeparture(
+                it,
+                serve == Serve.NOTHING
+                    ? Optional.of(unexplainedClaim(current.config()))
+                    : Optional.empty()));
+    boolean mustMove = source.isPresent() && (serve == Serve.PAUSE || serve == Serve.TARGET);
+    if (isMoving(state)
         && state instanceof Initializing(int next, _, Setup.AfterDrain(int drained), _)) {
-      if (serve != Serve.TARGET) {
+      boolean wanted = isWanted(current, generations.get(next));
+      if (!wanted) {
         generations.swap(drained, next);
       }
-      cluster.handle(new LifecycleEvent.Prepared(next, 1));
+      if (!wanted || serve == Serve.TARGET) {
+        cluster.handle(new LifecycleEvent.Prepared(next, 1));
+      }
     } else if (mustMove
         && state instanceof Serving
         && !state.isReloading()
@@ -332,7 +461,7 @@ final class SwitchoverController {
   }
 
   private void publish(SwitchoverProgress progress) {
-    gauges.update(progress.phase(), progress.serving(), progress.mirrorLag());
+    gauges.update(progress.phase(), progress.serving());
     if (progress.phase() == InstancePhase.READY) {
       unansweredBeforePause = metrics.unansweredProduceCount();
     } else if (progress.phase() == InstancePhase.MOVED) {
@@ -342,7 +471,7 @@ final class SwitchoverController {
     if (progress.phase() != loggedPhase) {
       LOG.atInfo()
           .addKeyValue("virtualCluster", name)
-          .addKeyValue("attempt", progress.attempt())
+          .addKeyValue("attempt", progress.attempt().orElse("none"))
           .log(
               "The switchover of virtual cluster {} is now in phase {}",
               name,
@@ -372,22 +501,24 @@ final class SwitchoverController {
             .orElse(Serve.NOTHING);
     var phase = phase(current, state, serving);
     boolean held = phase == InstancePhase.PAUSING || phase == InstancePhase.PAUSED;
-    var known = current.state();
+    var view = current.view();
+    var attempt = view.state().control().attempt();
     return Optional.of(
         new SwitchoverProgress(
-            current.switchover(),
             phase,
-            serving,
-            known.attemptToRead(),
+            current.serve() == Serve.NOTHING ? Serve.NOTHING : serving,
+            view.targetClusterId(),
+            attempt.isEmpty() ? Optional.empty() : Optional.of(attempt),
             // Read after the phase, because a connection is counted before it is removed.
             held ? (int) (metrics.unansweredProduceCount() - unansweredBeforePause) : 0,
-            current
-                .lag()
-                .filter(_ -> !known.isFinal() && state.kind() != VirtualClusterState.Kind.STOPPED),
             metrics.apiUsage().entries(),
-            known.attempt().state() == Markers.State.COMMITTED_WITH_OTHER_MAP
-                ? Optional.of(otherMapError(current.config()))
-                : current.readError().or(current::exposureError).or(() -> moveError)));
+            current.serve() == Serve.NOTHING
+                ? Optional.of(unexplainedClaim(current.config()))
+                : current
+                    .targetError()
+                    .or(current::sourceError)
+                    .or(() -> findUnexposed(current))
+                    .or(() -> moveError)));
   }
 
   /**
@@ -398,10 +529,12 @@ final class SwitchoverController {
     if (serving == Serve.TARGET) {
       return InstancePhase.MOVED;
     }
-    if (!isMoving(state) && !current.state().isFinal()) {
+    if (!isMoving(state) && !current.view().isCommitted()) {
       return current.serve() == Serve.PAUSE ? InstancePhase.PAUSING : InstancePhase.READY;
     }
-    return serving == Serve.NOTHING && generations.connectionCount() == 0
+    // A pause for an earlier attempt is going to end.
+    boolean outdated = generations.active().stream().anyMatch(this::isObsolete);
+    return serving == Serve.NOTHING && generations.connectionCount() == 0 && !outdated
         ? InstancePhase.PAUSED
         : InstancePhase.PAUSING;
   }

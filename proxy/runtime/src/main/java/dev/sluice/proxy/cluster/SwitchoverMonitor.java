@@ -1,253 +1,227 @@
 package dev.sluice.proxy.cluster;
 
+import dev.sluice.lifecycle.switchover.ControlLog;
+import dev.sluice.lifecycle.switchover.FenceLog;
 import dev.sluice.lifecycle.switchover.InstanceState;
 import dev.sluice.lifecycle.switchover.InstanceState.Serve;
-import dev.sluice.lifecycle.switchover.Markers;
-import dev.sluice.protocol.MetadataProbeCodec;
-import dev.sluice.proxy.config.NodeAddressMapping;
+import dev.sluice.proxy.config.SwitchoverFilters.Move;
 import dev.sluice.proxy.config.SwitchoverTarget;
-import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.upstream.ClusterIdRegistry;
-import dev.sluice.proxy.upstream.UpstreamPoller;
+import dev.sluice.proxy.upstream.LogFollower;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
-import java.time.Duration;
-import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.message.MetadataResponseData;
-import org.apache.kafka.common.protocol.Errors;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 
 /**
- * Reads the markers and the mirror's lag for one configuration that has a switchover. Each read
- * runs on a virtual thread, and at most one of each kind at a time.
+ * Follows the two logs of a switchover for one configuration, until there is a commit. Each read
+ * runs on a virtual thread, and at most one for each log at a time.
  *
  * <p>The accessors are thread-safe. All other methods must be called on the control thread.
  */
 final class SwitchoverMonitor {
 
-  private static final Logger LOG = LoggerFactory.getLogger(SwitchoverMonitor.class);
+  /**
+   * What has been read.
+   *
+   * @param move that of the control log's latest attempt
+   * @param brokerIds those of the target
+   */
+  record View(
+      InstanceState state,
+      Optional<Move> move,
+      Optional<String> targetClusterId,
+      Set<Integer> brokerIds) {
 
-  private static final Duration LAG_INTERVAL = Duration.ofSeconds(3);
+    static final View UNREAD =
+        new View(InstanceState.UNREAD, Optional.empty(), Optional.empty(), Set.of());
 
-  /** A source without discovery credentials logs each read as a failed authentication. */
-  private static final Duration LAG_RETRY_INTERVAL = Duration.ofSeconds(30);
+    boolean isCommitted() {
+      return state.control().isCommitted();
+    }
 
-  private record Reading(Markers.Attempt attempt, Set<Integer> brokerIds) {}
+    private View with(InstanceState next) {
+      return new View(next, move, targetClusterId, brokerIds);
+    }
+  }
+
+  private record Reading(
+      ControlLog log, Optional<Move> move, String clusterId, Set<Integer> brokerIds) {}
 
   private final VirtualClusterConfig config;
-  private final SwitchoverTarget switchover;
+  private final ClusterIdRegistry clusterIds;
   private final ProxyContext proxy;
-  private final UpstreamPoller markers;
-
-  /** Separate from {@link #markers}, so that a slow partition leader cannot prolong a pause. */
-  private final UpstreamPoller targetOffsets;
-
-  private final UpstreamPoller sourceOffsets;
-
-  private volatile InstanceState state;
-  private volatile Optional<String> readError = Optional.empty();
-  private volatile Optional<String> exposureError = Optional.empty();
-  private volatile Optional<Long> lag = Optional.empty();
-
-  private Future<Boolean> reading;
-  private Instant nextLagRead = Instant.MIN;
-  private boolean lagFailed;
+  private final LogFollower<ControlLog> controlLog;
+  private final LogFollower<FenceLog> fenceLog;
+  private volatile View view;
+  private volatile Optional<String> targetError = Optional.empty();
+  private volatile Optional<String> sourceError = Optional.empty();
+  private Future<Boolean> readingTarget;
+  private Future<Boolean> readingSource;
   private boolean closed;
 
-  /** Creates a monitor that starts with what is known about its map, and has done no I/O yet. */
+  /** Creates a monitor that starts with what is known, and has done no I/O yet. */
   SwitchoverMonitor(
-      VirtualClusterConfig config,
-      InstanceState known,
-      ClusterIdRegistry clusterIds,
-      ProxyContext proxy) {
+      VirtualClusterConfig config, View known, ClusterIdRegistry clusterIds, ProxyContext proxy) {
     this.config = config;
-    this.switchover = config.switchover().orElseThrow();
+    this.view = known;
+    this.clusterIds = clusterIds;
     this.proxy = proxy;
-    this.state =
-        clusterIds
-            .findCommit(config)
-            .map(commit -> new InstanceState(commit, Instant.MIN))
-            .orElse(known);
-    var timeout = proxy.config().connectTimeout();
-    this.markers = new UpstreamPoller(config.onTarget(), timeout);
-    this.targetOffsets = new UpstreamPoller(config.onTarget(), timeout);
-    this.sourceOffsets = new UpstreamPoller(config.onSource(), timeout);
-    this.reading = proxy.controlExecutor().newSucceededFuture(true);
+    this.controlLog = LogFollower.ofControlLog(config, proxy.config().connectTimeout());
+    this.fenceLog = LogFollower.ofFenceLog(config, proxy.config().connectTimeout());
+    this.readingTarget = proxy.controlExecutor().newSucceededFuture(true);
+    this.readingSource = readingTarget;
   }
 
   VirtualClusterConfig config() {
     return config;
   }
 
-  SwitchoverTarget switchover() {
-    return switchover;
-  }
-
-  InstanceState state() {
-    return state;
+  View view() {
+    return view;
   }
 
   Serve serve() {
-    return state.serve(proxy.clock().instant());
+    return view.state().serve(proxy.clock().instant());
   }
 
-  /** Returns why the last read of the markers failed, if it did. */
-  Optional<String> readError() {
-    return readError;
+  /** Returns why the last read of the control log failed, if it did. */
+  Optional<String> targetError() {
+    return targetError;
   }
 
-  /** Returns which of the target's brokers clients could not reach after the move, if any. */
-  Optional<String> exposureError() {
-    return exposureError;
+  /** Returns the same for the fence log. */
+  Optional<String> sourceError() {
+    return view.isCommitted() ? Optional.empty() : sourceError;
   }
 
-  Optional<Long> lag() {
-    return lag;
+  /** Reads the control log, or joins the read in progress. The future always succeeds. */
+  Future<Boolean> readTarget() {
+    if (readingTarget.isDone() && !closed && !view.isCommitted()) {
+      var known = view;
+      readingTarget = read(() -> readControlLog(known), this::onTarget);
+    }
+    return readingTarget;
   }
 
-  /** Reads the markers, or joins the read in progress. The future succeeds even if that fails. */
-  Future<Boolean> read() {
-    if (reading.isDone() && !closed && !state.isFinal()) {
-      var control = proxy.controlExecutor();
-      int first = state.attemptToRead();
-      var result =
-          NettyFutures.runBlocking("switchover-markers", control, () -> readMarkers(first));
-      reading =
-          NettyFutures.handle(
-              result,
-              control,
-              _ -> {
-                onRead(result);
-                return control.newSucceededFuture(true);
-              });
+  /** Like {@link #readTarget}, for the fence log. */
+  Future<Boolean> readSource() {
+    if (readingSource.isDone() && !closed && !view.isCommitted()) {
+      readingSource = read(() -> fenceLog.read().get(config.topicPrefix()), this::onSource);
     }
-    return reading;
+    return readingSource;
   }
 
-  private Reading readMarkers(int first) throws IOException {
-    for (int number = first; ; number++) {
-      var start = switchover.markers().startMarker(number);
-      var decision = switchover.markers().decisionMarker(number);
-      var metadata = markers.metadata(List.of(start, decision));
-      var attempt =
-          Markers.interpret(
-              number, partitionCount(metadata, start) > 0, partitionCount(metadata, decision));
-      if (attempt.isPresent()) {
-        return new Reading(attempt.get(), MetadataProbeCodec.brokers(metadata).keySet());
-      }
-    }
-  }
-
-  /** Returns 0 only if the broker says that the marker does not exist. */
-  private static int partitionCount(MetadataResponseData metadata, String marker)
-      throws IOException {
-    var topic = metadata.topics().find(marker);
-    var error = topic == null ? Errors.UNKNOWN_SERVER_ERROR : Errors.forCode(topic.errorCode());
-    if (error == Errors.UNKNOWN_TOPIC_OR_PARTITION) {
-      return 0;
-    }
-    if (error == Errors.TOPIC_AUTHORIZATION_FAILED) {
-      throw new IOException(
-          "the discovery user is not allowed to describe the topics with the prefix "
-              + Markers.PREFIX);
-    }
-    if (topic == null || error != Errors.NONE || topic.partitions().isEmpty()) {
-      throw new IOException("topic " + marker + " has no partitions or the error " + error.name());
-    }
-    return topic.partitions().size();
-  }
-
-  private void onRead(Future<Reading> result) {
-    if (closed) {
-      return;
-    }
-    if (!result.isSuccess()) {
-      var cause = SwitchoverTarget.withOwnKeys(String.valueOf(result.cause().getMessage()));
-      readError =
-          Optional.of(
-              "Cannot read the switchover markers: "
-                  + cause
-                  + ". Check switchover.to, including its tls and discovery.");
-      return;
-    }
-    readError = Optional.empty();
-    state = state.observe(result.getNow().attempt(), proxy.clock().instant());
-    exposureError = state.isFinal() ? Optional.empty() : findUnexposed(result.getNow().brokerIds());
-    if (state.isFinal()) {
-      closePollers();
-    }
-  }
-
-  private Optional<String> findUnexposed(Set<Integer> brokerIds) {
-    for (var gateway : config.gateways()) {
-      var mapping = new NodeAddressMapping(gateway);
-      var _ = mapping.assignPorts(brokerIds, true, 0);
-      var missing = brokerIds.stream().filter(id -> !mapping.exposes(id)).sorted().toList();
-      if (!missing.isEmpty()) {
-        return Optional.of(
-            "Gateway %s has no port for these brokers of the switchover's target: %s. %s."
-                .formatted(
-                    gateway.name(),
-                    TruncatedListFormat.format(missing),
-                    gateway.hasAutomaticPorts()
-                        ? "Increase nodePortCount"
-                        : "Add their IDs at the end of nodeIdRanges"));
-      }
-    }
-    return Optional.empty();
-  }
-
-  /** Starts to read the lag if that is due. */
-  void maybeReadLag() {
-    if (closed || serve() != Serve.SOURCE || proxy.clock().instant().isBefore(nextLagRead)) {
-      return;
-    }
-    nextLagRead = Instant.MAX;
-    var result = NettyFutures.runBlocking("switchover-lag", proxy.controlExecutor(), this::readLag);
-    result.addListener(
+  private <T> Future<Boolean> read(Callable<T> task, Consumer<Future<T>> onResult) {
+    var control = proxy.controlExecutor();
+    var result = NettyFutures.runBlocking("switchover-log", control, task);
+    return NettyFutures.handle(
+        result,
+        control,
         _ -> {
-          if (!result.isSuccess() && !lagFailed && !closed && !state.isFinal()) {
-            LOG.atInfo()
-                .addKeyValue("virtualCluster", config.name())
-                .log(
-                    "Cannot read the mirror's lag with the discovery credentials: {}",
-                    result.cause().getMessage());
+          if (!closed) {
+            onResult.accept(result);
           }
-          lag = Optional.ofNullable(result.getNow());
-          nextLagRead =
-              proxy
-                  .clock()
-                  .instant()
-                  .plus(lagFailed && lag.isEmpty() ? LAG_RETRY_INTERVAL : LAG_INTERVAL);
-          lagFailed = lag.isEmpty();
+          return control.newSucceededFuture(true);
         });
   }
 
-  /** Reads the target first, so that it cannot appear to be ahead. */
-  private long readLag() throws IOException {
-    var target = targetOffsets.endOffsets(switchover.deltas().keySet());
-    var source = sourceOffsets.endOffsets(switchover.deltas().keySet());
-    long sum = 0;
-    for (var topic : switchover.deltas().entrySet()) {
-      for (int index = 0; index < topic.getValue().size(); index++) {
-        var partition = new TopicPartition(topic.getKey(), index);
-        var sourceEnd = source.get(partition);
-        var targetEnd = target.get(partition);
-        if (sourceEnd == null || targetEnd == null) {
-          throw new IOException("partition " + partition + " does not exist");
-        }
-        sum += sourceEnd - topic.getValue().get(index) - targetEnd;
-      }
+  /** Blocks. A commit that this or an earlier process has seen needs no topic. */
+  private Reading readControlLog(View known) throws IOException {
+    var remembered = clusterIds.findCommit(config);
+    if (remembered.isPresent()) {
+      var move = parse(remembered.get());
+      move.commit(remembered.get().producers());
+      return new Reading(remembered.get(), Optional.of(move), move.targetClusterId(), Set.of());
     }
-    return sum;
+    var reading = controlLog.read();
+    var log = reading.get("");
+    if (log.state() == ControlLog.State.DAMAGED) {
+      throw new IOException(
+          "topic "
+              + ControlLog.topicFor(config.topicPrefix())
+              + " has a record that cannot be parsed");
+    }
+    var move = known.move();
+    if ((log.isUnfinished() || log.isCommitted())
+        && (move.isEmpty() || !log.attempt().equals(known.state().control().attempt()))) {
+      move = Optional.of(parse(log));
+      requireOwn(move.get(), reading.clusterId());
+    }
+    if (log.isCommitted()) {
+      move.orElseThrow().commit(log.producers());
+    }
+    return new Reading(log, move, reading.clusterId(), reading.brokerIds());
+  }
+
+  private Move parse(ControlLog log) throws IOException {
+    var move = config.switchover().orElseThrow().filters().parse(log.plan());
+    if (!move.prefix().equals(config.topicPrefix())) {
+      throw new IOException("its map is for the topic prefix '" + move.prefix() + "'");
+    }
+    return move;
+  }
+
+  /** The topic's name does not tell which Kafka cluster's clients its records are for. */
+  private void requireOwn(Move move, String targetClusterId) throws IOException {
+    if (!move.targetClusterId().equals(targetClusterId)) {
+      throw new IOException("it was copied from Kafka cluster " + move.targetClusterId());
+    }
+    var served = clusterIds.find(config);
+    var source = served.or(config::clusterId).or(this::askSource).orElse(move.sourceClusterId());
+    // After the move, targetCluster may name the target too.
+    if (!source.equals(move.sourceClusterId())
+        && (served.isPresent() || !source.equals(targetClusterId))) {
+      throw new IOException(
+          "it moves the clients of Kafka cluster %s, but this virtual cluster belongs to %s"
+              .formatted(move.sourceClusterId(), source));
+    }
+  }
+
+  private Optional<String> askSource() {
+    try {
+      return Optional.of(fenceLog.read().clusterId());
+    } catch (IOException _) {
+      return Optional.empty(); // The source may have been shut down after the move.
+    }
+  }
+
+  private void onTarget(Future<Reading> result) {
+    if (!result.isSuccess()) {
+      var cause = SwitchoverTarget.withOwnKeys(String.valueOf(result.cause().getMessage()));
+      targetError = Optional.of("Cannot use the control log in switchover.to: " + cause + ".");
+      return;
+    }
+    var reading = result.getNow();
+    var state = view.state().observe(reading.log(), proxy.clock().instant());
+    boolean adopted = state.control().attempt().equals(reading.log().attempt());
+    targetError = Optional.empty();
+    view =
+        new View(
+            state,
+            adopted ? reading.move() : view.move(),
+            Optional.of(reading.clusterId()),
+            reading.brokerIds());
+    if (view.isCommitted()) {
+      closeFollowers();
+    }
+  }
+
+  private void onSource(Future<FenceLog> result) {
+    if (result.isSuccess()) {
+      sourceError = Optional.empty();
+      view = view.with(view.state().observe(result.getNow(), proxy.clock().instant()));
+    } else {
+      sourceError =
+          Optional.of(
+              "Cannot read topic %s in targetCluster: %s."
+                  .formatted(FenceLog.TOPIC, result.cause().getMessage()));
+    }
   }
 
   boolean isClosed() {
@@ -258,11 +232,12 @@ final class SwitchoverMonitor {
   void close() {
     if (!closed) {
       closed = true;
-      closePollers();
+      closeFollowers();
     }
   }
 
-  private void closePollers() {
-    List.of(markers, targetOffsets, sourceOffsets).forEach(UpstreamPoller::close);
+  private void closeFollowers() {
+    controlLog.close();
+    fenceLog.close();
   }
 }

@@ -171,7 +171,7 @@ public final class VirtualCluster {
     return switchover;
   }
 
-  /** Reads the switchover's markers and acts on them. The stage is empty without a switchover. */
+  /** Reads the switchover's logs and acts on them. The stage is empty without a switchover. */
   public CompletionStage<Optional<SwitchoverProgress>> syncSwitchover() {
     return toStage(switchover.sync()).thenApply(_ -> switchover.progress(lifecycle()));
   }

@@ -61,14 +61,13 @@ public final class ConfigHash {
   }
 
   private static String upstreamSettings(VirtualClusterConfig cluster) {
-    return "%s, %s%s, %s, %s%s"
+    return "%s, %s%s, %s, %s"
         .formatted(
             cluster.bootstrapServers().stream().map(Object::toString).sorted().toList(),
             cluster.upstreamTlsSettings(),
             cluster.upstreamTls().map(ConfigHash::crlSetting).orElse(""),
             cluster.discoveryProperties().isPresent(),
-            cluster.clusterId(),
-            cluster.switchover().map(SwitchoverTarget::mapHash).orElse(""));
+            cluster.clusterId());
   }
 
   private static String crlSetting(TlsConfig tls) {

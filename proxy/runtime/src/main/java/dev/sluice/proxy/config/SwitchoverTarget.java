@@ -1,54 +1,43 @@
 package dev.sluice.proxy.config;
 
-import dev.sluice.lifecycle.switchover.Markers;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.tls.TlsConfig;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /**
- * The {@code switchover} of a virtual cluster: the Kafka cluster that it moves to, and what the
- * runtime needs of the map.
+ * The {@code switchover} of a virtual cluster: the Kafka cluster that it moves to.
  *
- * @param deltas for each mapped topic and partition, an offset on the source minus that on the
- *     target
- * @param filter applies the map
+ * @param clusterId the ID that the target must have, if it is configured
+ * @param move present only in the configuration of a generation that serves the target
  */
 public record SwitchoverTarget(
     List<Endpoint> bootstrapServers,
     Optional<TlsConfig> tls,
     Optional<FileReference> discoveryProperties,
-    FileReference mapFile,
-    Markers markers,
-    String sourceClusterId,
-    String targetClusterId,
-    Map<String, List<Long>> deltas,
-    FilterConfig filter) {
+    Optional<String> clusterId,
+    SwitchoverFilters filters,
+    Optional<SwitchoverFilters.Move> move) {
 
   public SwitchoverTarget {
     bootstrapServers = List.copyOf(bootstrapServers);
-    deltas = Map.copyOf(deltas);
   }
 
-  /** The map is left as it is, because its content is part of the configuration. */
   SwitchoverTarget withFiles(UnaryOperator<FileReference> replacement) {
     return new SwitchoverTarget(
         bootstrapServers,
         tls.map(config -> config.withFiles(replacement)),
         discoveryProperties.map(replacement),
-        mapFile,
-        markers,
-        sourceClusterId,
-        targetClusterId,
-        deltas,
-        filter);
+        clusterId,
+        filters,
+        move);
   }
 
-  public String mapHash() {
-    return markers.mapHash();
+  SwitchoverTarget with(Optional<SwitchoverFilters.Move> served) {
+    return new SwitchoverTarget(
+        bootstrapServers, tls, discoveryProperties, clusterId, filters, served);
   }
 
   /** Adapts a message that names keys of {@code targetCluster} to the cluster that is moved to. */

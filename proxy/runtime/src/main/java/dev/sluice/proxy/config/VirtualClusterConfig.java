@@ -7,8 +7,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -119,51 +121,68 @@ public record VirtualClusterConfig(
     return files;
   }
 
-  /** Returns the configuration that serves the source of the switchover, which must be present. */
-  public VirtualClusterConfig onSource() {
-    var id = Optional.of(switchover.orElseThrow().sourceClusterId());
+  /** Returns what the filters put in front of the clients' topic names. */
+  public String topicPrefix() {
+    return filters.reversed().stream()
+        .map(filter -> filter.factory().namePrefix(filter.settings()))
+        .collect(Collectors.joining());
+  }
+
+  /**
+   * Returns the configuration that serves the source of the switchover, which must be present.
+   *
+   * @param mayBeFenced see {@link SwitchoverFilters#forSource}
+   */
+  public VirtualClusterConfig onSource(BooleanSupplier mayBeFenced) {
+    var added = switchover.orElseThrow().filters().forSource(topicPrefix(), mayBeFenced);
     return new VirtualClusterConfig(
         name,
         drain,
         bootstrapServers,
         gateways,
         limits,
-        filters,
+        Stream.concat(filters.stream(), added.stream()).toList(),
         upstreamTls,
         discoveryProperties,
-        id,
+        clusterId,
         source,
         switchover);
   }
 
-  /** Returns the configuration that serves the target of the switchover, which must be present. */
-  public VirtualClusterConfig onTarget() {
+  /**
+   * Returns the configuration for the target of the switchover, which must be present.
+   *
+   * @param move empty if no client is going to be served with it
+   */
+  public VirtualClusterConfig onTarget(Optional<SwitchoverFilters.Move> move) {
     var to = switchover.orElseThrow();
-    var mapped = Stream.concat(filters.stream(), Stream.of(to.filter())).toList();
-    var id = Optional.of(to.targetClusterId());
     return new VirtualClusterConfig(
         name,
         drain,
         to.bootstrapServers(),
         gateways,
         limits,
-        mapped,
+        Stream.concat(filters.stream(), move.stream().flatMap(it -> it.filters().stream()))
+            .toList(),
         to.tls(),
         to.discoveryProperties(),
-        id,
+        move.map(SwitchoverFilters.Move::targetClusterId).or(to::clusterId),
         source,
-        switchover);
+        Optional.of(to.with(move)));
   }
 
-  /** Returns whether this is a result of {@link #onTarget}. */
+  /** Returns the map with which this configuration serves the target, if it does. */
+  public Optional<SwitchoverFilters.Move> move() {
+    return switchover.flatMap(SwitchoverTarget::move);
+  }
+
   public boolean hasMoved() {
-    return switchover.isPresent()
-        && switchover.get().targetClusterId().equals(clusterId.orElse(""));
+    return move().isPresent();
   }
 
   /** Returns one configuration for each Kafka cluster that the virtual cluster may connect to. */
   public Stream<VirtualClusterConfig> upstreams() {
-    return switchover.isPresent() ? Stream.of(this, onTarget()) : Stream.of(this);
+    return switchover.isPresent() ? Stream.of(this, onTarget(Optional.empty())) : Stream.of(this);
   }
 
   /**

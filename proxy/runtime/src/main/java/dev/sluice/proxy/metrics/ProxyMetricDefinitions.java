@@ -251,12 +251,6 @@ public final class ProxyMetricDefinitions {
               "kafka_cluster",
               "the Kafka cluster's role in the switchover",
               Stream.of("source", "target")));
-  static final MetricDefinition SWITCHOVER_MIRROR_LAG =
-      MetricDefinition.gauge(
-          "sluice.switchover.mirror.lag",
-          "Records of the mapped topics that the target of the switchover lacks. Absent if it cannot be read, and after the move.",
-          "Choosing when to switch over. Clients are paused until the mirror has caught up.",
-          CLUSTER_LABEL);
 
   private ProxyMetricDefinitions() {}
 }

@@ -6,7 +6,6 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -16,19 +15,16 @@ public final class SwitchoverMetrics {
   private final String virtualCluster;
   private final GaugeSet phases;
   private final GaugeSet serving;
-  private final GaugeSet lag;
 
   public SwitchoverMetrics(MeterRegistry registry, String virtualCluster) {
     this.virtualCluster = virtualCluster;
     this.phases = new GaugeSet(registry, ProxyMetricDefinitions.SWITCHOVER_PHASE);
     this.serving = new GaugeSet(registry, ProxyMetricDefinitions.SWITCHOVER_SERVING);
-    this.lag = new GaugeSet(registry, ProxyMetricDefinitions.SWITCHOVER_MIRROR_LAG);
   }
 
-  public void update(InstancePhase phase, Serve served, Optional<Long> mirrorLag) {
+  public void update(InstancePhase phase, Serve served) {
     phases.update(oneOf(Stream.of(InstancePhase.values()), phase));
     serving.update(oneOf(Stream.of(Serve.SOURCE, Serve.TARGET), served));
-    lag.update(mirrorLag.map(records -> Map.of(List.of(virtualCluster), records)).orElse(Map.of()));
   }
 
   private <T extends Enum<T>> Map<List<String>, Long> oneOf(Stream<T> values, T current) {
@@ -40,6 +36,6 @@ public final class SwitchoverMetrics {
 
   /** Removes all series. */
   public void clear() {
-    Stream.of(phases, serving, lag).forEach(gauges -> gauges.update(Map.of()));
+    Stream.of(phases, serving).forEach(gauges -> gauges.update(Map.of()));
   }
 }

@@ -18,7 +18,7 @@ public final class VirtualClusterTimers {
     RETIRED_LISTENER,
     /** The next automatic retry. */
     RETRY,
-    /** The next look at the markers during the pause of a switchover. */
+    /** The next look at the logs during the pause of a switchover. */
     SWITCHOVER
   }
 

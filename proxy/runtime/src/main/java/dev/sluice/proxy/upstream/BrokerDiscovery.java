@@ -127,8 +127,14 @@ final class BrokerDiscovery {
     this.identity = identity;
     this.usesSasl = credentials.isPresent() && credentials.get().usesSasl();
     var timeout = proxy.config().connectTimeout();
-    this.saslClient = credentials.map(c -> new SaslBrokerClient(c, timeout)).orElse(null);
-    this.filterSaslClient = credentials.map(c -> new SaslBrokerClient(c, timeout)).orElse(null);
+    this.saslClient =
+        credentials
+            .map(c -> new SaslBrokerClient(c, timeout, BrokerClient.MAX_PROBE_RESPONSE_BYTES))
+            .orElse(null);
+    this.filterSaslClient =
+        credentials
+            .map(c -> new SaslBrokerClient(c, timeout, BrokerClient.MAX_PROBE_RESPONSE_BYTES))
+            .orElse(null);
     this.firstDiscovery = proxy.controlExecutor().newPromise();
   }
 

@@ -1,7 +1,6 @@
 package dev.sluice.proxy.upstream;
 
-import dev.sluice.lifecycle.switchover.Markers;
-import dev.sluice.proxy.config.SwitchoverTarget;
+import dev.sluice.lifecycle.switchover.ControlLog;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -32,8 +31,13 @@ public final class ClusterIdRegistry {
   /** Starts the keys of the ID of the Kafka cluster that a switchover has left. */
   private static final String LEFT = "left/";
 
-  /** Starts the keys of the hash of the map that clients have moved with, and of the attempt. */
+  /** Starts the keys of the ID of the attempt that clients have moved with. */
   private static final String MAP = "map/";
+
+  /** These start the keys of that attempt's two payloads, and are followed by its ID. */
+  private static final String PLAN = "plan/";
+
+  private static final String PRODUCERS = "producers/";
 
   /**
    * By virtual cluster name, by a gateway's {@code host:port}, and by {@link #targetKey}. The keys
@@ -74,32 +78,31 @@ public final class ClusterIdRegistry {
         .findFirst();
   }
 
-  /** Remembers that an attempt of the configuration's switchover was committed, with any map. */
-  public synchronized void onCommitted(VirtualClusterConfig config, Markers.Attempt attempt) {
-    var switchover = config.switchover().orElseThrow();
+  /** Remembers the commit of the configuration's switchover, even if its topic is deleted. */
+  public synchronized void onCommitted(
+      VirtualClusterConfig config, String sourceClusterId, ControlLog log) {
     for (var key : keys(config)) {
-      clusterIds.putIfAbsent(key, switchover.sourceClusterId());
-      clusterIds.putLast(LEFT + key, switchover.sourceClusterId());
-      if (attempt.state() == Markers.State.COMMITTED) {
-        clusterIds.putLast(MAP + key, switchover.mapHash() + attempt.number());
-      }
+      clusterIds.putIfAbsent(key, sourceClusterId);
+      clusterIds.putLast(LEFT + key, sourceClusterId);
+      clusterIds.putLast(MAP + key, log.attempt());
     }
+    clusterIds.putLast(PLAN + log.attempt(), log.plan());
+    clusterIds.putLast(PRODUCERS + log.attempt(), log.producers());
   }
 
-  /** Returns the attempt that is known to have been committed with the configuration's map. */
-  public synchronized Optional<Markers.Attempt> findCommit(VirtualClusterConfig config) {
-    return config
-        .switchover()
-        .map(SwitchoverTarget::mapHash)
-        .flatMap(
-            hash ->
-                find(MAP, config)
-                    .filter(entry -> entry.startsWith(hash))
-                    .map(
-                        entry ->
-                            new Markers.Attempt(
-                                Integer.parseInt(entry.substring(hash.length())),
-                                Markers.State.COMMITTED)));
+  /** Returns the commit that the virtual cluster's clients have moved with. */
+  public synchronized Optional<ControlLog> findCommit(VirtualClusterConfig config) {
+    return find(MAP, config)
+        .map(
+            attempt ->
+                new ControlLog(
+                    "",
+                    0,
+                    ControlLog.State.COMMITTED,
+                    "",
+                    attempt,
+                    clusterIds.getOrDefault(PLAN + attempt, ""),
+                    clusterIds.getOrDefault(PRODUCERS + attempt, "")));
   }
 
   /** Returns whether a generation would serve a Kafka cluster that a switchover has left. */
@@ -117,42 +120,30 @@ public final class ClusterIdRegistry {
       return find(LEFT, config)
           .map(
               id ->
-                  "%s has been switched over, and cannot return to Kafka cluster %s. Restore its switchover and the map that was committed."
+                  "%s has been switched over, and cannot return to Kafka cluster %s. Restore its switchover."
                       .formatted(subject, id));
     }
-    boolean leavesMap = config.switchover().isEmpty() && config.clusterId().isPresent();
-    if (find(MAP, config).isPresent() && findCommit(config).isEmpty() && !leavesMap) {
+    boolean mayLeaveMap = config.clusterId().isPresent() && drained.containsKey(config.name());
+    if (config.switchover().isEmpty() && find(MAP, config).isPresent() && !mayLeaveMap) {
       return Optional.of(
           subject
-              + " has been switched over, and its clients would see other offsets without that map. Restore it. To leave the map, remove switchover, set targetCluster.clusterId, and restart the clients.");
+              + " has been switched over, and its clients would see other offsets without its switchover. Restore it.");
     }
-    return config
-        .switchover()
-        .map(SwitchoverTarget::sourceClusterId)
-        .flatMap(
-            source ->
-                find(config)
-                    .filter(id -> !id.equals(source) && !config.clusterId().equals(Optional.of(id)))
-                    .map(
-                        id ->
-                            "%s belongs to Kafka cluster %s, but the source of its map is %s. Check switchover.map."
-                                .formatted(subject, id, source)));
+    return Optional.empty();
   }
 
   /**
    * Returns a warning if the configuration gives clients another Kafka cluster or other offsets.
    */
   public synchronized Optional<String> changeWarning(VirtualClusterConfig config) {
-    boolean mapped = find(MAP, config).isPresent();
-    var target = config.switchover().map(SwitchoverTarget::targetClusterId);
-    if (target.isEmpty() ? mapped : (!mapped && target.equals(find(config)))) {
+    if (config.switchover().isEmpty() && find(MAP, config).isPresent()) {
       return Optional.of(
-          "%s the switchover of virtual cluster %s changes the offsets that its clients see. Once that is applied, restart them, because they can skip or repeat records."
-              .formatted(mapped ? "Removing" : "Adding", config.name()));
+          "Removing the switchover of virtual cluster %s changes the offsets that its clients see, so they must be stopped."
+              .formatted(config.name()));
     }
     return config
         .clusterId()
-        .filter(_ -> target.isEmpty())
+        .filter(_ -> config.switchover().isEmpty())
         .flatMap(
             next ->
                 find(config)

@@ -44,6 +44,7 @@ public final class ClusterIdentity {
   private volatile @Nullable String disagreement;
 
   private volatile @Nullable String overlap;
+  private volatile Optional<String> departure = Optional.empty();
   private boolean serving;
 
   ClusterIdentity(VirtualClusterConfig config, ClusterIdRegistry registry) {
@@ -107,7 +108,7 @@ public final class ClusterIdentity {
       return Optional.of(onForeignBroker(route, reported, expected));
     }
     foreignAddresses.remove(route.address());
-    var refusal = serving ? claim() : Optional.<String>empty();
+    var refusal = serving ? departure.or(this::claim) : Optional.<String>empty();
     if (refusal.isEmpty()) {
       route.onClusterVerified(expected);
     }
@@ -192,6 +193,15 @@ public final class ClusterIdentity {
   /** Returns why the last {@link #claim} failed, unless the other tenant has left since. */
   public Optional<String> overlap() {
     return overlap == null ? Optional.empty() : claim();
+  }
+
+  /** Returns why no broker is used because a switchover has left the Kafka cluster, if so. */
+  public Optional<String> departure() {
+    return departure;
+  }
+
+  public void setDeparture(Optional<String> reason) {
+    departure = reason;
   }
 
   /** Returns whether this identity would make a probe avoid or fail any address. */

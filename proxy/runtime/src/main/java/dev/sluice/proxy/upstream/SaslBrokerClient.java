@@ -64,6 +64,7 @@ final class SaslBrokerClient implements AutoCloseable {
 
   private final DiscoveryCredentials credentials;
   private final Duration timeout;
+  private final int maxResponseBytes;
   private volatile boolean closed;
 
   /** Holds the login. Guarded by this. */
@@ -75,7 +76,8 @@ final class SaslBrokerClient implements AutoCloseable {
    * @param timeout the limit for waiting for earlier requests, connecting, authenticating and
    *     receiving the response
    */
-  SaslBrokerClient(DiscoveryCredentials credentials, Duration timeout) {
+  SaslBrokerClient(DiscoveryCredentials credentials, Duration timeout, int maxResponseBytes) {
+    this.maxResponseBytes = maxResponseBytes;
     this.credentials = credentials;
     this.timeout = timeout;
   }
@@ -209,7 +211,7 @@ final class SaslBrokerClient implements AutoCloseable {
   private Selector logIn() throws CredentialsRejectedException {
     try {
       return new Selector(
-          BrokerClient.MAX_PROBE_RESPONSE_BYTES,
+          maxResponseBytes,
           Selector.NO_IDLE_TIMEOUT_MS,
           new Metrics(),
           Time.SYSTEM,

@@ -1,5 +1,6 @@
 package dev.sluice.proxy.upstream;
 
+import dev.sluice.lifecycle.switchover.FenceLog;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MetadataProbeCodec.ClusterMetadata;
 import dev.sluice.proxy.config.VirtualClusterConfig;
@@ -134,6 +135,7 @@ public final class SharedProbes {
 
   private final Map<Endpoint, Run<Future<InetAddress>>> health = new ConcurrentHashMap<>();
   private volatile @Nullable Run<Discovery> discovery;
+  private volatile @Nullable Run<Future<LogFollower.Reading<FenceLog>>> fenceLog;
 
   private SharedProbes(Settings settings) {
     this.settings = settings;
@@ -151,6 +153,14 @@ public final class SharedProbes {
 
   @Nullable Run<Discovery> latestDiscovery() {
     return discovery;
+  }
+
+  @Nullable Run<Future<LogFollower.Reading<FenceLog>>> latestFenceLog() {
+    return fenceLog;
+  }
+
+  void publishFenceLog(Run<Future<LogFollower.Reading<FenceLog>>> run) {
+    fenceLog = run;
   }
 
   void publishDiscovery(Run<Discovery> run) {

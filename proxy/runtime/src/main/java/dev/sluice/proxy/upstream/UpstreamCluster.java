@@ -53,6 +53,7 @@ public final class UpstreamCluster {
   private final BrokerProber prober;
   private final ClusterIdentity identity;
   private final SharedProbes.Subscription shared;
+  private final DepartureCheck departureCheck;
 
   public UpstreamCluster(
       VirtualClusterConfig config,
@@ -69,6 +70,7 @@ public final class UpstreamCluster {
     this.connector = new BrokerConnector(proxy, tlsContexts, onLimitReached);
     this.identity = identity;
     this.shared = shared;
+    this.departureCheck = new DepartureCheck(config, shared, proxy);
     this.prober = new BrokerProber(brokers, identity, connector, shared, proxy);
     this.discovery =
         new BrokerDiscovery(
@@ -188,6 +190,17 @@ public final class UpstreamCluster {
   private static Optional<InitializationException> targetError(String code, String problem) {
     return Optional.of(
         new InitializationException(code, "Cannot use the target cluster: " + problem + "."));
+  }
+
+  /**
+   * Starts a {@link DepartureCheck}, if one is due and the brokers can be asked.
+   *
+   * @return see {@link DepartureCheck#run}
+   */
+  public Optional<Future<Optional<String>>> checkDeparture() {
+    return isConfirmed() && departureCheck.isDue()
+        ? clusterId().map(departureCheck::run)
+        : Optional.empty();
   }
 
   public ClusterIdentity identity() {

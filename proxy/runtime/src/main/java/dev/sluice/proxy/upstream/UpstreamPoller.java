@@ -1,5 +1,6 @@
 package dev.sluice.proxy.upstream;
 
+import dev.sluice.lifecycle.switchover.ControlRecord;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MessageCodec;
 import dev.sluice.protocol.MetadataProbeCodec;
@@ -12,17 +13,12 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
-import java.util.Collection;
-import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.message.ListOffsetsRequestData;
-import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
-import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
-import org.apache.kafka.common.message.ListOffsetsResponseData;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
@@ -30,22 +26,22 @@ import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads topics and offsets of one Kafka cluster with its discovery credentials. It keeps its
+ * Reads metadata and records of one Kafka cluster with its discovery credentials. It keeps its
  * connections, so that a request takes one round trip.
  *
  * <p>The reads block, and must not run concurrently. Their exceptions contain no secret. {@link
  * #close} is thread-safe and does not block.
  */
-public final class UpstreamPoller implements AutoCloseable {
+final class UpstreamPoller implements AutoCloseable {
 
-  /** The first version that can forbid the creation of topics. */
-  private static final short METADATA_VERSION = 4;
+  /** The first version with topic IDs. */
+  private static final short METADATA_VERSION = 10;
 
-  private static final short LIST_OFFSETS_VERSION = 2;
+  private static final short FETCH_VERSION = 11;
+  private static final int FETCH_BYTES = 1 << 20;
 
   private record Server(Endpoint endpoint, InetAddress address) {}
 
@@ -63,21 +59,20 @@ public final class UpstreamPoller implements AutoCloseable {
   /**
    * Creates a poller, which loads its files and logs in at the first read.
    *
-   * @param config must have a cluster ID, which the brokers must report
+   * @param config the brokers must report its cluster ID, if it has one
    * @param timeout the limit for one request to one server
    */
-  public UpstreamPoller(VirtualClusterConfig config, Duration timeout) {
+  UpstreamPoller(VirtualClusterConfig config, Duration timeout) {
     this.config = config;
     this.timeout = timeout;
   }
 
-  /** Returns one broker's metadata of the topics, without creating any. */
-  public MetadataResponseData metadata(Collection<String> topics) throws IOException {
+  /** Returns one broker's metadata of a topic, without creating it. */
+  MetadataResponseData metadata(String topic) throws IOException {
     var request =
         new MetadataRequestData()
             .setAllowAutoTopicCreation(false)
-            .setTopics(
-                topics.stream().map(name -> new MetadataRequestTopic().setName(name)).toList());
+            .setTopics(List.of(new MetadataRequestTopic().setName(topic)));
     var last = lastServer;
     if (last != null) {
       try {
@@ -113,8 +108,8 @@ public final class UpstreamPoller implements AutoCloseable {
   private MetadataResponseData metadata(Server server, MetadataRequestData request)
       throws IOException {
     var response = call(server, request, METADATA_VERSION, new MetadataResponseData());
-    var expected = config.clusterId().orElseThrow();
-    if (!expected.equals(response.clusterId())) {
+    var expected = config.clusterId().orElse(response.clusterId());
+    if (expected == null || !expected.equals(response.clusterId())) {
       throw new IOException(
           "%s belongs to Kafka cluster %s instead of %s"
               .formatted(server.endpoint(), response.clusterId(), expected));
@@ -127,49 +122,33 @@ public final class UpstreamPoller implements AutoCloseable {
     return response;
   }
 
-  /** Returns the high watermarks of all partitions of the topics. */
-  public Map<TopicPartition, Long> endOffsets(Collection<String> topics) throws IOException {
-    var byLeader = new HashMap<Integer, Map<String, ListOffsetsTopic>>();
-    for (var topic : metadata(topics).topics()) {
-      check(topic.name(), topic.errorCode());
-      for (var partition : topic.partitions()) {
-        byLeader
-            .computeIfAbsent(partition.leaderId(), _ -> new HashMap<>())
-            .computeIfAbsent(topic.name(), name -> new ListOffsetsTopic().setName(name))
-            .partitions()
-            .add(
-                new ListOffsetsPartition()
-                    .setPartitionIndex(partition.partitionIndex())
-                    .setTimestamp(ListOffsetsRequest.LATEST_TIMESTAMP));
-      }
+  /** Fetches partition 0 of a topic from a broker of the last metadata, without waiting. */
+  FetchResponseData.PartitionData fetch(int brokerId, String topic, long offset)
+      throws IOException {
+    var leader = brokers.get(brokerId);
+    if (leader == null) {
+      throw new IOException("topic " + topic + " has no leader");
     }
-    var offsets = new HashMap<TopicPartition, Long>();
-    for (var led : byLeader.entrySet()) {
-      var leader = brokers.get(led.getKey());
-      if (leader == null) {
-        throw new IOException("a partition has no leader");
-      }
-      var request =
-          new ListOffsetsRequestData()
-              .setReplicaId(ListOffsetsRequest.CONSUMER_REPLICA_ID)
-              .setTopics(List.copyOf(led.getValue().values()));
-      var server = new Server(leader, InetAddress.getByName(leader.host()));
-      for (var topic :
-          call(server, request, LIST_OFFSETS_VERSION, new ListOffsetsResponseData()).topics()) {
-        for (var partition : topic.partitions()) {
-          check(topic.name(), partition.errorCode());
-          offsets.put(
-              new TopicPartition(topic.name(), partition.partitionIndex()), partition.offset());
-        }
-      }
-    }
-    return offsets;
-  }
-
-  private static void check(String topic, short errorCode) throws IOException {
-    if (errorCode != Errors.NONE.code()) {
-      throw new IOException("topic " + topic + ": " + Errors.forCode(errorCode).name());
-    }
+    var partition =
+        new FetchRequestData.FetchPartition()
+            .setFetchOffset(offset)
+            .setPartitionMaxBytes(FETCH_BYTES);
+    var request =
+        new FetchRequestData()
+            .setMaxBytes(FETCH_BYTES)
+            .setTopics(
+                List.of(
+                    new FetchRequestData.FetchTopic()
+                        .setTopic(topic)
+                        .setPartitions(List.of(partition))));
+    var server = new Server(leader, InetAddress.getByName(leader.host()));
+    var response = call(server, request, FETCH_VERSION, new FetchResponseData());
+    return response.responses().stream()
+        .flatMap(result -> result.partitions().stream())
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new IOException(leader + " has returned " + Errors.forCode(response.errorCode())));
   }
 
   private <T extends ApiMessage> T call(
@@ -197,7 +176,8 @@ public final class UpstreamPoller implements AutoCloseable {
   private SaslBrokerClient client() throws IOException {
     var current = client;
     if (current == null) {
-      current = new SaslBrokerClient(loadCredentials(), timeout);
+      current =
+          new SaslBrokerClient(loadCredentials(), timeout, ControlRecord.MAX_BYTES + FETCH_BYTES);
       client = current;
       if (closed) {
         current.close();

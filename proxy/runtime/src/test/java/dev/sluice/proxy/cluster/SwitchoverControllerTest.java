@@ -9,10 +9,10 @@ import dev.sluice.filter.ApiSelector;
 import dev.sluice.lifecycle.Readiness;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
+import dev.sluice.lifecycle.switchover.ControlRecord;
 import dev.sluice.lifecycle.switchover.InstancePhase;
 import dev.sluice.lifecycle.switchover.InstanceState;
 import dev.sluice.lifecycle.switchover.InstanceState.Serve;
-import dev.sluice.lifecycle.switchover.Markers;
 import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.proxy.ConfigOverrides;
 import dev.sluice.proxy.KafkaFrames;
@@ -21,15 +21,16 @@ import dev.sluice.proxy.ProxyTlsFixture;
 import dev.sluice.proxy.ScriptedFilter;
 import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.RoutingSnapshot;
+import dev.sluice.proxy.config.SwitchoverFilters;
 import dev.sluice.proxy.config.SwitchoverTarget;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.metrics.ApiUsage;
 import dev.sluice.proxy.reload.ReloadReport;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
-import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.tls.TlsConfig;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -41,6 +42,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -52,20 +54,20 @@ import org.junit.jupiter.api.io.TempDir;
 /** The source has broker 1 and the target broker 2. The proxy's clock moves only when told to. */
 class SwitchoverControllerTest {
 
-  private static final Markers MARKERS = new Markers("id", "a".repeat(16));
-  private static final Markers OTHER_MAP = new Markers("id", "b".repeat(16));
-
   private final SwitchoverStubCluster source = new SwitchoverStubCluster("old", 1);
   private final SwitchoverStubCluster target = new SwitchoverStubCluster("new", 2);
   private final ScriptedFilter mapFilter = new ScriptedFilter(ApiSelector.NONE).rewritingNames();
   private final VirtualClusterConfig plain =
       plain(TestLimits.NEVER, FreePorts.allocateRange(ProxyFixture.NODES + 1));
-  private final VirtualClusterConfig config = withSwitchover(plain, MARKERS);
+  private final StubFilters filters = new StubFilters();
+  private final VirtualClusterConfig config = withSwitchover(plain);
   private final AtomicInteger correlationIds = new AtomicInteger(1000);
 
   private volatile Instant now = Instant.now();
 
-  SwitchoverControllerTest() throws IOException {}
+  SwitchoverControllerTest() throws IOException {
+    target.log.add("prepared - 0 ");
+  }
 
   @AfterEach
   void closeClusters() throws IOException {
@@ -110,14 +112,13 @@ class SwitchoverControllerTest {
 
       try (var queued = TestSocket.connect(proxy.node(1))) { // The target has no broker 1.
         queued.write(KafkaFrames.heartbeat(3));
-        decide(1, Markers.COMMITTED_PARTITIONS);
+        append("committed", 1);
         assertThat(KafkaFrames.correlationIdOfResponse(queued.readFrame())).isEqualTo(3);
       }
       assertThat(target.received).containsExactly(3);
       assertThat(awaitPhase(proxy, InstancePhase.MOVED).serving()).isEqualTo(Serve.TARGET);
       assertThat(proxy.clusterManager().registries().clusterIds().find(config)).contains("new");
       assertThat(proxy.clusterManager().registries().clusterIds().changeWarning(config)).isEmpty();
-      assertThat(target.topics).hasSize(3);
     }
   }
 
@@ -125,7 +126,7 @@ class SwitchoverControllerTest {
   void shouldCountUnansweredProduceAndResumeAfterAbort() throws Exception {
     var impatient =
         plain(Duration.ofMillis(100), plain.gateways().getFirst().bootstrapAddress().port());
-    try (var proxy = serving(withSwitchover(impatient, MARKERS));
+    try (var proxy = serving(withSwitchover(impatient));
         var producer = proxy.connect()) {
       producer.write(KafkaFrames.produce(1, -1, 0));
       await().until(() -> source.received.contains(1));
@@ -133,13 +134,14 @@ class SwitchoverControllerTest {
       start(1);
       assertThat(awaitPhase(proxy, InstancePhase.PAUSED).unansweredRequests()).isEqualTo(1);
       try (var queued = proxy.connect()) {
-        decide(1, Markers.ABORTED_PARTITIONS);
-        var aborted = await().until(() -> sync(proxy), progress -> progress.attempt() == 2);
-        assertThat(aborted.serving()).as("while the fence is removed").isEqualTo(Serve.NOTHING);
-        now = now.plusSeconds(2);
+        append("aborted", 1);
+        now = now.plusSeconds(10);
+        var _ = sync(proxy);
+        assertThat(sync(proxy).serving()).as("while the fence is removed").isEqualTo(Serve.NOTHING);
+        append("unfenced", 1);
         assertServedBy(source, queued);
       }
-      assertThat(awaitPhase(proxy, InstancePhase.READY).attempt()).isEqualTo(2);
+      assertThat(awaitPhase(proxy, InstancePhase.READY).attempt()).contains("1");
       await().until(() -> mapFilter.closeCount.get() == 1);
 
       start(2);
@@ -154,12 +156,14 @@ class SwitchoverControllerTest {
       now = now.plus(InstanceState.MAX_PAUSE);
       try (var client = proxy.connect()) {
         assertServedBy(source, client);
+        now = now.plus(Duration.ofHours(1));
+        assertThat(filters.mayBeFenced.getAsBoolean()).isTrue();
         target.denyTopics = false;
         await().until(() -> sync(proxy).error().isEmpty());
         assertThat(sync(proxy).phase()).isEqualTo(InstancePhase.READY);
         assertServedBy(source, client);
 
-        decide(1, Markers.COMMITTED_PARTITIONS);
+        append("committed", 1);
         awaitPhase(proxy, InstancePhase.MOVED);
         assertThat(client.awaitData()).isFalse();
       }
@@ -177,7 +181,7 @@ class SwitchoverControllerTest {
       assertThat(sync(proxy).phase()).isEqualTo(InstancePhase.PAUSING);
       assertServedBy(source, client);
 
-      decide(1, Markers.COMMITTED_PARTITIONS);
+      append("committed", 1);
       assertThat(client.awaitData()).isFalse();
       try (var queued = proxy.connect()) {
         mapFilter.onInitialize(() -> null);
@@ -188,11 +192,11 @@ class SwitchoverControllerTest {
   }
 
   @Test
-  void shouldStayOnTargetWithoutMarkersAfterRestartReloadAndTakeOver() throws Exception {
+  void shouldStayOnTargetWithoutControlLogAfterRestartReloadAndTakeOver() throws Exception {
     List<RoutingSnapshot> routing;
     Map<String, String> clusterIds;
     try (var proxy = moved()) {
-      target.topics.clear();
+      target.log.clear();
       awaitResult(proxy.proxy().runToCompletion(NAME, proxy.proxy()::drain));
       awaitResult(proxy.proxy().runToCompletion(NAME, proxy.proxy()::start));
       assertServedBy(target, proxy);
@@ -208,18 +212,18 @@ class SwitchoverControllerTest {
   }
 
   @Test
-  void shouldLeaveMapOnlyForExplicitClusterIdWithWarning() throws Exception {
+  void shouldLeaveMapOnlyWhenDrained() throws Exception {
     var onTarget =
         ConfigOverrides.withUpstream(plain, List.of(target.endpoint()), Optional.empty());
     try (var proxy = moved();
         var client = proxy.connect()) {
-      target.topics.clear();
+      target.log.clear();
       for (var refused :
           List.of(
               plain,
               ConfigOverrides.withClusterId(plain, "old"),
               onTarget,
-              withSwitchover(plain, OTHER_MAP))) {
+              ConfigOverrides.withClusterId(onTarget, "new"))) {
         var planned = awaitResult(proxy.proxy().planReload(List.of(refused)));
         for (var report : List.of(planned, reload(proxy, refused))) {
           assertThat(report.clusters().getFirst().outcome()).isEqualTo(Outcome.FAILED);
@@ -228,7 +232,10 @@ class SwitchoverControllerTest {
         assertServedBy(target, client);
       }
 
+      awaitResult(proxy.proxy().runToCompletion(NAME, proxy.proxy()::drain));
       var report = reload(proxy, ConfigOverrides.withClusterId(onTarget, "new"));
+      awaitResult(proxy.proxy().runToCompletion(NAME, proxy.proxy()::start));
+      assertServedBy(target, proxy);
       assertThat(report.outcome()).isEqualTo(Outcome.APPLIED);
       assertThat(report.warnings()).singleElement().asString().contains("changes the offsets");
       assertThat(client.awaitData()).isFalse();
@@ -238,36 +245,76 @@ class SwitchoverControllerTest {
   }
 
   @Test
-  void shouldServeNothingUntilItHasTheMapThatWasCommitted() throws Exception {
-    try (var proxy = serving(withSwitchover(plain, OTHER_MAP));
-        var client = proxy.connect()) {
-      assertServedBy(source, client);
-      start(1);
-      decide(1, Markers.COMMITTED_PARTITIONS);
+  void shouldKeepMapRightAfterRestartOnTarget() {
+    start(1);
+    append("committed", 1);
+    try (var proxy = serving(config)) {
+      var unmapped =
+          ConfigOverrides.withUpstream(plain, List.of(target.endpoint()), Optional.empty());
 
-      assertThat(client.awaitData()).isFalse();
-      assertThat(sync(proxy).error().orElseThrow()).contains("another map");
-      assertThat(reload(proxy, plain).outcome()).isEqualTo(Outcome.FAILED);
-      try (var queued = proxy.connect()) {
-        assertThat(reload(proxy, config).outcome()).isEqualTo(Outcome.APPLIED);
-        assertServedBy(target, queued);
+      assertThat(reload(proxy, unmapped).outcome()).isEqualTo(Outcome.FAILED);
+    }
+  }
+
+  @Test
+  void shouldNotStartOnSourceThatWasLeft() {
+    source.log.addAll(List.of("prepared - 0 orders", "fenced 1 0 ", "claimed 1 0 "));
+    target.log.clear();
+    for (var rolledBack : List.of(config, plain)) {
+      try (var proxy = start(rolledBack)) {
+        assertThat(failure(proxy)).contains("has moved these topics");
       }
     }
   }
 
   @Test
-  void shouldStartOnlyWithReadableMarkersButKeepServingWithout() throws Exception {
+  void shouldRefuseClientsOnceSourceShowsThatItWasLeft() throws Exception {
+    source.log.addAll(List.of("prepared - 0 orders", "fenced 1 0 ", "claimed 1 0 "));
+    for (var rolledBack : List.of(config, plain)) {
+      source.denyTopics = true;
+      try (var proxy = serving(rolledBack);
+          var client = proxy.connect()) {
+        assertServedBy(source, client);
+
+        source.denyTopics = false;
+
+        assertThat(client.awaitData()).isFalse();
+        assertThat(proxy.status().discovery().departure()).isPresent();
+        try (var next = proxy.connect()) {
+          assertThat(next.write(KafkaFrames.heartbeat(1)).awaitData()).isFalse();
+        }
+      }
+    }
+  }
+
+  @Test
+  void shouldTakeDamagedControlLogForNoDecision() throws Exception {
+    try (var proxy = serving(config)) {
+      target.log.addAll(List.of("junk", "started 1 1 plan", "committed 1 0 "));
+
+      await().until(() -> sync(proxy).error().orElse("").contains("cannot be parsed"));
+      assertServedBy(source, proxy);
+    }
+  }
+
+  @Test
+  void shouldNotServeMapOfEarlierAttempt() throws Exception {
+    try (var proxy = paused()) {
+      target.log.addAll(
+          List.of("aborted 1 0 ", "unfenced 1 0 ", "started 2 3 plan", "committed 2 0 "));
+
+      awaitPhase(proxy, InstancePhase.MOVED);
+      assertThat(mapFilter.createCount).hasValue(2);
+    }
+  }
+
+  @Test
+  void shouldStartOnlyWithReadableControlLogButKeepServingWithout() throws Exception {
     target.denyTopics = true;
     try (var proxy = start(config)) {
-      assertThat(failure(proxy)).contains("not allowed to describe", Markers.PREFIX);
+      assertThat(failure(proxy)).contains("not allowed to read", ControlRecord.TOPIC_PREFIX);
 
       target.denyTopics = false;
-      target.clusterId = "third";
-      await().until(() -> sync(proxy).error().orElse("").contains("third instead of new"));
-      awaitResult(proxy.proxy().runToCompletion(NAME, proxy.proxy()::start));
-      assertThat(failure(proxy)).contains("third instead of new");
-
-      target.clusterId = "new";
       await().until(() -> sync(proxy).error().isEmpty());
       awaitResult(proxy.proxy().runToCompletion(NAME, proxy.proxy()::start));
       target.denyTopics = true;
@@ -279,14 +326,16 @@ class SwitchoverControllerTest {
 
   @Test
   void shouldWaitForDecisionWhenStartedDuringAttempt() throws Exception {
-    decide(1, Markers.ABORTED_PARTITIONS);
+    start(1);
+    append("aborted", 1);
+    append("unfenced", 1);
     start(2);
     try (var proxy = start(config)) {
       var waiting = awaitPhase(proxy, InstancePhase.PAUSING);
-      assertThat(waiting.attempt()).isEqualTo(2);
+      assertThat(waiting.attempt()).contains("2");
       assertThat(waiting.serving()).isEqualTo(Serve.NOTHING);
 
-      decide(2, Markers.COMMITTED_PARTITIONS);
+      append("committed", 2);
       proxy.awaitServing(NAME);
       assertServedBy(target, proxy);
       assertThat(proxy.status().lifecycle().generation()).isEqualTo(1);
@@ -294,9 +343,7 @@ class SwitchoverControllerTest {
   }
 
   @Test
-  void shouldAddSwitchoverInPlaceAndReportLag() throws Exception {
-    source.endOffset = 100;
-    target.endOffset = 85;
+  void shouldAddSwitchoverInPlace() throws Exception {
     try (var proxy = serving(plain);
         var client = proxy.connect()) {
       assertServedBy(source, client);
@@ -306,8 +353,6 @@ class SwitchoverControllerTest {
           .isEqualTo("Changed switchover.");
       assertThat(sync(proxy).apisInUse()).isEmpty();
       assertServedBy(source, client);
-      await().until(() -> proxy.registry().find("sluice.switchover.mirror.lag").gauge() != null);
-      assertThat(proxy.metricValue("sluice.switchover.mirror.lag")).isEqualTo(5);
       assertThat(
               proxy.registry().get("sluice.switchover.phase").tag("phase", "ready").gauge().value())
           .isEqualTo(1);
@@ -329,9 +374,11 @@ class SwitchoverControllerTest {
   @Test
   void shouldRefuseMapOfAnotherSource() {
     source.clusterId = "third";
+    start(1);
+    append("committed", 1);
     try (var proxy = serving(plain)) {
       assertThat(reload(proxy, config).clusters().getFirst().message())
-          .contains("belongs to Kafka cluster third, but the source of its map is old");
+          .contains("clients of Kafka cluster old, but this virtual cluster belongs to third");
     }
   }
 
@@ -344,7 +391,7 @@ class SwitchoverControllerTest {
       var reload = proxy.proxy().reload(List.of(withLimits(config)));
       assertThat(sync(proxy).phase()).isEqualTo(InstancePhase.PAUSED);
 
-      decide(1, Markers.COMMITTED_PARTITIONS);
+      append("committed", 1);
       assertThat(awaitResult(reload).outcome()).isEqualTo(Outcome.APPLIED);
       assertThat(proxy.status().config()).isEqualTo(withLimits(config));
       assertServedBy(target, proxy);
@@ -390,7 +437,7 @@ class SwitchoverControllerTest {
           .extractingByKey("local")
           .isEqualTo(Map.of(5, proxy.node(2)));
 
-      decide(1, Markers.COMMITTED_PARTITIONS);
+      append("committed", 1);
       try (var unassigned = TestSocket.connect(proxy.node(1))) {
         assertServedBy(target, unassigned);
         unassigned.write(
@@ -402,13 +449,11 @@ class SwitchoverControllerTest {
 
   @Test
   @Tag("tls")
-  void shouldReadMarkersWithTls(@TempDir Path dir) throws Exception {
+  void shouldReadControlLogWithTls(@TempDir Path dir) throws Exception {
     var tls = new ProxyTlsFixture(dir);
     try (var secured = new SwitchoverStubCluster("new", 2, tls.listen(tls.issue("broker")));
-        var proxy =
-            serving(withSwitchover(plain, MARKERS, secured, Optional.of(tls.clientConfig())))) {
-      secured.topics.put(MARKERS.startMarker(1), 1);
-      secured.topics.put(MARKERS.decisionMarker(1), Markers.COMMITTED_PARTITIONS);
+        var proxy = serving(withSwitchover(plain, secured, Optional.of(tls.clientConfig())))) {
+      secured.log.addAll(List.of("prepared - 0 ", "started 1 0 plan", "committed 1 0 "));
       awaitPhase(proxy, InstancePhase.MOVED);
       assertServedBy(secured, proxy);
     }
@@ -419,27 +464,20 @@ class SwitchoverControllerTest {
         NAME, List.of(source.endpoint()), port, LimitsConfig.DEFAULT, drainTimeout);
   }
 
-  private VirtualClusterConfig withSwitchover(VirtualClusterConfig base, Markers markers) {
-    return withSwitchover(base, markers, target, Optional.empty());
+  private VirtualClusterConfig withSwitchover(VirtualClusterConfig base) {
+    return withSwitchover(base, target, Optional.empty());
   }
 
   private VirtualClusterConfig withSwitchover(
-      VirtualClusterConfig base,
-      Markers markers,
-      SwitchoverStubCluster to,
-      Optional<TlsConfig> tls) {
-    var filter = ScriptedFilter.addTo(base, mapFilter).filters().getFirst();
+      VirtualClusterConfig base, SwitchoverStubCluster to, Optional<TlsConfig> tls) {
     var switchover =
         new SwitchoverTarget(
             List.of(to.endpoint()),
             tls,
             Optional.empty(),
-            new FileReference(Path.of("map.json"), ""),
-            markers,
-            "old",
-            "new",
-            Map.of("t", List.of(10L)),
-            filter);
+            Optional.empty(),
+            filters,
+            Optional.empty());
     return new VirtualClusterConfig(
         base.name(),
         base.drain(),
@@ -455,12 +493,11 @@ class SwitchoverControllerTest {
   }
 
   private VirtualClusterConfig withLimits(VirtualClusterConfig base) {
-    return withSwitchover(
-        ConfigOverrides.withLimits(base, new LimitsConfig(1 << 20, 10, 10)), MARKERS);
+    return withSwitchover(ConfigOverrides.withLimits(base, new LimitsConfig(1 << 20, 10, 10)));
   }
 
   private void start(int attempt) {
-    target.topics.put(MARKERS.startMarker(attempt), 1);
+    append("started", attempt);
   }
 
   private ProxyFixture start(VirtualClusterConfig cluster) {
@@ -468,8 +505,47 @@ class SwitchoverControllerTest {
     return ProxyFixture.start(cluster, time.withZone(ZoneOffset.UTC));
   }
 
-  private void decide(int attempt, int partitions) {
-    target.topics.put(MARKERS.decisionMarker(attempt), partitions);
+  private void append(String type, int attempt) {
+    target.log.add("%s %d %d payload".formatted(type, attempt, target.log.size() - 1));
+  }
+
+  private final class StubFilters implements SwitchoverFilters {
+
+    volatile BooleanSupplier mayBeFenced = () -> false;
+
+    @Override
+    public List<FilterConfig> forSource(String prefix, BooleanSupplier supplier) {
+      mayBeFenced = supplier;
+      return List.of();
+    }
+
+    @Override
+    public SwitchoverFilters.Move parse(String plan) {
+      return new SwitchoverFilters.Move() {
+        @Override
+        public String sourceClusterId() {
+          return "old";
+        }
+
+        @Override
+        public String targetClusterId() {
+          return "new";
+        }
+
+        @Override
+        public String prefix() {
+          return "";
+        }
+
+        @Override
+        public List<FilterConfig> filters() {
+          return ScriptedFilter.addTo(plain, mapFilter).filters();
+        }
+
+        @Override
+        public void commit(String producers) {}
+      };
+    }
   }
 
   private ProxyFixture serving(VirtualClusterConfig cluster) {
@@ -487,7 +563,7 @@ class SwitchoverControllerTest {
 
   private ProxyFixture moved() {
     var proxy = paused();
-    decide(1, Markers.COMMITTED_PARTITIONS);
+    append("committed", 1);
     awaitPhase(proxy, InstancePhase.MOVED);
     return proxy;
   }

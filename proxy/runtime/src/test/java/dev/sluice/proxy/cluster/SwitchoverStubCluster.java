@@ -1,5 +1,8 @@
 package dev.sluice.proxy.cluster;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MetadataProbeCodec;
@@ -11,14 +14,14 @@ import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.Map;
 import java.util.Queue;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
-import org.apache.kafka.common.message.ListOffsetsResponseData;
-import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
-import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsTopicResponse;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
@@ -27,16 +30,18 @@ import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopi
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.RequestHeader;
 
 /**
- * A cluster of one broker with the topic {@code t}. It answers Metadata and ListOffsets, never
- * answers Fetch, and echoes other requests.
+ * A cluster of one broker with a log of a switchover. It answers Metadata and that log's Fetch,
+ * never answers another Fetch, and echoes other requests.
  */
 final class SwitchoverStubCluster implements AutoCloseable {
 
-  /** The partition count of each topic. */
-  final Map<String, Integer> topics = new ConcurrentHashMap<>(Map.of("t", 1));
+  /** The values of the log's records. The topic exists if there are any. */
+  final List<String> log = new CopyOnWriteArrayList<>();
 
   /** The correlation IDs of the clients' requests. */
   final Queue<Integer> received = new ConcurrentLinkedQueue<>();
@@ -46,7 +51,6 @@ final class SwitchoverStubCluster implements AutoCloseable {
 
   volatile String clusterId;
   volatile int nodeId;
-  volatile long endOffset;
   volatile boolean denyTopics;
 
   private final int port;
@@ -62,16 +66,17 @@ final class SwitchoverStubCluster implements AutoCloseable {
     this.port = socket.getLocalPort();
     this.broker =
         new StubBroker(
-            socket,
-            this::serve,
-            client ->
-                serve(
-                    client.write(
-                        KafkaFrames.response(
-                            ApiKeys.METADATA,
-                            MetadataProbeCodec.VERSION,
-                            0,
-                            metadata(List.of())))));
+                socket,
+                this::serve,
+                client ->
+                    serve(
+                        client.write(
+                            KafkaFrames.response(
+                                ApiKeys.METADATA,
+                                MetadataProbeCodec.VERSION,
+                                0,
+                                metadata(List.of())))))
+            .scriptFenceLog();
   }
 
   Endpoint endpoint() {
@@ -86,23 +91,16 @@ final class SwitchoverStubCluster implements AutoCloseable {
       if (api == ApiKeys.METADATA) {
         var request = new MetadataRequestData(new ByteBufferAccessor(body), header.apiVersion());
         var names = request.topics().stream().map(topic -> topic.name()).toList();
-        if (request.allowAutoTopicCreation()) {
-          names.forEach(name -> topics.putIfAbsent(name, 1));
-        }
+        assertThat(names.isEmpty() || !request.allowAutoTopicCreation()).isTrue();
         client.write(
             KafkaFrames.response(
                 api, header.apiVersion(), header.correlationId(), metadata(names)));
-      } else if (api == ApiKeys.LIST_OFFSETS) {
-        var topic =
-            new ListOffsetsTopicResponse()
-                .setName("t")
-                .setPartitions(List.of(new ListOffsetsPartitionResponse().setOffset(endOffset)));
+      } else if (header.clientId().equals("sluice-switchover")) {
+        var request = new FetchRequestData(new ByteBufferAccessor(body), header.apiVersion());
+        var response =
+            fetch((int) request.topics().getFirst().partitions().getFirst().fetchOffset());
         client.write(
-            KafkaFrames.response(
-                api,
-                header.apiVersion(),
-                header.correlationId(),
-                new ListOffsetsResponseData().setTopics(List.of(topic))));
+            KafkaFrames.response(api, header.apiVersion(), header.correlationId(), response));
       } else {
         received.add(header.correlationId());
         if (api == ApiKeys.PRODUCE) {
@@ -120,21 +118,35 @@ final class SwitchoverStubCluster implements AutoCloseable {
     metadata
         .brokers()
         .add(new MetadataResponseBroker().setNodeId(nodeId).setHost("127.0.0.1").setPort(port));
-    var existing = Map.copyOf(topics);
     for (var name : names) {
-      int partitions = denyTopics ? 0 : existing.getOrDefault(name, 0);
-      var error =
-          denyTopics ? Errors.TOPIC_AUTHORIZATION_FAILED : Errors.UNKNOWN_TOPIC_OR_PARTITION;
-      var topic =
-          new MetadataResponseTopic().setName(name).setErrorCode(partitions > 0 ? 0 : error.code());
-      for (int index = 0; index < partitions; index++) {
-        topic
-            .partitions()
-            .add(new MetadataResponsePartition().setPartitionIndex(index).setLeaderId(nodeId));
-      }
-      metadata.topics().add(topic);
+      var error = log.isEmpty() ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.NONE;
+      metadata
+          .topics()
+          .add(
+              new MetadataResponseTopic()
+                  .setName(name)
+                  .setTopicId(new Uuid(1, 1))
+                  .setErrorCode((denyTopics ? Errors.TOPIC_AUTHORIZATION_FAILED : error).code())
+                  .setPartitions(List.of(new MetadataResponsePartition().setLeaderId(nodeId))));
     }
     return metadata;
+  }
+
+  private FetchResponseData fetch(int offset) {
+    var values = List.copyOf(log);
+    var records =
+        values.stream()
+            .skip(offset)
+            .map(value -> new SimpleRecord(new byte[0], value.getBytes(UTF_8)))
+            .toArray(SimpleRecord[]::new);
+    var partition =
+        new FetchResponseData.PartitionData()
+            .setHighWatermark(values.size())
+            .setRecords(MemoryRecords.withRecords((long) offset, Compression.NONE, records));
+    return new FetchResponseData()
+        .setResponses(
+            List.of(
+                new FetchResponseData.FetchableTopicResponse().setPartitions(List.of(partition))));
   }
 
   @Override

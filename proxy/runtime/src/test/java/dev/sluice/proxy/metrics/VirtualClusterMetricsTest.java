@@ -60,8 +60,7 @@ class VirtualClusterMetricsTest {
     metrics.recordDrain(Duration.ofMillis(1));
     metrics.registerMemory(MemoryManager.forJvm().register(OptionalLong.empty()));
     new CertificateMetrics(registry, "one").update(Map.of("tls", Instant.EPOCH));
-    new SwitchoverMetrics(registry, "one")
-        .update(InstancePhase.READY, Serve.SOURCE, Optional.of(0L));
+    new SwitchoverMetrics(registry, "one").update(InstancePhase.READY, Serve.SOURCE);
     new BrokerPortMetrics(registry, "one")
         .update(Map.of("local", new TreeMap<>(Map.of(1, new Endpoint("a", 1)))));
     new BrokerHealthMetrics(registry, "one")

@@ -5,17 +5,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.sluice.switchover.SwitchoverMapFile;
-import dev.sluice.filters.switchover.SwitchoverMap;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.SluiceProcess;
-import dev.sluice.lifecycle.switchover.Markers;
+import dev.sluice.lifecycle.switchover.ControlLog;
+import dev.sluice.lifecycle.switchover.ControlRecord;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.config.LocalClusterConfig;
+import dev.sluice.switchover.SwitchoverPlan;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -24,8 +25,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.AlterConfigOp;
-import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.GroupListing;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -83,19 +82,25 @@ class SwitchoverCommandIT {
 
       var prepare = sluice(0, "prepare");
       assertThat(prepare.json().path("topics").asText()).isEqualTo("t[.].*");
-      assertThat(to.listTopics().names().get()).containsOnly(ORDERS, STAMPED, PAYMENTS);
+      assertThat(to.listTopics().names().get())
+          .containsOnly(ORDERS, STAMPED, PAYMENTS, ControlLog.topicFor("t."));
       peers.startMirror();
 
       try (var consumer = clients.consumer("t.live", Map.of("enable.auto.commit", false))) {
         consumer.subscribe(List.of(STAMPED));
         assertThat(JavaClients.consume(consumer, 10)).hasSize(10);
         refuseAndRepair(from, to, consumer::commitSync);
-        peers.load(plan());
+        sluice(0, "plan", "--allow-gaps", "--since", "1h");
         interruptBehindFence(peers, from, to);
         finishKilledAttempt(peers, from, to);
       }
 
       assertThat(setting(to, STAMPED, TIMESTAMP_TYPE).value()).isEqualTo("LogAppendTime");
+      assertThat(setting(to, ORDERS, MAX_BYTES).value()).isEqualTo("3000000");
+      assertThat(setting(to, ORDERS, "retention.ms").isDefault()).isTrue();
+      assertThat(SwitchoverPlan.parse(peers.readControlLog().plan()).map().topics())
+          .hasEntrySatisfying(ORDERS, topic -> assertThat(topic.deltas()).startsWith(30L, 0L))
+          .hasEntrySatisfying(PAYMENTS, topic -> assertThat(topic.deltas()).containsExactly(5L));
       assertThat(peers.isMirrorRunning()).isFalse();
       assertThat(to.listConsumerGroupOffsets("t.stopped").partitionsToOffsetAndMetadata().get())
           .isEqualTo(Map.of(AGED, new OffsetAndMetadata(5, "note")));
@@ -130,13 +135,16 @@ class SwitchoverCommandIT {
     assertThat(sluice(3, "plan").output())
         .contains(
             "Group t.live has no committed offset",
-            "ID t.payer was recently active",
+            "ID t.payer would fail",
             "User alice",
             "ACL ALLOW READ for User:alice",
             "t.stamped2 is hidden");
 
     commit.run();
-    from.fenceProducers(List.of("t.payer")).all().get();
+    Files.writeString(
+        dir.resolve("switchover.yaml"),
+        "stoppedTransactionalIds: [ t.pay ]",
+        StandardOpenOption.APPEND);
     from.deleteTopics(List.of(STAMPED + "2")).all().get();
     from.deleteAcls(List.of(hiding.toFilter())).all().get();
     to.createAcls(acl).all().get();
@@ -144,19 +152,8 @@ class SwitchoverCommandIT {
     assertThat(sluice(3, "plan").output()).contains("Partition t.payments-0 has gaps");
   }
 
-  private SwitchoverMap plan() throws Exception {
-    var hash = sluice(0, "plan", "--allow-gaps").json().path("mapHash").asText();
-    assertThat(sluice(0, "plan", "--allow-gaps", "--since", "1h").json().path("mapHash").asText())
-        .isEqualTo(hash);
-    var map = SwitchoverMapFile.parse(Files.readString(dir.resolve("map.json"))).map();
-    assertThat(map.topics())
-        .hasEntrySatisfying(ORDERS, topic -> assertThat(topic.deltas()).startsWith(30L, 0L))
-        .hasEntrySatisfying(PAYMENTS, topic -> assertThat(topic.deltas()).containsExactly(5L));
-    return map;
-  }
-
   private void interruptBehindFence(SwitchoverPeers peers, Admin from, Admin to) throws Exception {
-    try (var run = launch("run")) {
+    try (var run = launch("run", "--allow-gaps")) {
       peers.beforeSync(
           () -> {
             try {
@@ -175,29 +172,34 @@ class SwitchoverCommandIT {
   }
 
   private void finishKilledAttempt(SwitchoverPeers peers, Admin from, Admin to) throws Exception {
-    leaveFenced(peers, from, to);
+    killBehindFence(peers, from);
     var status = sluice(0, "status").json();
     assertThat(status.path("phase").asText()).isEqualTo("undecided");
-    assertThat(status.path("fencedTopics").asInt()).isEqualTo(2);
+    assertThat(status.path("fencedTopics").asInt()).isEqualTo(3);
     assertThat(status.at("/instances/0/phase").asText()).isEqualTo("paused");
     assertThat(sluice(0, "abort").json().path("phase").asText()).isEqualTo("aborted");
     assertRestored(peers, from, to);
 
-    leaveFenced(peers, from, to);
-    assertThat(sluice(0, "run").json().path("phase").asText()).isEqualTo("committed");
+    killBehindFence(peers, from);
+    assertThat(sluice(0, "run", "--allow-gaps").json().path("phase").asText())
+        .isEqualTo("committed");
   }
 
-  private static void leaveFenced(SwitchoverPeers peers, Admin from, Admin to) throws Exception {
-    to.createTopics(
-            List.of(
-                new NewTopic(
-                    peers.markers().startMarker(peers.readMarkers().number()), 1, (short) 1)))
-        .all()
-        .get();
-    var fence = List.of(new AlterConfigOp(new ConfigEntry(MAX_BYTES, "0"), OpType.SET));
-    from.incrementalAlterConfigs(Map.of(resource(ORDERS), fence, resource(STAMPED), fence))
-        .all()
-        .get();
+  private void killBehindFence(SwitchoverPeers peers, Admin from) throws Exception {
+    try (var run = launch("run", "--allow-gaps")) {
+      peers.beforeSync(
+          () -> {
+            try {
+              if (setting(from, ORDERS, MAX_BYTES).value().equals("0")) {
+                run.kill();
+              }
+            } catch (ExecutionException | InterruptedException e) {
+              throw new IllegalStateException(e);
+            }
+          });
+      assertThat(run.awaitExit()).as(run.output()).isGreaterThan(128);
+    }
+    peers.beforeSync(() -> {});
   }
 
   private static void assertRestored(SwitchoverPeers peers, Admin from, Admin to) throws Exception {
@@ -270,15 +272,19 @@ class SwitchoverCommandIT {
             AclOperation.ALTER_CONFIGS));
     both.addAll(acls("operator", ResourceType.GROUP, "t.", AclOperation.DESCRIBE));
     both.addAll(acls("operator", ResourceType.TRANSACTIONAL_ID, "t.", AclOperation.DESCRIBE));
-    from.createAcls(both).all().get();
-    both.addAll(acls("operator", ResourceType.TOPIC, "t.", AclOperation.CREATE));
     both.addAll(
         acls(
             "operator",
             ResourceType.TOPIC,
-            Markers.PREFIX,
+            ControlRecord.TOPIC_PREFIX,
             AclOperation.CREATE,
-            AclOperation.DESCRIBE));
+            AclOperation.READ,
+            AclOperation.WRITE,
+            AclOperation.DESCRIBE_CONFIGS,
+            AclOperation.ALTER_CONFIGS));
+    from.createAcls(both).all().get();
+    both.addAll(
+        acls("operator", ResourceType.TOPIC, "t.", AclOperation.CREATE, AclOperation.DELETE));
     both.addAll(acls("operator", ResourceType.GROUP, "t.", AclOperation.READ));
     to.createAcls(both).all().get();
   }
@@ -331,7 +337,6 @@ class SwitchoverCommandIT {
         instances: [ "%1$s" ]
         source: { bootstrapServers: "%2$s", propertiesFile: operator.properties }
         target: { bootstrapServers: "%3$s", propertiesFile: operator.properties }
-        map: map.json
         mirror: { connectUrl: "%1$s", connector: mirror }
         """
             .formatted(

@@ -4,10 +4,10 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.api.SwitchoverJson;
-import dev.sluice.filters.switchover.SwitchoverMap;
-import dev.sluice.lifecycle.switchover.Markers;
-import dev.sluice.lifecycle.switchover.Markers.Attempt;
+import dev.sluice.integration.fixture.ControlLogs;
+import dev.sluice.lifecycle.switchover.ControlLog;
 import dev.sluice.localcluster.LocalCluster;
+import dev.sluice.switchover.Mirror;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -15,7 +15,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -31,7 +30,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
  * Stands in for a proxy instance with the tenant {@code t.} and for a Kafka Connect worker, on one
- * HTTP port. The instance follows the real markers, and the mirror copies real records.
+ * HTTP port. The instance follows the real control log, and the mirror copies real records.
  */
 final class SwitchoverPeers implements AutoCloseable {
 
@@ -42,7 +41,6 @@ final class SwitchoverPeers implements AutoCloseable {
   private final LocalCluster target;
   private final Admin targetAdmin;
   private final ExecutorService threads = Executors.newCachedThreadPool();
-  private volatile Optional<SwitchoverMap> map = Optional.empty();
   private volatile boolean mirrorRunning = true;
   private volatile Runnable beforeSync = () -> {};
 
@@ -58,10 +56,6 @@ final class SwitchoverPeers implements AutoCloseable {
 
   String url() {
     return "http://127.0.0.1:" + server.getAddress().getPort();
-  }
-
-  void load(SwitchoverMap loaded) {
-    map = Optional.of(loaded);
   }
 
   void beforeSync(Runnable action) {
@@ -136,8 +130,6 @@ final class SwitchoverPeers implements AutoCloseable {
     return switch (path) {
       case "/api/v1/virtual-clusters" -> "{\"virtualClusters\":[" + status() + "]}";
       case CLUSTER -> status();
-      case CLUSTER + "/config" ->
-          "{\"yaml\":\"filterDefinitions: [{type: TopicPrefix, config: {prefix: t.}}]\"}";
       case CLUSTER + "/connections" -> "{\"connections\":[{\"principal\":\"alice\"}]}";
       case CLUSTER + "/switchover/sync" -> {
         beforeSync.run();
@@ -147,6 +139,9 @@ final class SwitchoverPeers implements AutoCloseable {
         mirrorRunning = path.endsWith("resume");
         yield "{}";
       }
+      case "/connectors/mirror/config" ->
+          Json.serialize(
+              Map.of(Mirror.ID_KEY, Mirror.id(source.clusterId(), target.clusterId(), "t.")));
       case "/connectors/mirror/status" ->
           mirrorRunning
               ? "{\"connector\":{\"state\":\"RUNNING\"},\"tasks\":[{\"state\":\"RUNNING\"}]}"
@@ -156,58 +151,27 @@ final class SwitchoverPeers implements AutoCloseable {
   }
 
   private String status() throws ExecutionException, InterruptedException {
-    return "{\"name\":\"orders\",\"state\":\"serving\",\"upstream\":{\"clusterId\":\"%s\"}%s}"
-        .formatted(source.clusterId(), map.isEmpty() ? "" : ",\"switchover\":" + switchover());
+    return """
+    {"name":"orders","state":"serving","topicPrefix":"t.","upstream":{"clusterId":"%s"},"switchover":%s}"""
+        .formatted(source.clusterId(), switchover());
   }
 
   private String switchover() throws ExecutionException, InterruptedException {
-    var attempt = readMarkers();
-    var phase =
-        switch (attempt.state()) {
-          case NOT_STARTED -> "ready";
-          case UNDECIDED -> "paused";
-          case COMMITTED, COMMITTED_WITH_OTHER_MAP -> "moved";
-        };
+    var log = readControlLog();
+    var phase = log.isUnfinished() ? "paused" : "ready";
     return Json.serialize(
         new SwitchoverJson(
-            phase,
+            log.isCommitted() ? "moved" : phase,
             null,
-            markers().mapHash(),
-            source.clusterId(),
             target.clusterId(),
-            attempt.number(),
+            log.attempt(),
             0,
-            null,
             List.of(new SwitchoverJson.ApiUse(ApiKeys.FETCH.id, (short) 12, "app")),
             null));
   }
 
-  Markers markers() {
-    return new Markers(map.orElseThrow().switchoverId(), map.orElseThrow().hash());
-  }
-
-  Attempt readMarkers() throws ExecutionException, InterruptedException {
-    var names = targetAdmin.listTopics().names().get();
-    for (int number = 1; ; number++) {
-      var decision = markers().decisionMarker(number);
-      int partitions =
-          names.contains(decision)
-              ? targetAdmin
-                  .describeTopics(List.of(decision))
-                  .allTopicNames()
-                  .get()
-                  .values()
-                  .iterator()
-                  .next()
-                  .partitions()
-                  .size()
-              : 0;
-      var attempt =
-          Markers.interpret(number, names.contains(markers().startMarker(number)), partitions);
-      if (attempt.isPresent()) {
-        return attempt.get();
-      }
-    }
+  ControlLog readControlLog() throws ExecutionException, InterruptedException {
+    return ControlLogs.read(target, targetAdmin, "t.");
   }
 
   @Override

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.filter.Settings;
+import dev.sluice.filters.switchover.ProducerTable;
 import dev.sluice.filters.switchover.SwitchoverFilterFactory;
 import dev.sluice.filters.switchover.SwitchoverMap;
 import dev.sluice.integration.fixture.EmbeddedProxy;
@@ -114,7 +115,10 @@ class SwitchoverFilterIT {
                 : TopicPrefixIT.withPrefix(prefix, config).filters());
     filters.add(
         new FilterConfig(
-            "map", new SwitchoverFilterFactory(map), Settings.of(List.of(), Map.of()), TIMEOUT));
+            "map",
+            SwitchoverFilterFactory.forMap(map, () -> ProducerTable.EMPTY),
+            Settings.of(List.of(), Map.of()),
+            TIMEOUT));
     proxy =
         EmbeddedProxy.start(
             List.of(withFilters(config, filters)), VirtualClusterFailurePolicy.DEFAULT);

@@ -6,16 +6,17 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.sluice.switchover.SwitchoverMapFile;
+import dev.sluice.filters.switchover.ProducerTable;
 import dev.sluice.filters.switchover.SwitchoverMap;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.SluiceProcess;
-import dev.sluice.lifecycle.switchover.Markers;
+import dev.sluice.lifecycle.switchover.ControlLog;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.config.LocalClusterConfig;
 import dev.sluice.localcluster.config.LocalNodeConfig;
 import dev.sluice.localcluster.config.ProcessRole;
 import dev.sluice.localcluster.ports.FreePorts;
+import dev.sluice.switchover.SwitchoverPlan;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -26,14 +27,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
@@ -43,11 +41,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * An instance follows markers that the test creates, from a SASL cluster with broker 1 to one with
- * broker 2. There is no mirror, so the map has no deltas.
+ * An instance follows a control log that the test writes, from a SASL cluster with broker 1 to one
+ * with broker 2. There is no mirror, so the map has no deltas.
  */
 @Tag("acceptance")
-class SwitchoverMarkersIT {
+class SwitchoverControlLogIT {
 
   private static final String TOPIC = "orders";
   private static final String LOGIN =
@@ -66,44 +64,44 @@ class SwitchoverMarkersIT {
   private final JavaClients clients = new JavaClients("127.0.0.1:" + port);
   private final Path dir;
 
-  SwitchoverMarkersIT(@TempDir Path dir) {
+  SwitchoverControlLogIT(@TempDir Path dir) {
     this.dir = dir;
   }
 
   @Test
-  void shouldFollowMarkers() throws Exception {
+  void shouldFollowControlLog() throws Exception {
     try (var source = startCluster(1);
         var target = startCluster(2);
-        var admin = new JavaClients(target.bootstrapServers()).admin()) {
+        var log = new JavaClients(target.bootstrapServers()).producer(Map.of())) {
       var topic = new SwitchoverMap.Topic(createTopic(source), createTopic(target), List.of(0L));
       var topics = new TreeMap<>(Map.of(TOPIC, topic));
       var map = new SwitchoverMap(source.clusterId(), target.clusterId(), "", 10, topics);
-      var markers = new Markers(map.switchoverId(), map.hash());
+      var plan = new SwitchoverPlan(map, new SwitchoverPlan.Limits(Map.of()), Map.of()).format();
+      new JavaClients(target.bootstrapServers()).createTopic(ControlLog.topicFor(""), 1, 1);
+      append(log, "prepared - 0 ");
 
-      try (var instance = start(source, target, map);
+      try (var instance = start(source, target);
           var producer = clients.producer(SASL)) {
         instance.awaitStatus("/switchover/serving", "source");
         JavaClients.produce(producer, TOPIC, 3);
-        instance.awaitStatus("/switchover/mirrorLag", "3");
         try (var status = SluiceProcess.start("status", "--management-url", instance.url())) {
-          status.awaitOutput(
-              "switchover ready, serving the source (%s), mirror lag 3 records."
-                  .formatted(source.clusterId()));
+          status.awaitOutput("switchover ready, serving the source.");
         }
 
-        create(admin, markers.startMarker(1), 1);
+        append(log, "started a 0 " + plan);
         assertThat(instance.awaitPhase("paused").get("unansweredRequests").asInt()).isZero();
         instance.request("GET", "/readyz");
         var beforeAbort = sendInBackground(producer);
-        create(admin, markers.decisionMarker(1), Markers.ABORTED_PARTITIONS);
+        append(log, "aborted a 0 ");
+        append(log, "unfenced a 0 ");
         assertThat(beforeAbort.get(JavaClients.TIMEOUT.toSeconds(), TimeUnit.SECONDS).offset())
             .isEqualTo(3);
-        assertThat(instance.awaitPhase("ready").get("attempt").asInt()).isEqualTo(2);
+        assertThat(instance.awaitPhase("ready").get("attempt").asText()).isEqualTo("a");
 
-        create(admin, markers.startMarker(2), 1);
+        append(log, "started b 3 " + plan);
         instance.awaitPhase("paused");
         var beforeCommit = sendInBackground(producer);
-        create(admin, markers.decisionMarker(2), Markers.COMMITTED_PARTITIONS);
+        append(log, "committed b 0 " + ProducerTable.EMPTY.format());
         assertThat(beforeCommit.get(JavaClients.TIMEOUT.toSeconds(), TimeUnit.SECONDS).offset())
             .isZero();
         assertThat(instance.awaitPhase("moved").get("serving").asText()).isEqualTo("target");
@@ -111,20 +109,12 @@ class SwitchoverMarkersIT {
       }
 
       source.node(1).kill();
-      try (var instance = start(source, target, map)) {
+      try (var instance = start(source, target)) {
         instance.awaitStatus("/switchover/serving", "target");
         try (var onOldPort = new JavaClients("127.0.0.1:" + (port + 1)).producer(SASL)) {
           JavaClients.produce(onOldPort, TOPIC, 1);
         }
       }
-
-      var otherMap = new SwitchoverMap(source.clusterId(), target.clusterId(), "", 11, topics);
-      try (var instance = start(source, target, otherMap)) {
-        instance.awaitStatus("/lastFailure/code", "switchover_conflict");
-      }
-      assertThat(getResult(admin.listTopics().names()))
-          .as("no read has created a topic")
-          .hasSize(5);
     }
   }
 
@@ -153,14 +143,11 @@ class SwitchoverMarkersIT {
     }
   }
 
-  private static void create(Admin admin, String marker, int partitions) throws Exception {
-    getResult(admin.createTopics(List.of(new NewTopic(marker, partitions, (short) 1))).all());
+  private static void append(KafkaProducer<String, String> log, String record) throws Exception {
+    log.send(new ProducerRecord<>(ControlLog.topicFor(""), record)).get();
   }
 
-  private Instance start(LocalCluster source, LocalCluster target, SwitchoverMap map)
-      throws IOException {
-    Files.writeString(
-        dir.resolve("map.json"), new SwitchoverMapFile(map, Optional.empty()).format());
+  private Instance start(LocalCluster source, LocalCluster target) throws IOException {
     Files.writeString(
         dir.resolve("login.properties"), "sasl.mechanism=PLAIN\nsasl.jaas.config=" + LOGIN);
     var text =
@@ -172,7 +159,6 @@ class SwitchoverMarkersIT {
             targetCluster: { bootstrapServers: "%s", discovery: { propertiesFile: login.properties } }
             switchover:
               to: { bootstrapServers: "%s", discovery: { propertiesFile: login.properties } }
-              map: map.json
             gateways:
               - name: local
                 portIdentifiesNode:

@@ -1,12 +1,17 @@
 package dev.sluice.integration.switchover;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import dev.sluice.integration.availability.HaProxy;
+import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaVersion;
+import dev.sluice.integration.switchover.SwitchoverInstances.Layout;
 import dev.sluice.integration.switchover.SwitchoverLoad.Disruption;
 import dev.sluice.integration.switchover.SwitchoverScenario.Scope;
 import dev.sluice.localcluster.mirror.ClusterAging;
 import java.nio.file.Path;
+import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -41,7 +46,7 @@ class SecuredSwitchoverIT {
     SwitchoverScenario.run(
         lab,
         Scope.WHOLE_CLUSTER,
-        2,
+        Layout.BEHIND_HAPROXY,
         scenario -> {
           moveAllClients(scenario);
           scenario.verify(Disruption.NONE);
@@ -53,10 +58,16 @@ class SecuredSwitchoverIT {
     SwitchoverScenario.run(
         lab,
         Scope.TENANT,
-        2,
+        Layout.BEHIND_HAPROXY,
         scenario -> {
-          moveAllClients(scenario);
-          scenario.checkUnlistedInstance();
+          try (var unlisted = scenario.startUnlistedInstance()) {
+            moveAllClients(scenario);
+            await("the unlisted instance to stop serving")
+                .atMost(JavaClients.TIMEOUT)
+                .until(() -> unlisted.output(0).contains("Refusing all clients"));
+            unlisted.stop(0);
+            assertThat(unlisted.tryStart()).contains("A switchover has moved these topics");
+          }
           assertThat(scenario.sluice("status", "-o", "json").phase()).isEqualTo("committed");
           scenario.verify(Disruption.NONE);
         });
@@ -67,7 +78,7 @@ class SecuredSwitchoverIT {
     SwitchoverScenario.run(
         lab,
         Scope.TENANT,
-        2,
+        Layout.BEHIND_HAPROXY,
         scenario -> {
           moveAllClients(scenario);
           ClusterAging.changeLeaders(lab.targetAdmin(), scenario.topics(), 1);
@@ -81,6 +92,27 @@ class SecuredSwitchoverIT {
           assertThat(scenario.instances().serving()).containsOnly("target");
           scenario.load().awaitProgress("restarts");
           scenario.verify(Disruption.LEADER_CHANGES);
+        });
+  }
+
+  @Test
+  void shouldAppendBatchOnceIfItsRetryReachesOtherInstanceAndLeader() throws Exception {
+    SwitchoverScenario.run(
+        lab,
+        Scope.TENANT,
+        Layout.BEHIND_RELAY,
+        scenario -> {
+          scenario.load().start(scenario.auditConfig("java-idempotent", 20), Set.of());
+          scenario.prepare();
+          scenario.plan();
+
+          scenario.loseResponses(ResponseDroppingRelay.Victims.ALL);
+          scenario.move();
+          ClusterAging.changeLeaders(lab.targetAdmin(), scenario.topics(), 1);
+          scenario.instances().relay().heal(HaProxy.SERVERS.getLast());
+
+          scenario.load().awaitProgress("the move");
+          scenario.verify(Disruption.NONE);
         });
   }
 

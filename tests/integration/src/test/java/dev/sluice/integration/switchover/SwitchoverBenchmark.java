@@ -6,6 +6,7 @@ import dev.sluice.audit.config.AuditRunId;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.integration.fixture.Subprocess;
+import dev.sluice.integration.switchover.SwitchoverInstances.Layout;
 import dev.sluice.integration.switchover.SwitchoverLoad.Disruption;
 import dev.sluice.integration.switchover.SwitchoverScenario.Scope;
 import java.time.Duration;
@@ -37,7 +38,8 @@ class SwitchoverBenchmark {
   @Test
   void shouldTimePauseAndComparison() throws Exception {
     try (var lab = SwitchoverLab.small()) {
-      SwitchoverScenario.run(lab, Scope.WHOLE_CLUSTER, 1, scenario -> measure(lab, scenario));
+      SwitchoverScenario.run(
+          lab, Scope.WHOLE_CLUSTER, Layout.ONE, scenario -> measure(lab, scenario));
     }
   }
 
@@ -60,7 +62,8 @@ class SwitchoverBenchmark {
     var plan =
         scenario.awaitExit(scenario.startCommand(Map.of("JAVA_OPTS", HEAP), "plan", "-o", "json"));
     var planTime = Duration.ofNanos(System.nanoTime() - startNanos);
-    scenario.installMap(plan);
+    assertThat(plan.status()).as(plan.output()).isZero();
+    load.beginEvents();
 
     var restartPauses = new ArrayList<Duration>();
     for (int i = 0; i < RESTARTS; i++) {

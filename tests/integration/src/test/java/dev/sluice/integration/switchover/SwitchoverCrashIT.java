@@ -3,26 +3,15 @@ package dev.sluice.integration.switchover;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.integration.fixture.Subprocess;
+import dev.sluice.integration.switchover.SwitchoverInstances.Layout;
 import dev.sluice.integration.switchover.SwitchoverLoad.Disruption;
 import dev.sluice.integration.switchover.SwitchoverScenario.Scope;
-import dev.sluice.localcluster.mirror.LocalMirror;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -67,7 +56,7 @@ class SwitchoverCrashIT {
   @Test
   void shouldAbortAfterCommandIsKilledUntilCommit() throws Exception {
     runScenario(
-        1,
+        Layout.ONE,
         (scenario, mirror) -> {
           for (var phase : Phase.values()) {
             kill(scenario, mirror, Victim.COMMAND, phase);
@@ -88,16 +77,16 @@ class SwitchoverCrashIT {
 
   @Test
   void shouldFinishWithRunAfterCommandIsKilledInEachPhase() throws Exception {
-    killInEachPhase(Victim.COMMAND, 1);
+    killInEachPhase(Victim.COMMAND, Layout.ONE);
   }
 
   @Test
   void shouldFinishWithRunAfterInstanceIsKilledInEachPhase() throws Exception {
-    killInEachPhase(Victim.INSTANCE, 2);
+    killInEachPhase(Victim.INSTANCE, Layout.BEHIND_HAPROXY);
   }
 
   /** Each run has to clean up after the previous one before it reaches its own phase. */
-  private void killInEachPhase(Victim victim, int instances) throws Exception {
+  private void killInEachPhase(Victim victim, Layout instances) throws Exception {
     runScenario(
         instances,
         (scenario, mirror) -> {
@@ -118,7 +107,7 @@ class SwitchoverCrashIT {
   }
 
   /** Plans a switchover, lets it crash, and finishes it with {@code run}. */
-  private void runScenario(int instances, Crashes crashes) throws Exception {
+  private void runScenario(Layout instances, Crashes crashes) throws Exception {
     Subprocess.assumeInstalled("curl");
     SwitchoverScenario.run(
         lab,
@@ -194,78 +183,5 @@ class SwitchoverCrashIT {
               return exited || held.get();
             });
     return held.get();
-  }
-
-  /** Serves the requests of a {@code stopCommand} and a {@code startCommand}. */
-  private static final class MirrorCommands implements AutoCloseable {
-
-    /**
-     * Holds one stop.
-     *
-     * @param proceed completed with false to drop the request, as if its process had died too
-     */
-    record Gate(
-        boolean afterStop, CompletableFuture<Boolean> reached, CompletableFuture<Boolean> proceed) {
-
-      boolean pass() {
-        reached.complete(true);
-        return proceed.completeOnTimeout(false, 5, TimeUnit.MINUTES).join();
-      }
-    }
-
-    private final LocalMirror mirror;
-    private final String connector;
-    private final HttpServer server;
-    private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
-    private final AtomicReference<@Nullable Gate> nextGate = new AtomicReference<>();
-
-    MirrorCommands(LocalMirror mirror, String connector) throws IOException {
-      this.mirror = mirror;
-      this.connector = connector;
-      server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-      server.setExecutor(executor);
-      server.createContext("/", this::handle);
-      server.start();
-    }
-
-    String yaml() {
-      var curl = "curl -fsS --noproxy 127.0.0.1 http://127.0.0.1:" + server.getAddress().getPort();
-      return "{ stopCommand: '%s/stop', startCommand: '%s/start' }".formatted(curl, curl);
-    }
-
-    Gate holdNextStop(boolean afterStop) {
-      var gate = new Gate(afterStop, new CompletableFuture<>(), new CompletableFuture<>());
-      nextGate.set(gate);
-      return gate;
-    }
-
-    private void handle(HttpExchange exchange) throws IOException {
-      try (exchange) {
-        if (exchange.getRequestURI().getPath().equals("/start")) {
-          mirror.resume(connector);
-        } else {
-          stop();
-        }
-        exchange.sendResponseHeaders(204, -1);
-      } catch (InterruptedException e) {
-        throw new IOException(e);
-      }
-    }
-
-    private void stop() throws IOException, InterruptedException {
-      var gate = nextGate.getAndSet(null);
-      if (gate == null || gate.afterStop() || gate.pass()) {
-        mirror.stop(connector);
-      }
-      if (gate != null && gate.afterStop()) {
-        var _ = gate.pass();
-      }
-    }
-
-    @Override
-    public void close() {
-      server.stop(0);
-      executor.shutdownNow();
-    }
   }
 }

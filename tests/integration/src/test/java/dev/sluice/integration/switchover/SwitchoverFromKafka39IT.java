@@ -1,6 +1,7 @@
 package dev.sluice.integration.switchover;
 
 import dev.sluice.integration.fixture.KafkaVersion;
+import dev.sluice.integration.switchover.SwitchoverInstances.Layout;
 import dev.sluice.integration.switchover.SwitchoverLoad.Disruption;
 import dev.sluice.integration.switchover.SwitchoverScenario.Scope;
 import java.nio.file.Path;
@@ -44,7 +45,7 @@ class SwitchoverFromKafka39IT {
     SwitchoverScenario.run(
         lab,
         scope,
-        2,
+        Layout.BEHIND_HAPROXY,
         scenario -> {
           SecuredSwitchoverIT.moveAllClients(scenario);
           scenario.verify(Disruption.NONE);

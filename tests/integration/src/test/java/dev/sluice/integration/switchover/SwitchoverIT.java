@@ -3,22 +3,28 @@ package dev.sluice.integration.switchover;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.audit.config.AuditRunId;
 import dev.sluice.audit.ledger.RecordPayload;
+import dev.sluice.integration.availability.HaProxy;
 import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.Subprocess;
 import dev.sluice.integration.switchover.PositionedConsumer.Kind;
+import dev.sluice.integration.switchover.SwitchoverInstances.Layout;
 import dev.sluice.integration.switchover.SwitchoverLoad.Disruption;
 import dev.sluice.integration.switchover.SwitchoverScenario.Scope;
+import dev.sluice.localcluster.LocalCluster;
+import dev.sluice.localcluster.LocalNode;
+import dev.sluice.localcluster.ports.FreePorts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Properties;
+import java.util.Set;
 import java.util.function.Predicate;
-import org.apache.kafka.clients.admin.OffsetSpec;
-import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.streams.KafkaStreams;
@@ -36,13 +42,14 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
-/** The control, a faulty mirror and Kafka Streams, on small clusters. */
+/** The control, lost responses, a fence that remains, and Kafka Streams, on small clusters. */
 @Tag("acceptance")
 @ResourceLock(SwitchoverLab.LOCK)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class SwitchoverIT {
 
   private static final String STREAMS_ID = AuditRunId.PREFIX + "counter";
+  private static final String PROBE = "probe";
   private static final String STORE = "counts";
 
   /** The number of keys over which the audit spreads its sequence numbers. */
@@ -66,7 +73,7 @@ class SwitchoverIT {
     SwitchoverScenario.run(
         lab,
         Scope.TENANT,
-        1,
+        Layout.ONE,
         scenario -> {
           scenario
               .load()
@@ -103,90 +110,138 @@ class SwitchoverIT {
         });
   }
 
+  /** The retry of a batch that the source has appended arrives after the move. */
   @Test
-  void shouldRefuseDuplicateInMirror() throws Exception {
-    assertRefusedAfterShiftingMirror(-1);
-  }
-
-  @Test
-  void shouldRefuseMissingRecordInMirror() throws Exception {
-    assertRefusedAfterShiftingMirror(1);
-  }
-
-  /** The fault comes after an accepted plan, so that {@code run} has to find it too. */
-  private void assertRefusedAfterShiftingMirror(int records) throws Exception {
+  void shouldAppendBatchOfEveryClientOnceIfItsResponseWasLost(@TempDir Path clientsDir)
+      throws Exception {
     SwitchoverScenario.run(
         lab,
         Scope.TENANT,
-        1,
+        Layout.BEHIND_RELAY,
         scenario -> {
-          scenario.startLoad("java-idempotent", 50);
+          var config = scenario.auditConfig("java-idempotent,others", 10);
+          scenario.load().start(scenario.load().withIdempotence(config, clientsDir), Set.of());
           scenario.prepare();
           scenario.plan();
-          shiftMirror(lab, scenario, records);
 
-          var run = scenario.sluice("run", "--yes");
-          var plan = scenario.sluice("plan", "-o", "json");
+          scenario.loseResponses(ResponseDroppingRelay.Victims.PRODUCERS);
+          scenario.move();
+          scenario.instances().relay().heal(HaProxy.SERVERS.getFirst());
 
-          assertThat(run.status()).as(run.output()).isNotZero();
-          assertThat(run.output()).contains(scenario.topic());
-          assertThat(plan.status()).as(plan.output()).isNotZero();
-          assertThat(plan.refusals()).anyMatch(message -> message.contains(scenario.topic()));
-          scenario.assertAborted();
+          scenario.load().awaitProgress("the move");
+          scenario.verify(Disruption.CRASHES);
+        });
+  }
+
+  /** The fence outlasts the pause, so the clients meet it. */
+  @Test
+  void shouldGiveEveryClientOnlyRetriableErrorsWhileFenceRemains() throws Exception {
+    SwitchoverScenario.run(
+        lab,
+        Scope.TENANT,
+        Layout.ONE,
+        scenario -> {
+          scenario.load().start(scenario.auditConfig("java-idempotent,others", 10), Set.of());
+          new JavaClients(lab.source().bootstrapServers())
+              .createTopic(scenario.prefix() + PROBE, 1, 2);
+          scenario.prepare();
+          scenario.plan();
+          killCommandBehindFence(scenario);
+
+          try (var producer =
+              new JavaClients(scenario.instances().bootstrapServers()).producer(Map.of())) {
+            await("the end of the pause")
+                .atMost(JavaClients.TIMEOUT)
+                .until(() -> scenario.instances().serving().contains("source"));
+            var send = producer.send(new ProducerRecord<>(PROBE, "v"));
+            await("a retry")
+                .atMost(JavaClients.TIMEOUT)
+                .until(() -> send.isDone() || retries(producer) >= 3);
+            var abort = scenario.sluice("abort");
+            assertThat(abort.status()).as(abort.output()).isZero();
+            assertThat(send.get().offset()).isZero();
+          }
+
+          scenario.load().awaitProgress("the abort");
           scenario.verify(Disruption.NONE);
         });
   }
 
-  /** Moves MirrorMaker's position in one partition, so that it repeats or skips records. */
-  private static void shiftMirror(SwitchoverLab lab, SwitchoverScenario scenario, int records)
-      throws Exception {
-    var mirror = lab.mirror();
-    var path = "/connectors/" + scenario.connector() + "/offsets";
-    mirror.stop(scenario.connector());
-    var offsets = new ObjectMapper().readTree(mirror.request("GET", path, ""));
-    var entry =
-        offsets
-            .path("offsets")
-            .valueStream()
-            .filter(candidate -> candidate.at("/partition/topic").asText().equals(scenario.topic()))
-            .findFirst()
-            .orElseThrow();
-    var partition = new TopicPartition(scenario.topic(), entry.at("/partition/partition").asInt());
-    long lastCopied = entry.at("/offset/offset").asLong() + records;
-    ((ObjectNode) entry.path("offset")).put("offset", lastCopied);
-    await("records after the fault")
-        .atMost(JavaClients.TIMEOUT)
-        .until(
-            () ->
-                SwitchoverLab.offsets(
-                            lab.sourceAdmin(), List.of(scenario.topic()), OffsetSpec.latest())
-                        .getOrDefault(partition, 0L)
-                    > lastCopied + 5);
-    var _ = mirror.request("PATCH", path, offsets.toString());
-    mirror.resume(scenario.connector());
-    scenario.awaitMirror();
+  private static double retries(KafkaProducer<?, ?> producer) {
+    return producer.metrics().values().stream()
+        .filter(metric -> metric.metricName().name().equals("record-retry-total"))
+        .mapToDouble(metric -> (Double) metric.metricValue())
+        .max()
+        .orElse(0);
   }
 
   @Test
-  void shouldKeepStateOfStreamsApplicationOrRefuseIt(@TempDir Path stateDir) throws Exception {
+  void shouldReopenSourceWhileTargetIsDown() throws Exception {
     SwitchoverScenario.run(
         lab,
         Scope.TENANT,
-        1,
+        Layout.ONE,
+        scenario -> {
+          scenario.load().start(scenario.auditConfig("java-idempotent", 10), Set.of());
+          scenario.prepare();
+          scenario.plan();
+          killCommandBehindFence(scenario);
+
+          lab.target().nodes().forEach(LocalNode::kill);
+          try {
+            var abort = scenario.sluice("abort");
+            assertThat(scenario.isFenced()).as("fence").isFalse();
+            assertThat(abort.status()).isEqualTo(1);
+            assertThat(abort.output()).contains("The source accepts writes");
+            scenario.load().awaitProgress("the abort");
+          } finally {
+            lab.target().nodes().forEach(LocalNode::start);
+            lab.target().awaitReady(LocalCluster.START_TIMEOUT);
+          }
+
+          scenario.move();
+          scenario.load().awaitProgress("the move");
+          scenario.verify(Disruption.NONE);
+        });
+  }
+
+  /** The command cannot commit, because one of its ways to the instance stops responding. */
+  private void killCommandBehindFence(SwitchoverScenario scenario) throws Exception {
+    Subprocess.assumeInstalled("curl");
+    int port = FreePorts.allocate();
+    try (var mirror = new MirrorCommands(lab.mirror(), scenario.connector());
+        var api = scenario.instances().relayManagementApi(port)) {
+      scenario.configure(mirror.yaml(), List.of("http://127.0.0.1:" + port), "");
+      var gate = mirror.holdNextStop(true);
+      try (var run = scenario.startCommand(Map.of(), "run")) {
+        await("the mirror's stop")
+            .atMost(JavaClients.TIMEOUT)
+            .until(() -> gate.reached().isDone() || run.exitsWithin(Duration.ZERO));
+        assertThat(gate.reached()).as(run.output()).isDone();
+        api.dropResponses(ResponseDroppingRelay.Victims.ALL);
+        gate.proceed().complete(true);
+        await("the fence").atMost(JavaClients.TIMEOUT).until(scenario::isFenced);
+        run.kill();
+      }
+    }
+    scenario.configureMirror(scenario.connectYaml());
+  }
+
+  @Test
+  void shouldKeepStateOfStreamsApplication(@TempDir Path stateDir) throws Exception {
+    SwitchoverScenario.run(
+        lab,
+        Scope.TENANT,
+        Layout.ONE,
         scenario -> {
           scenario.startLoad("java-idempotent", 200);
           long records;
           try (var streams = startCounter(scenario, stateDir.resolve("first"))) {
             awaitCount(streams, count -> count > 2 * KEYS);
             scenario.prepare();
-            var plan = scenario.tryPlan();
-            if (plan.status() != 0) {
-              assertThat(plan.refusals())
-                  .isNotEmpty()
-                  .allMatch(message -> message.contains(STREAMS_ID));
-              return;
-            }
-            scenario.installMap(plan);
+            assertThat(scenario.tryPlan().output())
+                .contains("Kafka Streams application " + scenario.prefix() + STREAMS_ID);
+            scenario.plan();
             scenario.move();
             scenario.checkAfterMove();
             records = scenario.verify(Disruption.NONE).records();

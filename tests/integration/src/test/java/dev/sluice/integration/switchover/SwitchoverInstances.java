@@ -25,7 +25,9 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** The proxy processes of the virtual cluster {@code orders}: one, or two behind HAProxy. */
+/**
+ * The proxy processes of the virtual cluster {@code orders}: one, or two behind HAProxy or a relay.
+ */
 final class SwitchoverInstances implements AutoCloseable {
 
   private static final String CLIENT_HOST = "127.0.0.1";
@@ -38,6 +40,7 @@ final class SwitchoverInstances implements AutoCloseable {
   private final Path dir;
   private final List<String> hosts;
   private final @Nullable HaProxy haProxy;
+  private final @Nullable ResponseDroppingRelay relay;
 
   /** The latest process of each instance. */
   private final Map<Integer, SluiceProcess> processes = new ConcurrentHashMap<>();
@@ -47,14 +50,40 @@ final class SwitchoverInstances implements AutoCloseable {
    *
    * @param prefix the tenant's prefix, or empty for the whole cluster
    */
-  SwitchoverInstances(SwitchoverLab lab, int count, String prefix, Path dir) throws IOException {
-    assumeTrue(count == 1 || HaProxy.executable().isPresent(), "HAProxy is not installed");
+  SwitchoverInstances(SwitchoverLab lab, Layout layout, String prefix, Path dir)
+      throws IOException {
+    assumeTrue(
+        layout != Layout.BEHIND_HAPROXY || HaProxy.executable().isPresent(),
+        "HAProxy is not installed");
     this.lab = lab;
     this.prefix = prefix;
     this.dir = Files.createDirectories(dir);
-    hosts = count == 1 ? List.of(CLIENT_HOST) : HaProxy.SERVERS;
+    hosts = layout == Layout.ONE ? List.of(CLIENT_HOST) : HaProxy.SERVERS;
+    haProxy =
+        layout == Layout.BEHIND_HAPROXY
+            ? new HaProxy(port, port + LAST_BROKER_ID, managementPort, dir)
+            : null;
+    relay =
+        layout == Layout.BEHIND_RELAY
+            ? new ResponseDroppingRelay(port, LAST_BROKER_ID + 1, hosts.getFirst(), port)
+            : null;
     configure(lab.source(), "");
-    haProxy = count == 1 ? null : new HaProxy(port, port + LAST_BROKER_ID, managementPort, dir);
+  }
+
+  /** How many instances there are, and what is in front of them. */
+  enum Layout {
+    ONE,
+    BEHIND_HAPROXY,
+    BEHIND_RELAY
+  }
+
+  ResponseDroppingRelay relay() {
+    return Objects.requireNonNull(relay);
+  }
+
+  /** Returns another way to the first instance's management API, which the caller must close. */
+  ResponseDroppingRelay relayManagementApi(int listenPort) throws IOException {
+    return new ResponseDroppingRelay(listenPort, 1, hosts.getFirst(), managementPort);
   }
 
   String bootstrapServers() {
@@ -102,7 +131,7 @@ final class SwitchoverInstances implements AutoCloseable {
                   hosts.get(instance),
                   LAST_BROKER_ID,
                   lab.gatewayTlsYaml(),
-                  hosts.size() == 1
+                  haProxy == null
                       ? ""
                       : "proxyProtocol: { mode: required, trustedSenders: [ "
                           + CLIENT_HOST
@@ -166,6 +195,30 @@ final class SwitchoverInstances implements AutoCloseable {
     }
   }
 
+  /** Returns the outcome of a reload of the first instance, as JSON. */
+  String tryReload() throws InterruptedException {
+    try (var client = client(0)) {
+      return client.postForOutcome("/api/v1/reload", "").toString();
+    }
+  }
+
+  /** Starts the first instance, and returns its output once it has exited or serves. */
+  String tryStart() throws Exception {
+    saveLogAndClose(0);
+    var process = SluiceProcess.start("proxy", "-c", configFile(0).toString());
+    processes.put(0, process);
+    try (var client = client(0)) {
+      await()
+          .atMost(JavaClients.TIMEOUT)
+          .until(() -> process.exitsWithin(Duration.ZERO) || isReady(client));
+    }
+    return process.output();
+  }
+
+  String output(int instance) {
+    return process(instance).output();
+  }
+
   /** Returns the cluster that each instance says it serves. */
   List<String> serving() throws InterruptedException {
     var sides = new ArrayList<String>();
@@ -199,7 +252,8 @@ final class SwitchoverInstances implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    try (var _ = haProxy) {
+    try (var _ = haProxy;
+        var _ = relay) {
       for (int instance = 0; instance < hosts.size(); instance++) {
         saveLogAndClose(instance);
       }

@@ -10,7 +10,7 @@ import dev.sluice.integration.fixture.DeliveryAudits;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.SecuredCluster;
-import dev.sluice.lifecycle.switchover.Markers;
+import dev.sluice.lifecycle.switchover.ControlRecord;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.config.KafkaClasspath;
 import dev.sluice.localcluster.config.LocalClusterConfig;
@@ -153,9 +153,12 @@ final class SwitchoverLab implements AutoCloseable {
     for (var prefix : List.of(TENANTS, AuditRunId.PREFIX)) {
       acls.add(allow(APP, prefixed(ResourceType.TOPIC, prefix), AclOperation.ALL));
       acls.add(allow(APP, prefixed(ResourceType.GROUP, prefix), AclOperation.ALL));
-      acls.add(allow(DISCOVERY, prefixed(ResourceType.TOPIC, prefix), AclOperation.DESCRIBE));
     }
-    acls.add(allow(DISCOVERY, prefixed(ResourceType.TOPIC, Markers.PREFIX), AclOperation.DESCRIBE));
+    acls.add(
+        allow(
+            DISCOVERY,
+            prefixed(ResourceType.TOPIC, ControlRecord.TOPIC_PREFIX),
+            AclOperation.READ));
     return acls;
   }
 
@@ -285,10 +288,10 @@ final class SwitchoverLab implements AutoCloseable {
     return targetAdmin;
   }
 
-  /** Returns a cluster's topics without Kafka's internal ones and the markers. */
+  /** Returns a cluster's topics without Kafka's internal ones and those of the two logs. */
   static Set<String> topics(Admin admin) throws Exception {
     var topics = new TreeSet<>(getResult(admin.listTopics().names()));
-    topics.removeIf(topic -> topic.startsWith(Markers.PREFIX));
+    topics.removeIf(topic -> topic.startsWith(ControlRecord.TOPIC_PREFIX));
     return topics;
   }
 
@@ -308,7 +311,7 @@ final class SwitchoverLab implements AutoCloseable {
     return offsets;
   }
 
-  /** Deletes the markers too, so that the whole cluster can be moved again. */
+  /** Deletes the two logs too, so that the whole cluster can be moved again. */
   void deleteTopics() throws Exception {
     for (var admin : List.of(sourceAdmin, targetAdmin)) {
       await("the deletion of all topics")

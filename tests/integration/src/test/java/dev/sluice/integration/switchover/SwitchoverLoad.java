@@ -23,11 +23,16 @@ import dev.sluice.audit.report.ReportTable;
 import dev.sluice.integration.fixture.DeliveryAudits;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.switchover.PositionedConsumer.Kind;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -59,10 +64,12 @@ final class SwitchoverLoad implements AutoCloseable {
   private static final Set<String> IDEMPOTENT =
       Set.of("java-idempotent", "franz-go", "kafka-python");
 
-  /** A client has exited, or a producer could not deliver a batch in minutes. */
+  /**
+   * A client has exited, or a producer has met the fence or could not deliver a batch in minutes.
+   */
   private static final Pattern FATAL =
       Pattern.compile(
-          "exited (with status|unexpectedly)|did not exit|Producer is closed forcefully|Expiring");
+          "exited (with status|unexpectedly)|did not exit|Producer is closed forcefully|Expiring|(?i:too.?large|larger than)");
 
   /** What happens to the clients besides the switchover. */
   enum Disruption {
@@ -75,6 +82,7 @@ final class SwitchoverLoad implements AutoCloseable {
 
   private final SwitchoverLab lab;
   private final String prefix;
+  private final Set<String> idempotent = new HashSet<>(IDEMPOTENT);
   private final List<AuditConfig> configs = new ArrayList<>();
   private final List<Audit> audits = new ArrayList<>();
   private final List<PositionedConsumer> consumers = new ArrayList<>();
@@ -137,6 +145,21 @@ final class SwitchoverLoad implements AutoCloseable {
     await("consumers to read every partition")
         .atMost(JavaClients.TIMEOUT)
         .until(() -> consumers.stream().allMatch(PositionedConsumer::isPositioned));
+  }
+
+  /**
+   * Returns a configuration in which all producers are idempotent, through scripts in a directory.
+   */
+  AuditConfig withIdempotence(AuditConfig config, Path dir) throws IOException {
+    for (var type : config.clients().externalClients()) {
+      var launcher =
+          DeliveryAudits.CLIENTS_DIR.toAbsolutePath().resolve("bin").resolve(type.clientName());
+      var script = Files.createDirectories(dir.resolve("bin")).resolve(type.clientName());
+      Files.writeString(script, "#!/bin/sh\nAUDIT_IDEMPOTENCE=1 exec '" + launcher + "'\n");
+      Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
+      idempotent.add(type.clientName());
+    }
+    return config.withClientsDir(dir);
   }
 
   private void addGroup(String consumer, String producer) {
@@ -272,16 +295,16 @@ final class SwitchoverLoad implements AutoCloseable {
         && !(name.equals("java-acks1") && disruption == Disruption.LEADER_CHANGES)) {
       requireNone(name, "lost", client.total(AuditMetric.LOST));
     }
-    if (IDEMPOTENT.contains(name) || assigns) {
+    if (idempotent.contains(name) || assigns) {
       requireNone(name, "duplicated", client.total(AuditMetric.DUPLICATED));
     } else if (client.role() == ClientReport.Role.CONSUMER) {
       requireNone(
           name, "was reset and reread", client.count(AuditMetric.DUPLICATED, AuditPhase.WARM_UP));
     }
-    if (IDEMPOTENT.contains(name.replace("-reader", "")) || kind.isPresent()) {
+    if (idempotent.contains(name.replace("-reader", "")) || kind.isPresent()) {
       requireNone(name, "reordered", client.total(AuditMetric.REORDERED));
     }
-    if (assigns || (IDEMPOTENT.contains(name) && disruption != Disruption.CRASHES)) {
+    if (assigns || (idempotent.contains(name) && disruption != Disruption.CRASHES)) {
       requireNone(name, "exceptions", client.count(AuditMetric.EXCEPTIONS, AuditPhase.EVENT));
     }
     client.phases().values().stream()

@@ -6,18 +6,19 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.sluice.switchover.SwitchoverMapFile;
 import dev.sluice.audit.config.AuditConfig;
 import dev.sluice.audit.config.AuditRunId;
 import dev.sluice.audit.config.ClientSelection;
 import dev.sluice.audit.config.LoadProfile;
-import dev.sluice.filters.switchover.SwitchoverMap;
+import dev.sluice.integration.fixture.ControlLogs;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.integration.switchover.PositionedConsumer.Kind;
-import dev.sluice.lifecycle.switchover.Markers;
+import dev.sluice.integration.switchover.SwitchoverInstances.Layout;
+import dev.sluice.lifecycle.switchover.ControlLog;
 import dev.sluice.localcluster.mirror.ClusterAging;
+import dev.sluice.switchover.SwitchoverPlan;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,12 +34,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.ProducerState;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.RecordTooLargeException;
-import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /**
  * One virtual cluster with its instances, clients and connector, and the steps of its switchover.
@@ -102,18 +103,17 @@ final class SwitchoverScenario {
   }
 
   /** Starts the instances, runs the body and cleans up. */
-  static void run(SwitchoverLab lab, Scope scope, int instanceCount, Body body) throws Exception {
+  static void run(SwitchoverLab lab, Scope scope, Layout layout, Body body) throws Exception {
     var name = UUID.randomUUID().toString().substring(0, 8);
     var prefix = scope == Scope.TENANT ? SwitchoverLab.TENANTS + name + "." : "";
     var dir = Path.of("target", "switchover", name).toAbsolutePath();
     log("scenario " + dir);
     lab.deleteTopics();
-    try (var instances = new SwitchoverInstances(lab, instanceCount, prefix, dir);
+    try (var instances = new SwitchoverInstances(lab, layout, prefix, dir);
         var load = new SwitchoverLoad(lab, prefix)) {
       var scenario = new SwitchoverScenario(lab, name, prefix, dir, instances, load);
       try {
-        scenario.configureMirror(
-            "{ connectUrl: '%s', connector: 'c%s' }".formatted(lab.mirror().url(), name));
+        scenario.configureMirror(scenario.connectYaml());
         instances.start();
         body.run(scenario);
       } finally {
@@ -189,6 +189,22 @@ final class SwitchoverScenario {
 
   /** Writes the command's file with the given value of {@code mirror}. */
   void configureMirror(String mirror) throws IOException {
+    configure(mirror, instances.managementUrls(), "");
+  }
+
+  void declareStopped(String transactionalId) throws IOException {
+    configure(
+        connectYaml(),
+        instances.managementUrls(),
+        "stoppedTransactionalIds: [ '" + transactionalId + "' ]");
+  }
+
+  String connectYaml() {
+    return "{ connectUrl: '%s', connector: '%s' }".formatted(lab.mirror().url(), connector());
+  }
+
+  /** Writes the command's file, with one more line. */
+  void configure(String mirror, List<String> urls, String line) throws IOException {
     Files.writeString(
         dir.resolve("switchover.yaml"),
         """
@@ -196,14 +212,15 @@ final class SwitchoverScenario {
         instances: [ '%s' ]
         source: %s
         target: %s
-        map: orders-map.json
         mirror: %s
+        %s
         """
             .formatted(
-                String.join("', '", instances.managementUrls()),
+                String.join("', '", urls),
                 lab.commandYaml(lab.source()),
                 lab.commandYaml(lab.target()),
-                mirror));
+                mirror,
+                line));
   }
 
   AuditConfig auditConfig(String clients, int recordsPerSecond) {
@@ -224,9 +241,25 @@ final class SwitchoverScenario {
 
   /** Runs {@code prepare} and starts the mirror with the configuration that it prints. */
   void prepare() throws Exception {
+    startMirror(prepareTarget());
+  }
+
+  /**
+   * Runs {@code prepare}, gives the instances the target, and returns the mirror's configuration.
+   */
+  String prepareTarget() throws Exception {
     var prepare = sluice("prepare");
     assertThat(prepare.status()).as(prepare.output()).isZero();
-    startMirror(prepare.stdout());
+    if (instances.serving().contains("")) {
+      configureSwitchover();
+      instances.reload();
+    }
+    return prepare.stdout();
+  }
+
+  void configureSwitchover() throws IOException {
+    instances.configure(
+        lab.source(), "switchover: { to: %s }".formatted(lab.upstreamYaml(lab.target())));
   }
 
   /** Starts the mirror, and waits until it and the groups have passed the current log ends. */
@@ -263,44 +296,40 @@ final class SwitchoverScenario {
   }
 
   /** Runs {@code plan} until it succeeds or the attempts are used up. */
-  Exit tryPlan() throws Exception {
-    var plan = sluice("plan", "-o", "json");
+  Exit tryPlan(String... options) throws Exception {
+    var plan = sluiceJson("plan", options);
     for (int attempt = 1; plan.status() != 0 && attempt < MAX_ATTEMPTS; attempt++) {
       awaitMirror();
-      plan = sluice("plan", "-o", "json");
+      plan = sluiceJson("plan", options);
     }
     return plan;
   }
 
-  /** Runs {@code plan} and gives the map to the instances. */
-  void plan() throws Exception {
-    installMap(tryPlan());
+  /** Requires {@code plan} to succeed. Whatever happens to the clients from now on is an event. */
+  void plan(String... options) throws Exception {
+    var plan = tryPlan(options);
+    assertThat(plan.status()).as(plan.output()).isZero();
+    load.beginEvents();
   }
 
-  void installMap(Exit plan) throws Exception {
-    assertThat(plan.status()).as(plan.output()).isZero();
-    var map = map();
-    assertThat(map.epochShift()).as("epoch shift of an aged source").isGreaterThan(5);
-    assertThat(map.topics())
-        .hasEntrySatisfying(
-            topic(),
-            topic ->
-                assertThat(topic.deltas())
-                    .doesNotHaveDuplicates()
-                    .allMatch(delta -> delta >= 1_000));
-    load.beginEvents();
-    instances.configure(
-        lab.source(),
-        "switchover: { to: %s, map: orders-map.json }".formatted(lab.upstreamYaml(lab.target())));
-    instances.reload();
-    await("the instances to serve the source")
+  /**
+   * Drops responses, and waits until the source has appended a batch that is going to be retried.
+   */
+  void loseResponses(ResponseDroppingRelay.Victims victims) throws Exception {
+    var ends = SwitchoverLab.offsets(lab.sourceAdmin(), List.of(topic()), OffsetSpec.latest());
+    instances.relay().dropResponses(victims);
+    await("a batch without a response")
         .atMost(JavaClients.TIMEOUT)
-        .untilAsserted(() -> assertThat(instances.serving()).containsOnly("source"));
+        .until(
+            () ->
+                !ends.equals(
+                    SwitchoverLab.offsets(
+                        lab.sourceAdmin(), List.of(topic()), OffsetSpec.latest())));
   }
 
   /** Repeats {@code run} until it exits with 0. Each failure must leave a clean state. */
-  void move() throws Exception {
-    var run = sluice("run", "--yes", "-o", "json");
+  void move(String... options) throws Exception {
+    var run = sluiceJson("run", options);
     for (int attempt = 1; run.status() != 0; attempt++) {
       assertThat(attempt)
           .as("attempts; the last one said: %s", run.output())
@@ -309,10 +338,10 @@ final class SwitchoverScenario {
         assertAborted();
         awaitMirror();
       }
-      run = sluice("run", "--yes", "-o", "json");
+      run = sluiceJson("run", options);
     }
     assertThat(run.phase()).isEqualTo("committed");
-    assertThat(isCommitted()).as("commit marker").isTrue();
+    assertThat(isCommitted()).as("commit").isTrue();
     assertThat(instances.serving()).containsOnly("target");
     assertThat(lab.mirror().isRunning(connector())).as("mirror running after the move").isFalse();
   }
@@ -321,7 +350,7 @@ final class SwitchoverScenario {
    * Asserts that the source accepts writes and is mirrored, and waits for the clients to use it.
    */
   void assertAborted() throws Exception {
-    assertThat(isCommitted()).as("commit marker").isFalse();
+    assertThat(isCommitted()).as("commit").isFalse();
     await("the state after an abort")
         .atMost(JavaClients.TIMEOUT)
         .pollDelay(Duration.ZERO)
@@ -336,6 +365,15 @@ final class SwitchoverScenario {
 
   /** Releases the waiting consumers, and checks the clients, the fence and the producer IDs. */
   void checkAfterMove() throws Exception {
+    var map = SwitchoverPlan.parse(controlLog().plan()).map();
+    assertThat(map.epochShift()).as("epoch shift of an aged source").isGreaterThan(5);
+    assertThat(map.topics())
+        .hasEntrySatisfying(
+            topic(),
+            topic ->
+                assertThat(topic.deltas())
+                    .doesNotHaveDuplicates()
+                    .allMatch(delta -> delta >= 1_000));
     load.releaseConsumers();
     load.awaitProgress("the move");
     checkFenced("a direct producer", lab.servers(lab.source()), topic());
@@ -355,11 +393,15 @@ final class SwitchoverScenario {
     }
   }
 
-  /** Starts an instance that the command does not know and that has no map, and writes to it. */
-  void checkUnlistedInstance() throws Exception {
-    try (var unlisted = new SwitchoverInstances(lab, 1, prefix, dir.resolve("unlisted"))) {
+  /** Starts an instance that the command does not know and that has no {@code switchover}. */
+  SwitchoverInstances startUnlistedInstance() throws Exception {
+    var unlisted = new SwitchoverInstances(lab, Layout.ONE, prefix, dir.resolve("unlisted"));
+    try {
       unlisted.start();
-      checkFenced("an unlisted instance", unlisted.bootstrapServers(), SwitchoverLoad.TOPIC);
+      return unlisted;
+    } catch (Exception | AssertionError e) {
+      unlisted.close();
+      throw e;
     }
   }
 
@@ -402,23 +444,20 @@ final class SwitchoverScenario {
   }
 
   boolean isCommitted() throws Exception {
-    var markers =
-        getResult(lab.targetAdmin().listTopics().names()).stream()
-            .filter(topic -> topic.startsWith(Markers.PREFIX))
-            .toList();
-    try {
-      return getResult(lab.targetAdmin().describeTopics(markers).allTopicNames()).values().stream()
-          .anyMatch(marker -> marker.partitions().size() == Markers.COMMITTED_PARTITIONS);
-    } catch (ExecutionException e) {
-      if (e.getCause() instanceof UnknownTopicOrPartitionException) {
-        return isCommitted(); // The two requests went to different brokers.
-      }
-      throw e;
-    }
+    return controlLog().isCommitted();
   }
 
-  private SwitchoverMap map() throws IOException {
-    return SwitchoverMapFile.parse(Files.readString(dir.resolve("orders-map.json"))).map();
+  private ControlLog controlLog() throws Exception {
+    return ControlLogs.read(lab.target(), lab.targetAdmin(), prefix);
+  }
+
+  String controlTopic() {
+    return ControlLog.topicFor(prefix);
+  }
+
+  Exit sluiceJson(String command, String... options) throws Exception {
+    return sluice(
+        command, Stream.concat(Stream.of(options), Stream.of("-o", "json")).toArray(String[]::new));
   }
 
   Exit sluice(String command, String... options) throws Exception {

@@ -7,13 +7,20 @@ import java.util.function.Supplier;
 enum CutoverInvariant {
   /** Once the target may accept a client's write, no broker of the source would accept one. */
   ONE_WRITABLE_CLUSTER,
-  /** At the commit, the target has every record that the source has acknowledged. */
-  NO_LOST_RECORD,
-  /** The mirror is stopped at the commit. */
-  MIRROR_STOPPED,
+  /** After a commit, the target has each acknowledged record once, unless the source deleted it. */
+  EXACTLY_ONCE,
+
+  /** At the commit, the target has no record that the source had deleted before the pause. */
+  NO_DELETED_RECORD,
+
+  /** A producer behind a listed instance gets only retriable errors. */
+  NO_FATAL_ERROR,
+
+  /** Without the target, {@code abort} reopens the source unless the attempt is claimed. */
+  REOPENS_WITHOUT_TARGET,
   /** No command begins to fence later than ten seconds into its pause. */
   NO_LATE_FENCE,
-  /** A command reports a commit or an abort only if the markers have it. */
+  /** A command reports a commit only if a control log has had it. */
   TRUE_REPORT,
   /** Without faults, {@code run} moves every instance, and {@code abort} restores everything. */
   FINISHES;

@@ -1,14 +1,20 @@
 package dev.sluice.simulation.switchover;
 
+import dev.sluice.filters.switchover.ProducerTable;
+import dev.sluice.lifecycle.switchover.ControlLog;
 import dev.sluice.lifecycle.switchover.CutoverState;
-import dev.sluice.lifecycle.switchover.CutoverState.Phase;
 import dev.sluice.lifecycle.switchover.CutoverState.Result;
 import dev.sluice.lifecycle.switchover.CutoverState.Step;
+import dev.sluice.lifecycle.switchover.FenceLog;
+import dev.sluice.lifecycle.switchover.InstanceState;
 import dev.sluice.simulation.Mutant;
+import java.time.Instant;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.stream.IntStream;
 
-/** Faulty variants of {@link CutoverState} that the simulation must detect. */
+/** Faulty variants of a switchover's decisions that the simulation must detect. */
 final class CutoverMutants {
 
   private static final Result SUCCEEDED = new Result.Succeeded();
@@ -16,63 +22,125 @@ final class CutoverMutants {
   private CutoverMutants() {}
 
   static List<Mutant<CutoverUnderTest>> all() {
-    var unsafe = Set.of(CutoverInvariant.ONE_WRITABLE_CLUSTER, CutoverInvariant.NO_LOST_RECORD);
+    var unsafe = Set.of(CutoverInvariant.ONE_WRITABLE_CLUSTER, CutoverInvariant.EXACTLY_ONCE);
     return List.of(
         new Mutant<>("does not fence", unsafe, skipping(Step.FENCE)),
         new Mutant<>("ignores a failed fence", unsafe, ignoringFailureOf(Step.FENCE)),
         new Mutant<>(
             "does not verify behind the fence",
-            CutoverInvariant.NO_LOST_RECORD,
-            skipping(Step.VERIFY)),
+            CutoverInvariant.EXACTLY_ONCE,
+            ignoringFailureOf(Step.VERIFY)),
         new Mutant<>(
-            "does not stop the mirror",
-            CutoverInvariant.MIRROR_STOPPED,
-            skipping(Step.STOP_MIRROR)),
-        new Mutant<>("unfences without an abort marker", unsafe, skipping(Step.ABORT)),
+            "does not trim the target", CutoverInvariant.NO_DELETED_RECORD, skipping(Step.VERIFY)),
         new Mutant<>(
-            "unfences although the abort marker may have lost",
-            unsafe,
-            ignoringFailureOf(Step.ABORT)),
-        new Mutant<>(
-            "takes an unknown outcome for a commit",
-            CutoverInvariant.TRUE_REPORT,
-            ignoringFailureOf(Step.COMMIT)),
+            "does not stop the mirror", CutoverInvariant.EXACTLY_ONCE, skipping(Step.STOP_MIRROR)),
         new Mutant<>("starts without the quiet period", unsafe, skipping(Step.WAIT)),
+        new Mutant<>(
+            "does not wait for a late fence",
+            CutoverInvariant.NO_FATAL_ERROR,
+            skipping(Step.SETTLE)),
         new Mutant<>("does not unfence", CutoverInvariant.FINISHES, skipping(Step.UNFENCE)),
         new Mutant<>(
             "does not start the mirror", CutoverInvariant.FINISHES, skipping(Step.START_MIRROR)),
-        new Mutant<CutoverUnderTest>(
-            "ignores what an aborted attempt has left",
-            CutoverInvariant.FINISHES,
-            (state, result, interrupted, now) ->
-                state.next(
-                    result instanceof Result.Read read
-                        ? new Result.Read(read.attempt(), false)
-                        : result,
-                    interrupted,
-                    now)),
+        new Mutant<>(
+            "commits without the claim",
+            unsafe,
+            replacing(
+                Step.CLAIM,
+                (state, result) ->
+                    new Result.OnSource(
+                        new FenceLog(
+                            "", 0, FenceLog.State.CLAIMED, "", state.attempt().id(), "")))),
+        new Mutant<>(
+            "reopens the source although its abort may have lost",
+            unsafe,
+            replacing(
+                Step.ABORT,
+                (state, result) ->
+                    result instanceof Result.Failed
+                        ? new Result.OnTarget(log(ControlLog.State.ABORTED, state))
+                        : result)),
+        new Mutant<>(
+            "takes an unknown outcome for a commit",
+            CutoverInvariant.TRUE_REPORT,
+            replacing(
+                Step.COMMIT,
+                (state, _) -> new Result.OnTarget(log(ControlLog.State.COMMITTED, state)))),
+        new Mutant<>(
+            "needs the target to reopen the source",
+            CutoverInvariant.REOPENS_WITHOUT_TARGET,
+            replacing(
+                Step.READ,
+                (_, result) ->
+                    result instanceof Result.TargetUnreadable
+                        ? new Result.Failed("down")
+                        : result)),
         new Mutant<CutoverUnderTest>(
             "fences late",
             CutoverInvariant.NO_LATE_FENCE,
             (state, result, interrupted, now) ->
                 state.next(
-                    result, interrupted, state.step() == Step.STOP_MIRROR ? state.since() : now)),
+                    result,
+                    interrupted,
+                    state.step() == Step.ANNOUNCE_FENCE ? state.since() : now)),
         new Mutant<CutoverUnderTest>(
-            "unfences long after its abort marker",
+            "unfences after a suspension",
             unsafe,
             (state, result, interrupted, now) -> {
               var next = state.next(result, interrupted, now);
-              return state.step() == Step.ABORT && result instanceof Result.Succeeded
+              return next.step() == Step.UNFENCE
                   ? new CutoverState(
-                      Step.UNFENCE,
-                      state.moving(),
-                      state.attempt(),
+                      next.step(),
                       now,
-                      state.aborts(),
-                      Phase.ABORTING,
-                      state.problem())
+                      now.plus(CutoverState.LEASE),
+                      next.attempt(),
+                      next.progress())
                   : next;
+            }),
+        new Mutant<CutoverUnderTest>(
+            "expects the fence only during the pause",
+            CutoverInvariant.NO_FATAL_ERROR,
+            new Real() {
+              @Override
+              public boolean mayBeFenced(InstanceState state, Instant now) {
+                return now.isBefore(state.pauseEnd().plusSeconds(2));
+              }
+            }),
+        new Mutant<CutoverUnderTest>(
+            "forwards every retry",
+            CutoverInvariant.EXACTLY_ONCE,
+            new Real() {
+              @Override
+              public boolean isRetry(ProducerTable table, SimLog.Batch batch, Instant now) {
+                return false;
+              }
+            }),
+        new Mutant<CutoverUnderTest>(
+            "matches a batch of a later epoch",
+            CutoverInvariant.EXACTLY_ONCE,
+            new Real() {
+              @Override
+              public boolean isRetry(ProducerTable table, SimLog.Batch batch, Instant now) {
+                return IntStream.rangeClosed(0, batch.epoch())
+                    .anyMatch(
+                        epoch ->
+                            table
+                                .findOriginal(batch.key(), epoch, batch.first(), batch.last(), now)
+                                .isPresent());
+              }
             }));
+  }
+
+  private static class Real implements CutoverUnderTest {
+
+    @Override
+    public CutoverState next(CutoverState state, Result result, boolean interrupted, Instant now) {
+      return state.next(result, interrupted, now);
+    }
+  }
+
+  private static ControlLog log(ControlLog.State state, CutoverState command) {
+    return new ControlLog("", 0, state, "", command.attempt().id(), "", "");
   }
 
   private static CutoverUnderTest skipping(Step step) {
@@ -83,7 +151,13 @@ final class CutoverMutants {
   }
 
   private static CutoverUnderTest ignoringFailureOf(Step step) {
+    return replacing(step, (_, _) -> SUCCEEDED);
+  }
+
+  private static CutoverUnderTest replacing(
+      Step step, BiFunction<CutoverState, Result, Result> replacement) {
     return (state, result, interrupted, now) ->
-        state.next(state.step() == step ? SUCCEEDED : result, interrupted, now);
+        state.next(
+            state.step() == step ? replacement.apply(state, result) : result, interrupted, now);
   }
 }

@@ -1,13 +1,25 @@
 package dev.sluice.simulation.switchover;
 
+import dev.sluice.filters.switchover.ProducerTable;
 import dev.sluice.lifecycle.switchover.CutoverState;
 import dev.sluice.lifecycle.switchover.CutoverState.Result;
+import dev.sluice.lifecycle.switchover.InstanceState;
 import java.time.Instant;
 
-/** The real state machine, or a mutant of it. */
+/** The real decisions of the commands and the instances, or a mutant of them. */
 interface CutoverUnderTest {
 
   CutoverUnderTest REAL = CutoverState::next;
 
   CutoverState next(CutoverState state, Result result, boolean interrupted, Instant now);
+
+  default boolean mayBeFenced(InstanceState state, Instant now) {
+    return state.mayBeFenced(now);
+  }
+
+  default boolean isRetry(ProducerTable table, SimLog.Batch batch, Instant now) {
+    return table
+        .findOriginal(batch.key(), batch.epoch(), batch.first(), batch.last(), now)
+        .isPresent();
+  }
 }

@@ -1,133 +1,93 @@
 package dev.sluice.simulation.switchover;
 
-import dev.sluice.lifecycle.switchover.Markers;
-import dev.sluice.lifecycle.switchover.Markers.Attempt;
+import dev.sluice.lifecycle.switchover.ControlLog;
+import dev.sluice.lifecycle.switchover.ControlRecord;
+import dev.sluice.lifecycle.switchover.FenceLog;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.VirtualTime;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
+import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** The markers on the target, the fence and the records on the source, and the mirror. */
+/** Both clusters with one partition each, the fence, the two logs and the mirror. */
 final class SimClusters {
 
   private static final int BROKERS = 3;
 
-  private record Decision(int partitions, long version) {}
+  final SimLog source = new SimLog();
+  final SimTopic<ControlLog> controlLog;
+  final SimTopic<FenceLog> fenceLog;
+  SimLog target = new SimLog();
+  boolean targetUp = true;
 
   private final VirtualTime time;
   private final SeededRandom random;
   private final Supplier<Duration> lag;
-  private final Runnable onMarkerVisible;
-
-  /** The target's metadata log, and how much of it each broker has. */
-  private final Map<Integer, Long> starts = new HashMap<>();
-
-  private final Map<Integer, Decision> decisions = new HashMap<>();
-  private final long[] visibleVersions = new long[BROKERS];
-  private long version;
 
   /** The source's metadata log, and how much of it each broker has applied. */
-  private final List<Boolean> fenceLog = new ArrayList<>(List.of(false));
+  private final List<Boolean> fences = new ArrayList<>(List.of(false));
 
   private final int[] applied = new int[BROKERS];
-
   private boolean committed;
   private boolean mirrorRunning = true;
-  private long acknowledged;
-  private long mirrored;
+  private int mirrorPosition;
+  private int mirrorStoredPosition;
 
-  SimClusters(
-      VirtualTime time, SeededRandom random, Supplier<Duration> lag, Runnable onMarkerVisible) {
+  SimClusters(VirtualTime time, SeededRandom random, Supplier<Duration> lag, Runnable onRecord) {
     this.time = time;
     this.random = random;
     this.lag = lag;
-    this.onMarkerVisible = onMarkerVisible;
+    this.controlLog = new SimTopic<>(ControlLog::empty, ControlLog::apply, onRecord);
+    this.fenceLog = new SimTopic<>(FenceLog::empty, FenceLog::apply, onRecord);
   }
 
-  boolean createStartMarker(int attempt) {
-    return !starts.containsKey(attempt) && starts.put(attempt, append()) == null;
-  }
-
-  boolean createDecisionMarker(int attempt, int partitions) {
-    if (decisions.containsKey(attempt)) {
-      return false;
-    }
-    decisions.put(attempt, new Decision(partitions, append()));
-    if (partitions == Markers.COMMITTED_PARTITIONS) {
+  /**
+   * Appends to the control log.
+   *
+   * @param deletedBeforePause the number of records that the source had deleted by then
+   */
+  void appendOnTarget(ControlRecord record, int deletedBeforePause) {
+    controlLog.append(record.format());
+    if (controlLog.latest().isCommitted() && !committed) {
       committed = true;
-      CutoverInvariant.NO_LOST_RECORD.require(
-          mirrored == acknowledged,
-          () -> mirrored + " of " + acknowledged + " records are on the target");
-      CutoverInvariant.MIRROR_STOPPED.require(!mirrorRunning, () -> "attempt " + attempt);
       requireOneWritableCluster();
+      CutoverInvariant.NO_DELETED_RECORD.require(
+          Collections.disjoint(target.records(), source.deleted().subList(0, deletedBeforePause)),
+          () -> "the target has " + target.records());
     }
-    return true;
-  }
-
-  private long append() {
-    long appended = ++version;
-    for (int i = 0; i < BROKERS; i++) {
-      int broker = i;
-      time.schedule(
-          lag.get(),
-          () -> {
-            visibleVersions[broker] = Math.max(visibleVersions[broker], appended);
-            onMarkerVisible.run();
-          });
-    }
-    return appended;
-  }
-
-  /** Reads the markers from any broker. */
-  Attempt readMarkers(int first) {
-    long visible = visibleVersions[random.between(0, BROKERS - 1)];
-    for (int number = first; ; number++) {
-      var decision = decisions.get(number);
-      var attempt =
-          Markers.interpret(
-              number,
-              starts.getOrDefault(number, Long.MAX_VALUE) <= visible,
-              decision != null && decision.version() <= visible ? decision.partitions() : 0);
-      if (attempt.isPresent()) {
-        return attempt.get();
-      }
-    }
-  }
-
-  boolean isAborted(int attempt) {
-    var decision = decisions.get(attempt);
-    return decision != null && decision.partitions() == Markers.ABORTED_PARTITIONS;
   }
 
   boolean isCommitted() {
     return committed;
   }
 
-  /** Changes the fence at the controller, and returns whether every broker has followed. */
-  BooleanSupplier setFence(boolean fenced) {
-    fenceLog.add(fenced);
-    int index = fenceLog.size() - 1;
+  /**
+   * Changes the fence at the controller, and returns whether every broker has followed.
+   *
+   * @param latest the time by which they all do
+   */
+  BooleanSupplier setFence(boolean fenced, Instant latest) {
+    fences.add(fenced);
+    int index = fences.size() - 1;
     for (int i = 0; i < BROKERS; i++) {
       int broker = i;
-      time.schedule(
-          lag.get(),
+      time.scheduleAt(
+          Collections.min(List.of(time.now().plus(lag.get()), latest)),
           () -> {
             applied[broker] = Math.max(applied[broker], index);
             requireOneWritableCluster();
           });
     }
-    return () ->
-        Arrays.stream(applied).allMatch(own -> own >= index && fenceLog.get(own) == fenced);
+    return () -> Arrays.stream(applied).allMatch(own -> own >= index && fences.get(own) == fenced);
   }
 
   long fencedBrokers() {
-    return Arrays.stream(applied).filter(fenceLog::get).count();
+    return Arrays.stream(applied).filter(fences::get).count();
   }
 
   /** A direct producer can write at any time, so it is enough that a broker would accept it. */
@@ -137,37 +97,60 @@ final class SimClusters {
         () -> "the source is not fenced after the commit");
   }
 
-  void writeToSource() {
-    if (!fenceLog.get(applied[random.between(0, BROKERS - 1)])) {
-      acknowledged++;
-      mirrorLater();
-    }
+  /** Any broker may be the leader. */
+  boolean isLeaderFenced() {
+    return fences.get(applied[random.between(0, BROKERS - 1)]);
   }
 
-  void writeToTarget() {
-    CutoverInvariant.ONE_WRITABLE_CLUSTER.require(
-        committed, () -> "the target is served before the commit");
+  void mirrorLater() {
+    time.schedule(
+        lag.get(),
+        () -> {
+          if (mirrorRunning) {
+            mirrorPosition = Math.max(mirrorPosition, source.start());
+            for (; mirrorPosition < source.end(); mirrorPosition++) {
+              target.append(source.get(mirrorPosition));
+            }
+            mirrorStoredPosition = random.oneIn(2) ? mirrorPosition : mirrorStoredPosition;
+          }
+        });
   }
 
   void setMirrorRunning(boolean running) {
     mirrorRunning = running;
+    mirrorStoredPosition = mirrorPosition;
     mirrorLater();
   }
 
-  private void mirrorLater() {
-    long end = acknowledged;
-    time.schedule(lag.get(), () -> mirrored = mirrorRunning ? Math.max(mirrored, end) : mirrored);
+  /** The mirror starts again from its stored offset, which duplicates records. */
+  void crashMirror() {
+    mirrorPosition = mirrorStoredPosition;
+    mirrorLater();
   }
 
   boolean isMirrorRunning() {
     return mirrorRunning;
   }
 
-  long acknowledged() {
-    return acknowledged;
+  /** Does what a refusal advises. */
+  void copyAgain() {
+    target = new SimLog();
+    mirrorPosition = 0;
+    mirrorStoredPosition = 0;
+    mirrorLater();
   }
 
-  long mirrored() {
-    return mirrored;
+  /**
+   * Stands for the comparison, which has its own tests: the target ends with the source's records.
+   */
+  boolean isCopied() {
+    var copies = target.records();
+    var originals = source.records();
+    return copies.size() >= originals.size()
+        && copies.subList(copies.size() - originals.size(), copies.size()).equals(originals);
+  }
+
+  void trimTarget() {
+    target.deleteBefore(target.end() - source.records().size());
   }
 }

@@ -1,21 +1,24 @@
 package dev.sluice.simulation.switchover;
 
+import dev.sluice.filters.switchover.ProducerTable;
+import dev.sluice.lifecycle.switchover.ControlLog;
+import dev.sluice.lifecycle.switchover.ControlRecord;
 import dev.sluice.lifecycle.switchover.CutoverState;
 import dev.sluice.lifecycle.switchover.CutoverState.Phase;
 import dev.sluice.lifecycle.switchover.CutoverState.Result;
 import dev.sluice.lifecycle.switchover.CutoverState.Step;
+import dev.sluice.lifecycle.switchover.FenceLog;
 import dev.sluice.lifecycle.switchover.InstanceState.Serve;
-import dev.sluice.lifecycle.switchover.Markers;
 import dev.sluice.simulation.VirtualTime;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 
 /**
- * One {@code run} or {@code abort}, which executes each step as one request that may be late or
- * lost.
+ * One {@code run} or {@code abort}, which executes each step as one request that may be late,
+ * repeated or lost. It can be suspended or killed at any point.
  */
 final class SimCommand {
 
@@ -26,10 +29,13 @@ final class SimCommand {
   private final SimClusters clusters;
   private final VirtualTime time;
   private final int id;
-
   private CutoverState state;
+  private String controlTopicId = "";
+  private String fenceTopicId = "";
+  private String producers = ProducerTable.EMPTY.format();
   private Instant pauseStart = Instant.MIN;
-  private long compared;
+  private int deletedBeforePause;
+  private List<Integer> comparedEnds = List.of();
   private int stepCount;
   private boolean killed;
   private boolean interrupted;
@@ -39,15 +45,19 @@ final class SimCommand {
     this.clusters = simulation.clusters();
     this.time = simulation.time();
     this.id = id;
-    this.state = CutoverState.start(moving, time.now());
+    this.state = CutoverState.start(moving ? Optional.of("a" + id) : Optional.empty(), time.now());
   }
 
-  CutoverState state() {
-    return state;
+  CutoverState.Progress progress() {
+    return state.progress();
   }
 
   boolean isRunning() {
     return !killed && state.step() != Step.DONE;
+  }
+
+  void kill() {
+    killed = true;
   }
 
   void beginStep() {
@@ -57,91 +67,172 @@ final class SimCommand {
     switch (begun.step()) {
       case DONE -> {
         CutoverInvariant.TRUE_REPORT.require(
-            (begun.phase() != Phase.COMMITTED || clusters.isCommitted())
-                && (begun.phase() != Phase.ABORTED
-                    || begun.moving()
-                    || clusters.isAborted(begun.attempt())
-                    || clusters.isAborted(begun.attempt() - 1)),
-            begun::toString);
+            begun.progress().phase() != Phase.COMMITTED || clusters.isCommitted(), begun::toString);
         return;
       }
-      case WAIT -> {
+      case WAIT, SETTLE -> {
         time.scheduleAt(begun.deadline(), () -> complete(token, SUCCEEDED));
         return;
       }
-      case START -> pauseStart = time.now();
+      case START -> {
+        pauseStart = time.now();
+        deletedBeforePause = clusters.source.start();
+      }
       case FENCE ->
           CutoverInvariant.NO_LATE_FENCE.require(
               !time.now().isAfter(pauseStart.plusSeconds(10)), begun::toString);
       default -> {}
     }
-    simulation.writeSoon();
+    simulation.disturbSoon();
     time.scheduleAt(begun.deadline(), () -> complete(token, new Result.Failed("timeout")));
-    if (!simulation.fault(30)) {
-      time.scheduleAt(simulation.arrivalTime(begun), () -> execute(begun, token));
-    }
-    if (simulation.fault(30)) {
+    time.schedule(suspension(), () -> send(begun, token));
+    if (simulation.fault(40)) {
       time.schedule(simulation.lag(), () -> complete(token, new Result.Failed("disconnected")));
     }
-    interrupted |= simulation.fault(60);
-    if (simulation.fault(20)) {
-      time.schedule(
-          simulation.random().durationMs(0, 100),
-          () -> {
-            killed = true;
-            simulation.log(() -> "command " + id + " is killed");
-          });
+    interrupted |= simulation.fault(80);
+    if (simulation.fault(30)) {
+      time.schedule(simulation.random().durationMs(0, 100), this::kill);
+    }
+  }
+
+  private Duration suspension() {
+    return simulation.fault(50) ? simulation.random().durationMs(0, 60_000) : Duration.ZERO;
+  }
+
+  private void send(CutoverState begun, int token) {
+    if (isCurrent(token) && time.now().isBefore(begun.deadline()) && !simulation.fault(40)) {
+      time.scheduleAt(simulation.arrivalTime(begun), () -> execute(begun, token));
     }
   }
 
   /** The request takes effect even if the command has given up on it or was killed. */
   private void execute(CutoverState begun, int token) {
-    int attempt = begun.attempt();
+    var attempt = begun.attempt();
+    var latest = begun.deadline().plus(CutoverSimulation.MAX_LATENESS);
     switch (begun.step()) {
-      case READ ->
-          respond(
-              token,
-              new Result.Read(
-                  clusters.readMarkers(1),
-                  clusters.fencedBrokers() > 0 || !clusters.isMirrorRunning()));
-      case READ_DECISION ->
-          poll(
-              token,
-              () ->
-                  Optional.of(clusters.readMarkers(1))
-                      .filter(
-                          read ->
-                              read.number() > attempt
-                                  || (read.number() == attempt
-                                      && read.state().compareTo(Markers.State.COMMITTED) >= 0))
-                      .map(read -> new Result.Read(read, true)));
-      case CHECK -> respond(token, succeededIf(clusters.isMirrorRunning()));
-      case START -> respond(token, created(clusters.createStartMarker(attempt)));
-      case PAUSE -> await(token, () -> simulation.syncInstances(Serve.PAUSE, attempt));
-      case CATCH_UP -> {
-        long end = clusters.acknowledged();
-        await(token, () -> (compared = clusters.mirrored()) >= end);
+      case READ -> {
+        if (isCurrent(token)) {
+          respond(token, read());
+        }
       }
+      case CHECK -> respond(token, succeededIf(clusters.isMirrorRunning() && isPrepared()));
+      case START -> onTarget(token, ControlRecord.Type.STARTED, begun);
+      case PAUSE -> await(token, () -> simulation.syncInstances(Serve.PAUSE, attempt.id()));
+      case CATCH_UP ->
+          await(
+              token,
+              () -> {
+                comparedEnds = ends();
+                return clusters.isCopied();
+              });
       case STOP_MIRROR, START_MIRROR -> {
         clusters.setMirrorRunning(begun.step() == Step.START_MIRROR);
         respond(token, SUCCEEDED);
       }
-      case FENCE, UNFENCE -> await(token, clusters.setFence(begun.step() == Step.FENCE));
-      case VERIFY ->
-          respond(
+      case ANNOUNCE_FENCE -> onSource(token, ControlRecord.Type.FENCED, begun);
+      case FENCE -> await(token, clusters.setFence(true, latest));
+      case VERIFY -> {
+        if (isCurrent(token)) {
+          respond(token, succeededIf(verify(attempt.id())));
+        }
+      }
+      case CLAIM -> onSource(token, ControlRecord.Type.CLAIMED, begun);
+      case COMMIT -> onTarget(token, ControlRecord.Type.COMMITTED, begun);
+      case RELEASE -> await(token, () -> simulation.syncInstances(Serve.TARGET, attempt.id()));
+      case FINISH -> respond(token, succeededIf(clusters.targetUp));
+      case ABORT -> onTarget(token, ControlRecord.Type.ABORTED, begun);
+      case REOPEN ->
+          onSource(
               token,
-              succeededIf(
-                  clusters.acknowledged() == compared
-                      && clusters.mirrored() == compared
-                      && simulation.syncInstances(Serve.PAUSE, attempt)));
-      case COMMIT ->
-          respond(
-              token, created(clusters.createDecisionMarker(attempt, Markers.COMMITTED_PARTITIONS)));
-      case ABORT ->
-          respond(
-              token, created(clusters.createDecisionMarker(attempt, Markers.ABORTED_PARTITIONS)));
-      case RELEASE -> await(token, () -> simulation.syncInstances(Serve.TARGET, attempt));
-      case WAIT, DONE -> throw new IllegalStateException(begun.toString());
+              attempt.mayCommit() ? ControlRecord.Type.REOPENED : ControlRecord.Type.ABORTED,
+              begun);
+      case UNFENCE ->
+          await(
+              token, clusters.fencedBrokers() == 0 ? () -> true : clusters.setFence(false, latest));
+      case CONFIRM -> onSource(token, ControlRecord.Type.UNFENCED, begun);
+      case RESUME -> onTarget(token, ControlRecord.Type.UNFENCED, begun);
+      case WAIT, SETTLE, DONE -> throw new IllegalStateException(begun.toString());
+    }
+  }
+
+  private boolean isPrepared() {
+    return clusters.controlLog.latest().state() != ControlLog.State.EMPTY
+        && clusters.fenceLog.latest().state() == FenceLog.State.OPEN
+        && clusters.fencedBrokers() == 0;
+  }
+
+  private List<Integer> ends() {
+    return List.of(clusters.source.end(), clusters.target.end());
+  }
+
+  private boolean verify(String attempt) {
+    if (!ends().equals(comparedEnds) || !simulation.syncInstances(Serve.PAUSE, attempt)) {
+      return false;
+    }
+    clusters.trimTarget();
+    int compared = simulation.random().between(0, 2 * ProducerTable.RETAINED_BATCHES);
+    producers = clusters.source.describeProducers(compared, time.now()).format();
+    return true;
+  }
+
+  private Result read() {
+    var control =
+        simulation.fault(20) ? clusters.controlLog.outdated() : clusters.controlLog.latest();
+    boolean readable = clusters.targetUp && control.state() != ControlLog.State.DAMAGED;
+    controlTopicId = readable ? control.topicId() : controlTopicId;
+    if (readable && control.isCommitted()) {
+      return new Result.OnTarget(control);
+    }
+    boolean unfinished = readable && control.isUnfinished();
+    if (unfinished && clusters.fenceLog.latest().state() == FenceLog.State.EMPTY) {
+      clusters.fenceLog.prepare();
+    }
+    var fence = clusters.fenceLog.latest();
+    fenceTopicId = fence.topicId();
+    if (fence.state() == FenceLog.State.DAMAGED
+        || (!unfinished && !fence.isUnfinished() && clusters.fencedBrokers() > 0)) {
+      return new Result.Failed("unexplained");
+    }
+    return readable
+        ? new Result.Read(control, fence)
+        : new Result.TargetUnreadable("unreadable", fence);
+  }
+
+  /** Produce names the topic, so only reading it back shows that it has been replaced. */
+  private void onTarget(int token, ControlRecord.Type type, CutoverState begun) {
+    if (!clusters.targetUp) {
+      return;
+    }
+    var payload = type == ControlRecord.Type.COMMITTED ? producers : "";
+    var record =
+        new ControlRecord(type, begun.attempt().id(), begun.progress().controlPosition(), payload);
+    appendAndRepeat(() -> clusters.appendOnTarget(record, deletedBeforePause));
+    var log = clusters.controlLog.latest();
+    boolean intact =
+        isSame(log.topicId(), controlTopicId) && log.state() != ControlLog.State.DAMAGED;
+    respond(token, intact ? new Result.OnTarget(log) : new Result.Failed("damaged"));
+  }
+
+  private void onSource(int token, ControlRecord.Type type, CutoverState begun) {
+    var record =
+        new ControlRecord(type, begun.attempt().id(), begun.progress().fencePosition(), "");
+    if (isSame(clusters.fenceLog.id(), fenceTopicId) || simulation.fault(2)) {
+      appendAndRepeat(() -> clusters.fenceLog.append(record.format()));
+    }
+    var log = clusters.fenceLog.latest();
+    boolean intact = isSame(log.topicId(), fenceTopicId) && log.state() != FenceLog.State.DAMAGED;
+    respond(token, intact ? new Result.OnSource(log) : new Result.Failed("damaged"));
+  }
+
+  private static boolean isSame(String topicId, String read) {
+    return !topicId.isEmpty() && topicId.equals(read);
+  }
+
+  /** Unlike a change of settings, a record may be late by any time. */
+  private void appendAndRepeat(Runnable append) {
+    append.run();
+    if (simulation.fault(30)) {
+      time.schedule(simulation.random().durationMs(0, 60_000), append);
     }
   }
 
@@ -149,27 +240,19 @@ final class SimCommand {
     return condition ? SUCCEEDED : new Result.Failed("refused");
   }
 
-  /** A client that retries after a lost response finds its own marker. */
-  private Result created(boolean created) {
-    return created && !simulation.fault(15) ? SUCCEEDED : new Result.Exists();
-  }
-
   private void await(int token, BooleanSupplier condition) {
-    poll(token, () -> condition.getAsBoolean() ? Optional.of(SUCCEEDED) : Optional.empty());
-  }
-
-  private void poll(int token, Supplier<Optional<Result>> result) {
-    if (isCurrent(token)) {
-      result
-          .get()
-          .ifPresentOrElse(
-              found -> respond(token, found),
-              () -> time.schedule(POLL_INTERVAL, () -> poll(token, result)));
+    if (!isCurrent(token)) {
+      return;
+    }
+    if (condition.getAsBoolean()) {
+      respond(token, SUCCEEDED);
+    } else {
+      time.schedule(POLL_INTERVAL, () -> await(token, condition));
     }
   }
 
   private void respond(int token, Result result) {
-    if (!simulation.fault(30)) {
+    if (!simulation.fault(40)) {
       time.schedule(simulation.lag(), () -> complete(token, result));
     }
   }
@@ -180,10 +263,9 @@ final class SimCommand {
 
   private void complete(int token, Result result) {
     if (isCurrent(token)) {
-      // A stalled process learns of a result late.
       stepCount++;
       time.schedule(
-          simulation.fault(40) ? simulation.random().durationMs(0, 12_000) : Duration.ZERO,
+          suspension(),
           () -> {
             if (!killed) {
               state = simulation.logic().next(state, result, interrupted, time.now());

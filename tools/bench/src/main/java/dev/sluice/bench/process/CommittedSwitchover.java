@@ -1,12 +1,18 @@
 package dev.sluice.bench.process;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.filters.switchover.ProducerTable;
 import dev.sluice.filters.switchover.SwitchoverMap;
-import dev.sluice.lifecycle.switchover.Markers;
-import java.nio.file.Files;
+import dev.sluice.lifecycle.switchover.ControlLog;
+import dev.sluice.lifecycle.switchover.ControlRecord;
+import dev.sluice.switchover.SwitchoverPlan;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.serialization.StringSerializer;
 
 /** Makes a variant serve the broker as the target of a switchover, whose source is gone. */
 final class CommittedSwitchover {
@@ -16,30 +22,37 @@ final class CommittedSwitchover {
 
   private CommittedSwitchover() {}
 
-  /** Writes the map and creates the markers; see {@link ProxyVariant.Setup}. */
+  /** Writes the control log; see {@link ProxyVariant.Setup}. */
   static String setUp(BenchCluster cluster, ProxyVariant variant) throws Exception {
     var topics = new TreeMap<String, SwitchoverMap.Topic>();
-    var json = new ObjectMapper().createObjectNode();
     for (var name : variant.topics()) {
-      var topic = new SwitchoverMap.Topic(Uuid.randomUuid(), cluster.topicId(name), List.of(DELTA));
-      topics.put(name, topic);
-      json.withObjectProperty("topics")
-          .putObject(name)
-          .put("sourceId", topic.sourceId().toString())
-          .put("targetId", topic.targetId().toString())
-          .putArray("deltas")
-          .add(DELTA);
+      topics.put(
+          name, new SwitchoverMap.Topic(Uuid.randomUuid(), cluster.topicId(name), List.of(DELTA)));
     }
     var map = new SwitchoverMap("source", cluster.clusterId(), "", EPOCH_SHIFT, topics);
-    json.put("sourceClusterId", map.sourceClusterId())
-        .put("targetClusterId", map.targetClusterId())
-        .put("epochShift", map.epochShift());
-    var file = Files.writeString(cluster.dir().resolve("map.json"), json.toString());
-
-    var markers = new Markers(map.switchoverId(), map.hash());
-    cluster.createTopics(List.of(markers.startMarker(1)), 1);
-    cluster.createTopics(List.of(markers.decisionMarker(1)), Markers.COMMITTED_PARTITIONS);
-    return "switchover: { to: { bootstrapServers: '%s' }, map: '%s' }"
-        .formatted(cluster.bootstrapServers(), file);
+    var plan = new SwitchoverPlan(map, new SwitchoverPlan.Limits(Map.of()), Map.of());
+    // With an entry, the filter reads each batch's header, as it does on the day of a move.
+    var entry =
+        Map.of(
+            new ProducerTable.Key(topics.firstKey(), 0, Long.MAX_VALUE),
+            new ProducerTable.Entry(0, 0, List.of()));
+    var topic = ControlLog.topicFor("");
+    cluster.createTopics(List.of(topic), 1);
+    var config = cluster.clientConfig(cluster.bootstrapServers(), false);
+    try (var producer =
+        new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+      for (var record :
+          List.of(
+              ControlRecord.prepared(""),
+              new ControlRecord(ControlRecord.Type.STARTED, "a", 0, plan.format()),
+              new ControlRecord(
+                  ControlRecord.Type.COMMITTED,
+                  "a",
+                  0,
+                  new ProducerTable(Instant.now(), entry).format()))) {
+        producer.send(new ProducerRecord<>(topic, record.format())).get();
+      }
+    }
+    return "switchover: { to: { bootstrapServers: '%s' } }".formatted(cluster.bootstrapServers());
   }
 }

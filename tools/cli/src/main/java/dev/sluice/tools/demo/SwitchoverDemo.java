@@ -119,7 +119,6 @@ final class SwitchoverDemo {
         instances: [ "%s" ]
         source: { bootstrapServers: "%s" }
         target: { bootstrapServers: "%s" }
-        map: orders-map.json
         mirror: { connectUrl: "%s", connector: %s }
         """
             .formatted(
@@ -150,20 +149,17 @@ final class SwitchoverDemo {
             clusters.mirror().create(CONNECTOR, sluice("switchover", "prepare", "-c", file));
             return CONNECTOR;
           });
-      output.withProgress(
-          "Comparing the logs (sluice switchover plan)",
-          () -> sluice("switchover", "plan", "-c", file));
       Files.writeString(
           proxyFile,
-          "    switchover: { to: { bootstrapServers: \"%s\" }, map: orders-map.json }\n"
+          "    switchover: { to: { bootstrapServers: \"%s\" } }\n"
               .formatted(clusters.target().bootstrapServers()),
           StandardOpenOption.APPEND);
       output.withProgress(
-          "Giving the map to the proxy (sluice reload)",
+          "Telling the proxy of the target (sluice reload)",
           () -> sluice("reload", "--management-url", managementUrl));
       audit.enterPhase(AuditPhase.EVENT);
       output.withProgress(
-          "Moving the clients (sluice switchover run)",
+          "Comparing the logs, and moving the clients (sluice switchover run)",
           () -> sluice("switchover", "run", "-c", file, "--yes"));
       return output.withProgress(
           "Stopping the source, and verifying every record",

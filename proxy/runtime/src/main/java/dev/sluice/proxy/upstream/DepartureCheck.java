@@ -1,0 +1,119 @@
+package dev.sluice.proxy.upstream;
+
+import dev.sluice.lifecycle.switchover.FenceLog;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.net.NettyFutures;
+import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.proxy.upstream.SharedProbes.Run;
+import io.netty.util.concurrent.Future;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds out whether a switchover has taken a generation's topics to another Kafka cluster, although
+ * its configuration has no {@code switchover}, because that was forgotten or rolled back.
+ *
+ * <p>A generation that cannot read the {@link FenceLog} serves all the same, because most discovery
+ * users have no ACL for it. The fence then keeps its clients from writing. Thread-safe.
+ */
+public final class DepartureCheck {
+
+  private static final Logger LOG = LoggerFactory.getLogger(DepartureCheck.class);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration INTERVAL = Duration.ofSeconds(10);
+
+  /** Once reads keep failing. A broker logs each one that it denies. */
+  private static final Duration BACKOFF = Duration.ofMinutes(10);
+
+  private static final int MAX_FAILURES = 3;
+
+  private final VirtualClusterConfig config;
+  private final SharedProbes.Subscription shared;
+  private final ProxyContext proxy;
+  private @Nullable Run<Future<LogFollower.Reading<FenceLog>>> last;
+  private int failures;
+
+  DepartureCheck(
+      VirtualClusterConfig config, SharedProbes.Subscription shared, ProxyContext proxy) {
+    this.config = config;
+    this.shared = shared;
+    this.proxy = proxy;
+  }
+
+  /**
+   * Returns whether it is time to ask. A configuration with a switchover follows the log anyway.
+   */
+  synchronized boolean isDue() {
+    return config.switchover().isEmpty()
+        && (last == null || last.isOlderThan(failures < MAX_FAILURES ? INTERVAL : BACKOFF));
+  }
+
+  /**
+   * Reads the log, or adopts the result of a generation with the same settings.
+   *
+   * @return why the Kafka cluster must not be served, if that is so; fails if it is unknown
+   */
+  synchronized Future<Optional<String>> run(String clusterId) {
+    var control = proxy.controlExecutor();
+    var run = shared.probes().latestFenceLog();
+    if (run == null
+        || !run.isNews(last == null ? shared.sinceNanos() : last.startedNanos(), INTERVAL)) {
+      var read = NettyFutures.runBlocking("switchover-fence", control, this::read);
+      run = new Run<>(read, read);
+      shared.probes().publishFenceLog(run);
+    }
+    last = run;
+    return NettyFutures.then(
+            run.value(),
+            control,
+            reading ->
+                reading.clusterId().equals(clusterId)
+                    ? control.newSucceededFuture(judge(reading))
+                    : control.<Optional<String>>newFailedFuture(
+                        new IOException("another Kafka cluster has responded")))
+        .addListener(result -> onEnded(result.cause()));
+  }
+
+  private LogFollower.Reading<FenceLog> read() throws IOException {
+    try (var follower = LogFollower.ofFenceLog(config, REQUEST_TIMEOUT)) {
+      return follower.read();
+    }
+  }
+
+  /** A tenant has also left if a shorter prefix has. */
+  private Optional<String> judge(LogFollower.Reading<FenceLog> reading) {
+    var prefix = config.topicPrefix();
+    return reading.states().entrySet().stream()
+        .filter(tenant -> prefix.startsWith(tenant.getKey()) && tenant.getValue().isUnfinished())
+        .map(tenant -> describe(tenant.getValue()))
+        .findAny();
+  }
+
+  private synchronized void onEnded(@Nullable Throwable failure) {
+    failures = failure == null ? 0 : failures + 1;
+    if (failure != null) {
+      LOG.atDebug()
+          .addKeyValue("virtualCluster", config.name())
+          .log(
+              "Cannot tell whether a switchover has left the Kafka cluster: {}",
+              failure.getMessage());
+    }
+  }
+
+  private static String describe(FenceLog log) {
+    return switch (log.state()) {
+      case CLAIMED ->
+          "A switchover has moved these topics to another Kafka cluster, according to topic %s. Restore the switchover section of the configuration."
+              .formatted(FenceLog.TOPIC);
+      case DAMAGED ->
+          "Topic %s has a record that cannot be parsed, so a switchover may have moved these topics. Run 'sluice switchover status'."
+              .formatted(FenceLog.TOPIC);
+      default ->
+          "An unfinished switchover has fenced these topics. Restore the switchover section of the configuration, or run 'sluice switchover abort'.";
+    };
+  }
+}

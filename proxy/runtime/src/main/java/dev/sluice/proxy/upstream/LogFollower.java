@@ -1,0 +1,180 @@
+package dev.sluice.proxy.upstream;
+
+import dev.sluice.lifecycle.switchover.ControlLog;
+import dev.sluice.lifecycle.switchover.ControlRecord;
+import dev.sluice.lifecycle.switchover.FenceLog;
+import dev.sluice.protocol.MetadataProbeCodec;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.utils.Utils;
+
+/**
+ * Follows one of the two logs of a switchover with the discovery credentials. Thread-safe; reads
+ * block and take turns.
+ *
+ * @param <T> the state that the records of one key result in
+ */
+public final class LogFollower<T> implements AutoCloseable {
+
+  /** Anyone who can write to the topic could otherwise fill the memory. */
+  private static final int MAX_KEYS = 10_000;
+
+  private final UpstreamPoller poller;
+  private final String topic;
+  private final boolean keyed;
+  private final Function<String, T> empty;
+  private final BiFunction<T, String, T> fold;
+  private final Map<String, T> states = new HashMap<>();
+  private String topicId = "";
+  private long nextOffset;
+
+  /** The result of a read. A topic that does not exist has no records. */
+  public record Reading<T>(
+      String clusterId, Set<Integer> brokerIds, Map<String, T> states, T empty) {
+
+    /** Returns the state of a tenant. The control log has only that of the empty key. */
+    public T get(String key) {
+      return states.getOrDefault(key, empty);
+    }
+  }
+
+  private LogFollower(
+      UpstreamPoller poller,
+      String topic,
+      boolean keyed,
+      Function<String, T> empty,
+      BiFunction<T, String, T> fold) {
+    this.poller = poller;
+    this.topic = topic;
+    this.keyed = keyed;
+    this.empty = empty;
+    this.fold = fold;
+  }
+
+  /**
+   * Follows the control log on the target. Does no I/O yet.
+   *
+   * @param timeout the limit for one request to one server
+   */
+  public static LogFollower<ControlLog> ofControlLog(
+      VirtualClusterConfig config, Duration timeout) {
+    return new LogFollower<>(
+        new UpstreamPoller(config.onTarget(Optional.empty()), timeout),
+        ControlLog.topicFor(config.topicPrefix()),
+        false,
+        ControlLog::empty,
+        ControlLog::apply);
+  }
+
+  /** Like {@link #ofControlLog}, for the fence log on the virtual cluster's own Kafka cluster. */
+  public static LogFollower<FenceLog> ofFenceLog(VirtualClusterConfig config, Duration timeout) {
+    return new LogFollower<>(
+        new UpstreamPoller(config, timeout),
+        FenceLog.TOPIC,
+        true,
+        FenceLog::empty,
+        FenceLog::apply);
+  }
+
+  /**
+   * Reads up to the high watermark.
+   *
+   * @throws IOException with a message that contains no secret
+   */
+  public synchronized Reading<T> read() throws IOException {
+    var metadata = poller.metadata(topic);
+    var found = metadata.topics().find(topic);
+    short error = found == null ? Errors.UNKNOWN_SERVER_ERROR.code() : found.errorCode();
+    var id = "";
+    if (found != null && error == Errors.NONE.code()) {
+      id = found.topicId().toString();
+    } else if (error != Errors.UNKNOWN_TOPIC_OR_PARTITION.code()) {
+      throw failure(error);
+    }
+    if (!id.equals(topicId)) {
+      topicId = id;
+      nextOffset = 0;
+      states.clear();
+    }
+    if (found != null && !id.isEmpty()) {
+      var first = found.partitions().stream().filter(it -> it.partitionIndex() == 0).findAny();
+      fetch(first.map(it -> it.leaderId()).orElse(-1));
+    }
+    return new Reading<>(
+        metadata.clusterId(),
+        MetadataProbeCodec.brokers(metadata).keySet(),
+        Map.copyOf(states),
+        empty.apply(topicId));
+  }
+
+  private void fetch(int leader) throws IOException {
+    while (true) {
+      var data = poller.fetch(leader, topic, nextOffset);
+      if (data.errorCode() == Errors.OFFSET_OUT_OF_RANGE.code()) {
+        topicId = "";
+        throw lostRecords();
+      }
+      if (data.errorCode() != Errors.NONE.code()) {
+        throw failure(data.errorCode());
+      }
+      long before = nextOffset;
+      if (data.records() instanceof MemoryRecords records) {
+        for (var batch : records.batches()) {
+          if (batch.baseOffset() != nextOffset) {
+            throw lostRecords();
+          }
+          if (batch.isCompressed()) {
+            throw new IOException("topic " + topic + " has records that no switchover wrote");
+          }
+          for (var record : batch) {
+            var value = record.hasValue() ? Utils.utf8(record.value()) : "";
+            if (!keyed || record.hasKey()) {
+              apply(keyed ? Utils.utf8(record.key()) : "", value);
+            }
+            nextOffset++;
+          }
+        }
+      }
+      if (nextOffset >= data.highWatermark()) {
+        return;
+      }
+      if (nextOffset == before) {
+        throw lostRecords();
+      }
+    }
+  }
+
+  private void apply(String key, String value) throws IOException {
+    if (states.size() >= MAX_KEYS && !states.containsKey(key)) {
+      throw new IOException("topic " + topic + " has records that no switchover wrote");
+    }
+    states.put(key, fold.apply(states.getOrDefault(key, empty.apply(topicId)), value));
+  }
+
+  private IOException lostRecords() {
+    return new IOException("records of topic " + topic + " have been deleted");
+  }
+
+  private IOException failure(short error) {
+    return new IOException(
+        error == Errors.TOPIC_AUTHORIZATION_FAILED.code()
+            ? "the discovery user is not allowed to read the topics with the prefix "
+                + ControlRecord.TOPIC_PREFIX
+            : "topic " + topic + " has the error " + Errors.forCode(error).name());
+  }
+
+  /** Ends a read in progress. Does not block. */
+  @Override
+  public void close() {
+    poller.close();
+  }
+}

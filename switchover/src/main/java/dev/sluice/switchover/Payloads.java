@@ -1,0 +1,36 @@
+package dev.sluice.switchover;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+
+/** Converts the JSON in the records of the two logs. Parsing is strict. Thread-safe. */
+final class Payloads {
+
+  private static final ObjectMapper MAPPER =
+      new ObjectMapper()
+          .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+          .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
+          .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
+          .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT);
+
+  private Payloads() {}
+
+  static String format(Object value) {
+    return MAPPER.valueToTree(value).toString();
+  }
+
+  /**
+   * Parses the result of {@link #format}.
+   *
+   * @throws IllegalArgumentException if it is something else
+   */
+  static <T> T parse(String text, Class<T> type) {
+    try {
+      return MAPPER.readValue(text, type);
+    } catch (JsonProcessingException e) {
+      throw new IllegalArgumentException(
+          "a record's JSON is not that of this version of Sluice", e);
+    }
+  }
+}

@@ -1,0 +1,458 @@
+package dev.sluice.integration.switchover;
+
+import static dev.sluice.integration.fixture.JavaClients.getResult;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.switchover.SwitchoverInstances.Layout;
+import dev.sluice.integration.switchover.SwitchoverScenario.Scope;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What a switchover must observe before it succeeds, with MirrorMaker 2 and without load. */
+@Tag("acceptance")
+@ResourceLock(SwitchoverLab.LOCK)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class SwitchoverEvidenceIT {
+
+  private static final String TOPIC = "orders";
+  private static final String OWN_TOPICS = "__sluice_switchover_";
+  private static final String[] EVERY_OPTION = {"--since", "1h", "--allow-gaps"};
+
+  /** So that a hundred records are more than one fetch, and {@code --since} skips some. */
+  private static final int VALUE_BYTES = 30_000;
+
+  private SwitchoverLab lab;
+
+  @BeforeAll
+  void startLab() throws Exception {
+    lab = SwitchoverLab.small();
+  }
+
+  @AfterAll
+  void stopLab() {
+    lab.close();
+  }
+
+  @Test
+  void shouldRefuseRecordsThatTargetHasDeleted() throws Exception {
+    withTopic(
+        Map.of("retention.ms", Long.toString(Duration.ofDays(30).toMillis())),
+        (scenario, topic) -> {
+          write(topic, 0, 100, Duration.ofDays(10));
+          write(topic, 100, 110, Duration.ZERO);
+          mirror(scenario, topic, 110);
+
+          getResult(
+              lab.targetAdmin()
+                  .deleteRecords(Map.of(first(topic), RecordsToDelete.beforeOffset(100)))
+                  .all());
+
+          assertRefusedWhateverTheOptions(scenario, topic);
+        });
+  }
+
+  @Test
+  void shouldRefuseCompactedCopyThatWasDeletedWithoutResettingMirror() throws Exception {
+    withTopic(
+        Map.of("cleanup.policy", "compact"),
+        (scenario, topic) -> {
+          write(topic, 0, 100, Duration.ofDays(1));
+          mirror(scenario, topic, 100);
+          lab.mirror().stop(scenario.connector());
+          getResult(lab.targetAdmin().deleteTopics(List.of(topic)).all());
+          await().until(() -> !SwitchoverLab.topics(lab.targetAdmin()).contains(topic));
+          scenario.prepareTarget();
+          lab.mirror().resume(scenario.connector());
+          write(topic, 100, 110, Duration.ZERO);
+          awaitCopy(topic, 10);
+
+          assertRefusedWhateverTheOptions(scenario, topic);
+        });
+  }
+
+  /** A worker that is killed goes back to the offset that it has stored. */
+  @ParameterizedTest
+  @ValueSource(ints = {-30, 30})
+  void shouldRefuseRecordsThatMirrorHasRepeatedOrSkipped(int shift) throws Exception {
+    withTopic(
+        Map.of(),
+        (scenario, topic) -> {
+          write(topic, 0, 1_000, Duration.ofDays(1), 10);
+          getResult(
+              lab.sourceAdmin()
+                  .deleteRecords(Map.of(first(topic), RecordsToDelete.beforeOffset(1_000)))
+                  .all());
+          write(topic, 0, 100, Duration.ofDays(1));
+          mirror(scenario, topic, 100);
+          lab.mirror().stop(scenario.connector());
+          var path = "/connectors/" + scenario.connector() + "/offsets";
+          var offsets = new ObjectMapper().readTree(lab.mirror().request("GET", path, ""));
+          ((ObjectNode) offsets.at("/offsets/0/offset")).put("offset", 1_099 + shift);
+          write(topic, 100, 140, Duration.ofDays(1));
+          write(topic, 140, 150, Duration.ZERO);
+          var _ = lab.mirror().request("PATCH", path, offsets.toString());
+          lab.mirror().resume(scenario.connector());
+          awaitCopy(topic, 150 - shift);
+
+          assertRefusedWhateverTheOptions(scenario, topic);
+        });
+  }
+
+  private static void assertRefusedWhateverTheOptions(SwitchoverScenario scenario, String topic)
+      throws Exception {
+    for (var exit :
+        List.of(scenario.sluiceJson("plan", EVERY_OPTION), scenario.sluiceJson("run"))) {
+      assertThat(exit.status()).as(exit.output()).isEqualTo(3);
+      assertThat(exit.refusals())
+          .singleElement()
+          .asString()
+          .contains(topic, "Copy the topic again")
+          .doesNotContain("--");
+    }
+  }
+
+  @Test
+  void shouldRefuseMirrorOfAnotherSwitchover() throws Exception {
+    withTopic(
+        Map.of(),
+        (scenario, topic) -> {
+          write(topic, 0, 10, Duration.ZERO);
+          var config = scenario.prepareTarget();
+          lab.mirror()
+              .create(scenario.connector(), config.replace(":" + scenario.prefix(), ":other."));
+          awaitCopy(topic, 10);
+
+          var run = scenario.sluiceJson("run");
+
+          assertThat(run.refusals())
+              .singleElement()
+              .asString()
+              .contains("is not this switchover's mirror");
+          assertThat(lab.mirror().isRunning(scenario.connector())).isTrue();
+        });
+  }
+
+  @Test
+  void shouldResumeGroupExactlyOnLogWithGaps() throws Exception {
+    withTopic(
+        Map.of(),
+        (scenario, topic) -> {
+          var id = scenario.prefix() + "payer";
+          try (var producer =
+              new JavaClients(lab.source().bootstrapServers())
+                  .producer(Map.of("transactional.id", id))) {
+            producer.initTransactions();
+            for (int i = 0; i < 100; i++) {
+              producer.beginTransaction();
+              var _ = producer.send(new ProducerRecord<>(topic, "v" + i));
+              producer.commitTransaction();
+            }
+          }
+          var commit = Map.of(first(topic), new OffsetAndMetadata(119));
+          getResult(
+              lab.sourceAdmin()
+                  .alterConsumerGroupOffsets(scenario.prefix() + "stopped", commit)
+                  .all());
+          mirror(scenario, topic, 100);
+          getResult(
+              lab.sourceAdmin()
+                  .deleteRecords(Map.of(first(topic), RecordsToDelete.beforeOffset(20)))
+                  .all());
+          scenario.declareStopped(id);
+
+          scenario.plan("--allow-gaps");
+          scenario.move("--allow-gaps");
+
+          var clients = new JavaClients(scenario.instances().bootstrapServers());
+          try (var group = clients.consumer("stopped", Map.of());
+              var positioned = clients.consumer("positioned", Map.of());
+              var fresh = clients.consumer("new", Map.of())) {
+            for (var consumer : List.of(group, positioned, fresh)) {
+              consumer.assign(List.of(first(TOPIC)));
+            }
+            positioned.seek(first(TOPIC), 22);
+            assertThat(JavaClients.consume(group, 40)).hasSize(40).startsWith("v60");
+            assertThat(JavaClients.consume(fresh, 90))
+                .as("what the source had kept")
+                .hasSize(90)
+                .startsWith("v10");
+            assertThat(JavaClients.consume(positioned, 89)).contains("v11", "v99");
+          }
+        });
+  }
+
+  @Test
+  void shouldCopyLargestRecordsAndKeepDurabilityOfTarget() throws Exception {
+    var broker = new ConfigResource(ConfigResource.Type.BROKER, "");
+    var stricter = new ConfigEntry("min.insync.replicas", "2");
+    getResult(
+        lab.targetAdmin()
+            .incrementalAlterConfigs(
+                Map.of(broker, List.of(new AlterConfigOp(stricter, OpType.SET))))
+            .all());
+    try {
+      withTopic(
+          Map.of("retention.ms", "3600000"),
+          (scenario, topic) -> {
+            var random = new Random(1);
+            var incompressible = new byte[1_048_400];
+            random.nextBytes(incompressible);
+            var repeated = new byte[1_200_000];
+            for (int i = 0; i < 4; i++) {
+              System.arraycopy(incompressible, 0, repeated, i * 300_000, 300_000);
+            }
+            send(topic, "none", incompressible);
+            send(topic, "zstd", repeated);
+
+            mirror(scenario, topic, 2);
+            scenario.plan();
+            scenario.move();
+
+            var resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+            var settings =
+                getResult(lab.targetAdmin().describeConfigs(List.of(resource)).all())
+                    .values()
+                    .iterator()
+                    .next();
+            assertThat(settings.entries())
+                .filteredOn(
+                    entry -> entry.source() == ConfigEntry.ConfigSource.DYNAMIC_TOPIC_CONFIG)
+                .extracting(entry -> entry.name() + "=" + entry.value())
+                .containsExactly("retention.ms=3600000");
+          });
+    } finally {
+      var original = new AlterConfigOp(new ConfigEntry(stricter.name(), "1"), OpType.SET);
+      getResult(lab.targetAdmin().incrementalAlterConfigs(Map.of(broker, List.of(original))).all());
+    }
+  }
+
+  @Test
+  void shouldNotDecideByCreatingOrGrowingTopic() throws Exception {
+    withTopic(
+        Map.of(),
+        (scenario, topic) -> {
+          write(topic, 0, 10, Duration.ZERO);
+          // As a broker with auto-creation and num.partitions=3 would.
+          new JavaClients(lab.target().bootstrapServers())
+              .createTopic(scenario.controlTopic(), 3, 1);
+          mirror(scenario, topic, 10);
+          scenario.plan();
+
+          assertThat(scenario.instances().serving()).containsOnly("source");
+        });
+  }
+
+  @Test
+  void shouldServeSourceAfterAbortWhateverPartitionsItsTopicsGet() throws Exception {
+    withTopic(
+        Map.of(),
+        (scenario, topic) -> {
+          write(topic, 0, 10, Duration.ZERO);
+          mirror(scenario, topic, 10);
+          scenario.plan();
+          scenario.configureMirror("{ stopCommand: 'false', startCommand: 'true' }");
+          assertThat(scenario.sluiceJson("run").phase()).isEqualTo("aborted");
+
+          for (var name : ownTopics(lab.targetAdmin())) {
+            getResult(
+                lab.targetAdmin()
+                    .createPartitions(Map.of(name, NewPartitions.increaseTo(3)))
+                    .all());
+          }
+          scenario.instances().stop(0);
+          scenario.instances().start();
+
+          assertThat(scenario.instances().serving()).containsOnly("source");
+          scenario.configureMirror(scenario.connectYaml());
+          scenario.move();
+        });
+  }
+
+  @Test
+  void shouldNeverReturnToSourceOrDropMap() throws Exception {
+    withTopic(
+        Map.of(),
+        (scenario, topic) -> {
+          var instances = scenario.instances();
+          write(topic, 0, 10, Duration.ZERO);
+          mirror(scenario, topic, 10);
+          scenario.plan();
+          scenario.move();
+          var softly = new SoftAssertions();
+
+          instances.stop(0);
+          instances.start();
+          instances.configure(lab.target(), "");
+          softly
+              .assertThat(instances.tryReload())
+              .as("a reload without the map")
+              .contains("has been switched over");
+
+          instances.stop(0);
+          instances.configure(lab.source(), "");
+          softly
+              .assertThat(instances.tryStart())
+              .as("an earlier configuration")
+              .contains("has moved these topics");
+
+          instances.kill(0);
+          getResult(lab.targetAdmin().deleteTopics(ownTopics(lab.targetAdmin())).all());
+          await().until(() -> ownTopics(lab.targetAdmin()).isEmpty());
+          scenario.configureSwitchover();
+          softly
+              .assertThat(instances.tryStart())
+              .as("a cleanup on the target")
+              .contains("has moved these topics");
+          softly.assertAll();
+
+          for (var command : List.of("abort", "run")) {
+            var exit = scenario.sluice(command);
+            assertThat(exit.status()).as(exit.output()).isEqualTo(1);
+            assertThat(exit.output()).contains("may have been committed");
+          }
+        });
+  }
+
+  @Test
+  void shouldKeepForeignTopicsAndClientsApartFromSwitchover() throws Exception {
+    SwitchoverScenario.run(
+        lab,
+        Scope.WHOLE_CLUSTER,
+        Layout.ONE,
+        scenario -> {
+          for (var kafka : List.of(lab.source(), lab.target())) {
+            var clients = new JavaClients(kafka.bootstrapServers());
+            clients.createTopic("connect-configs", 1, kafka.nodes().size());
+            try (var producer = clients.producer(Map.of())) {
+              JavaClients.produce(producer, "connect-configs", 1);
+            }
+          }
+          assertThat(scenario.sluice("prepare").output())
+              .contains("connect-configs had records on the target");
+
+          getResult(lab.sourceAdmin().deleteTopics(List.of("connect-configs")).all());
+          await().until(() -> SwitchoverLab.topics(lab.sourceAdmin()).isEmpty());
+          scenario.prepareTarget();
+          var names = ownTopics(lab.sourceAdmin());
+          var admin = new JavaClients(scenario.instances().bootstrapServers()).admin();
+          try {
+            assertThat(getResult(admin.listTopics().names())).isEmpty();
+            var deletion = admin.deleteTopics(names).all();
+            await()
+                .until(
+                    () ->
+                        deletion.isDone()
+                            || scenario.instances().output(0).contains("clients must not change"));
+          } finally {
+            admin.close(Duration.ZERO);
+          }
+          assertThat(ownTopics(lab.sourceAdmin())).isNotEmpty().isEqualTo(names);
+        });
+  }
+
+  private interface TopicBody {
+    void run(SwitchoverScenario scenario, String topic) throws Exception;
+  }
+
+  /** Runs a tenant with one topic of one partition, and passes the brokers' name of that. */
+  private void withTopic(Map<String, String> settings, TopicBody body) throws Exception {
+    SwitchoverScenario.run(
+        lab,
+        Scope.TENANT,
+        Layout.ONE,
+        scenario -> {
+          var topic = scenario.prefix() + TOPIC;
+          getResult(
+              lab.sourceAdmin()
+                  .createTopics(List.of(new NewTopic(topic, 1, (short) 2).configs(settings)))
+                  .all());
+          JavaClients.awaitTopicOnAllBrokers(lab.sourceAdmin(), topic);
+          body.run(scenario, topic);
+        });
+  }
+
+  private static TopicPartition first(String topic) {
+    return new TopicPartition(topic, 0);
+  }
+
+  private static List<String> ownTopics(Admin admin) throws Exception {
+    return getResult(admin.listTopics().names()).stream()
+        .filter(name -> name.startsWith(OWN_TOPICS))
+        .toList();
+  }
+
+  private void write(String topic, int from, int to, Duration age) throws Exception {
+    write(topic, from, to, age, VALUE_BYTES);
+  }
+
+  private void write(String topic, int from, int to, Duration age, int bytes) throws Exception {
+    long start = Instant.now().minus(age).toEpochMilli() - to;
+    try (var producer = new JavaClients(lab.source().bootstrapServers()).producer(Map.of())) {
+      var sends =
+          IntStream.range(from, to)
+              .mapToObj(
+                  i ->
+                      producer.send(
+                          new ProducerRecord<>(topic, 0, start + i, "k" + i, "v".repeat(bytes))))
+              .toList();
+      for (var send : sends) {
+        send.get();
+      }
+    }
+  }
+
+  private void send(String topic, String codec, byte[] value) throws Exception {
+    var config =
+        new JavaClients(lab.source().bootstrapServers())
+            .config(Map.of("compression.type", codec, "max.request.size", 2 << 20));
+    try (var producer =
+        new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer())) {
+      producer.send(new ProducerRecord<>(topic, value)).get();
+    }
+  }
+
+  private void mirror(SwitchoverScenario scenario, String topic, long records) throws Exception {
+    lab.mirror().create(scenario.connector(), scenario.prepareTarget());
+    awaitCopy(topic, records);
+  }
+
+  private void awaitCopy(String topic, long records) {
+    await("the copy")
+        .atMost(JavaClients.TIMEOUT)
+        .ignoreExceptions()
+        .until(
+            () -> SwitchoverLab.offsets(lab.targetAdmin(), List.of(topic), OffsetSpec.latest()),
+            Map.of(first(topic), records)::equals);
+  }
+}
