@@ -8,8 +8,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * The idempotent producers' last batches on the source of a switchover. The mirror copies a batch
@@ -52,8 +55,26 @@ public final class ProducerTable {
    * A producer's state on the fenced source.
    *
    * @param batches its last ones, oldest first. Those that were not compared are missing.
+   * @param ageMs for an entry of an earlier move, how long before this table's fence that one's was
    */
-  public record Entry(int epoch, int lastSequence, List<Batch> batches) {}
+  public record Entry(int epoch, int lastSequence, List<Batch> batches, long ageMs) {
+    /** Creates an entry of the latest move. */
+    public Entry(int epoch, int lastSequence, List<Batch> batches) {
+      this(epoch, lastSequence, batches, 0);
+    }
+
+    /** A producer can have batches in flight from both before and after a move. */
+    private Entry after(Entry earlier) {
+      if (epoch != earlier.epoch
+          || batches.isEmpty()
+          || batches.getFirst().firstSequence != increment(earlier.lastSequence)) {
+        return this;
+      }
+      var all = Stream.concat(earlier.batches.stream(), batches.stream()).toList();
+      return new Entry(
+          epoch, lastSequence, all.subList(Math.max(0, all.size() - RETAINED_BATCHES), all.size()));
+    }
+  }
 
   private record Acknowledged(int batches, int lastSequence) {}
 
@@ -66,6 +87,41 @@ public final class ProducerTable {
     this.entries = new ConcurrentHashMap<>(entries);
   }
 
+  /**
+   * Returns this table with the unexpired entries of the previous move's, because a retry can be
+   * late by more than one move.
+   *
+   * @param delta the measured one of an entry's partition, or empty if its topic was deleted since
+   */
+  public ProducerTable inherit(ProducerTable previous, Function<Key, OptionalLong> delta) {
+    var merged = new HashMap<>(entries);
+    long sinceMs = Math.max(0, Duration.between(previous.fencedAt, fencedAt).toMillis());
+    previous.entries.forEach(
+        (key, old) -> {
+          var shift = delta.apply(key);
+          if (shift.isPresent() && old.ageMs + sinceMs < EXPIRY.toMillis()) {
+            var batches =
+                old.batches.stream()
+                    .map(
+                        it ->
+                            new Batch(
+                                it.firstSequence,
+                                it.lastSequence,
+                                Math.max(-1, it.offset - shift.getAsLong())))
+                    .toList();
+            merged.merge(
+                key,
+                new Entry(old.epoch, old.lastSequence, batches, old.ageMs + sinceMs),
+                Entry::after);
+          }
+        });
+    return new ProducerTable(fencedAt, merged);
+  }
+
+  public int size() {
+    return entries.size();
+  }
+
   /** Returns whether no batch can be a retry any more. */
   public boolean isEmpty(Instant now) {
     return entries.isEmpty() || now.isAfter(fencedAt.plus(EXPIRY));
@@ -74,7 +130,11 @@ public final class ProducerTable {
   /** Returns the source's batch that this one repeats, and that must not be appended again. */
   public Optional<Batch> findOriginal(Key key, int epoch, int first, int last, Instant now) {
     var entry = entries.get(key);
-    if (entry == null || entry.epoch() != epoch || isEmpty(now)) {
+    if (entry == null || entry.epoch() != epoch) {
+      return Optional.empty();
+    }
+    var since = fencedAt.minusMillis(entry.ageMs());
+    if (now.isAfter(since.plus(EXPIRY))) {
       return Optional.empty();
     }
     for (var batch : entry.batches()) {
@@ -89,7 +149,7 @@ public final class ProducerTable {
     boolean uncompared =
         entry.batches().size() < RETAINED_BATCHES
             && isBefore(last, firstKnown)
-            && now.isBefore(fencedAt.plus(INEXACT_EXPIRY));
+            && now.isBefore(since.plus(INEXACT_EXPIRY));
     return uncompared ? Optional.of(new Batch(first, last, -1)) : Optional.empty();
   }
 
@@ -137,6 +197,7 @@ public final class ProducerTable {
           var text = byTopic.computeIfAbsent(key.topic(), topic -> new StringBuilder("\n" + topic));
           text.append("\n ").append(key.partition()).append(' ').append(key.producerId());
           text.append(' ').append(entry.epoch()).append(' ').append(entry.lastSequence());
+          text.append(' ').append(entry.ageMs());
           for (var batch : entry.batches()) {
             text.append(' ').append(batch.firstSequence()).append(' ').append(batch.lastSequence());
             text.append(' ').append(batch.offset());
@@ -161,16 +222,16 @@ public final class ProducerTable {
       }
       var fields =
           Arrays.stream(lines[line].strip().split(" ", -1)).mapToLong(Long::parseLong).toArray();
-      if (fields.length < 4 || fields.length % 3 != 1) {
+      if (fields.length < 5 || fields.length % 3 != 2) {
         throw new IllegalArgumentException("a producer of topic " + topic + " is incomplete");
       }
       var batches = new ArrayList<Batch>();
-      for (int i = 4; i < fields.length; i += 3) {
+      for (int i = 5; i < fields.length; i += 3) {
         batches.add(new Batch((int) fields[i], (int) fields[i + 1], fields[i + 2]));
       }
       entries.put(
           new Key(topic, (int) fields[0], fields[1]),
-          new Entry((int) fields[2], (int) fields[3], List.copyOf(batches)));
+          new Entry((int) fields[2], (int) fields[3], List.copyOf(batches), fields[4]));
     }
     return new ProducerTable(Instant.ofEpochMilli(Long.parseLong(lines[0])), entries);
   }

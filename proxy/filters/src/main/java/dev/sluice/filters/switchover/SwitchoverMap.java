@@ -1,9 +1,12 @@
 package dev.sluice.filters.switchover;
 
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
@@ -29,6 +32,8 @@ public record SwitchoverMap(
   /**
    * One mirrored topic.
    *
+   * @param sourceId the ID that clients see. After several moves, that of the topic's first
+   *     cluster.
    * @param deltas for each partition, a record's offset on the source minus that on the target
    * @param floors the lowest offset that a request gets, for each partition in which a position
    *     before a gap could otherwise fall before the start of the target's log
@@ -44,6 +49,19 @@ public record SwitchoverMap(
     /** Creates a topic without gaps. */
     public Topic(Uuid sourceId, Uuid targetId, List<Long> deltas) {
       this(sourceId, targetId, deltas, Map.of());
+    }
+
+    private Topic andThen(Topic later) {
+      var sums = new ArrayList<Long>();
+      var lowest = new HashMap<Integer, Long>();
+      for (int partition = 0; partition < later.deltas.size(); partition++) {
+        sums.add(delta(partition) + later.delta(partition));
+        long floor = Math.max(later.floor(partition), floor(partition) - later.delta(partition));
+        if (floor > 0) {
+          lowest.put(partition, floor);
+        }
+      }
+      return new Topic(sourceId, later.targetId, sums, lowest);
     }
 
     long floor(int partition) {
@@ -90,5 +108,29 @@ public record SwitchoverMap(
     if (!condition) {
       throw new IllegalArgumentException(problem);
     }
+  }
+
+  /**
+   * Returns the map that does what this one and a later move's do in turn.
+   *
+   * @param next as measured between this map's target and the next Kafka cluster
+   */
+  public SwitchoverMap andThen(SwitchoverMap next) {
+    require(
+        targetClusterId.equals(next.sourceClusterId) && prefix.equals(next.prefix),
+        "the previous map is for another Kafka cluster or prefix");
+    // An excluded topic stays behind, and needs its entry again if the clients return to it.
+    var composed = new TreeMap<>(topics);
+    next.topics.forEach(
+        (name, later) ->
+            composed.put(
+                name, findContinued(name, later).map(it -> it.andThen(later)).orElse(later)));
+    return new SwitchoverMap(
+        next.sourceClusterId, next.targetClusterId, prefix, epochShift + next.epochShift, composed);
+  }
+
+  /** Returns the entry that a later move's entry continues. A recreated topic has none. */
+  public Optional<Topic> findContinued(String name, Topic later) {
+    return Optional.ofNullable(topics.get(name)).filter(it -> it.targetId.equals(later.sourceId));
   }
 }
