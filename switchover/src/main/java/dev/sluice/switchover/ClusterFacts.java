@@ -30,7 +30,7 @@ import org.apache.kafka.common.errors.TransactionalIdNotFoundException;
  * What was read from the source or the target about the topics and groups that move.
  *
  * @param unavailable the partitions that are offline, under-replicated or being reassigned
- * @param logs empty if a partition is unavailable, and so is {@code producers}
+ * @param logs those of the other partitions, and so is {@code producers}
  * @param scramUsers each user's mechanisms
  * @param producerIds the next ID of each broker
  */
@@ -65,7 +65,7 @@ record ClusterFacts(
             partition ->
                 topology.partition(partition).filter(Topology.Partition::isHealthy).isEmpty())
         .forEach(unavailable::add);
-    var readable = unavailable.isEmpty() ? partitions : List.<TopicPartition>of();
+    var readable = partitions.stream().filter(it -> !unavailable.contains(it)).toList();
     return new ClusterFacts(
         topology,
         cluster.settings(topology.topics().keySet()),
@@ -97,8 +97,8 @@ record ClusterFacts(
                         .collect(toSet())));
   }
 
-  /** Returns the bytes of each topic's replicas. Topic ACLs do not hide log directories. */
-  static Map<String, Long> readStoredTopics(KafkaCluster cluster, Topology topology)
+  /** Returns the bytes of each partition's largest replica. Topic ACLs do not hide these. */
+  static Map<TopicPartition, Long> readSizes(KafkaCluster cluster, Topology topology)
       throws IOException, InterruptedException {
     var brokers = topology.brokers().stream().map(Node::id).toList();
     return cluster.call(
@@ -109,10 +109,7 @@ record ClusterFacts(
                 .flatMap(directories -> directories.values().stream())
                 .flatMap(directory -> directory.replicaInfos().entrySet().stream())
                 .collect(
-                    toMap(
-                        replica -> replica.getKey().topic(),
-                        replica -> replica.getValue().size(),
-                        Long::sum)));
+                    toMap(Map.Entry::getKey, replica -> replica.getValue().size(), Math::max)));
   }
 
   /** Describes the transactional IDs with the prefix. */
@@ -134,6 +131,37 @@ record ClusterFacts(
                   .toList();
           return admin.describeTransactions(ids).all().get();
         });
+  }
+
+  /** Returns those of the transactional IDs that are in the middle of a transaction. */
+  static Set<String> findOpenTransactions(KafkaCluster cluster, Set<String> ids)
+      throws IOException, InterruptedException {
+    if (ids.isEmpty()) {
+      return Set.of();
+    }
+    return cluster.call(
+        "list the transactions",
+        "Write on all transactional IDs that move",
+        admin ->
+            admin.listTransactions().all().get().stream()
+                .filter(it -> ids.contains(it.transactionalId()) && !Refusals.hasEnded(it.state()))
+                .map(TransactionListing::transactionalId)
+                .collect(toSet()));
+  }
+
+  /** See {@link GroupOffsets#commitEmptyPartitions}. */
+  ClusterFacts withEmptyPartitionsCommitted() {
+    return new ClusterFacts(
+        topology,
+        settings,
+        unavailable,
+        logs,
+        producers,
+        GroupOffsets.commitEmptyPartitions(groups, logs),
+        acls,
+        scramUsers,
+        apiVersions,
+        producerIds);
   }
 
   TopicSettings settingsOf(String topic) {

@@ -89,26 +89,26 @@ final class ControlTopic<T> {
     this.remedy = remedy;
   }
 
-  static ControlTopic<ControlLog> onTarget(KafkaCluster target, String prefix) {
+  static ControlTopic<ControlLog> controlLog(KafkaCluster target, MoveScope scope) {
     return new ControlTopic<>(
         target,
-        ControlLog.topicFor(prefix),
+        scope.controlTopic(),
         Optional.empty(),
         ControlLog::empty,
         ControlLog::apply,
         log -> log.state() == ControlLog.State.DAMAGED,
-        "Only if 'sluice switchover abort' says that the source accepts writes, delete that topic and run 'prepare' again.");
+        "Only if 'sluice switchover abort' says that the source accepts writes, delete that topic.");
   }
 
-  static ControlTopic<FenceLog> onSource(KafkaCluster source, String prefix) {
+  static ControlTopic<FenceLog> fenceLog(KafkaCluster cluster, String prefix) {
     return new ControlTopic<>(
-        source,
+        cluster,
         FenceLog.TOPIC,
         Optional.of(prefix),
         FenceLog::empty,
         FenceLog::apply,
         log -> log.state() == FenceLog.State.DAMAGED,
-        "While the target is available, delete that topic, and run 'sluice switchover abort' and 'prepare'.");
+        "While both clusters are available, delete that topic, and run 'sluice switchover abort'.");
   }
 
   /** Reads the log from its start. A topic that does not exist has no records. */

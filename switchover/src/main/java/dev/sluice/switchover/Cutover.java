@@ -4,6 +4,7 @@ import static dev.sluice.switchover.TopicSettings.MAX_BYTES;
 import static dev.sluice.switchover.TopicSettings.TIMESTAMP_TYPE;
 
 import dev.sluice.filters.switchover.ProducerTable;
+import dev.sluice.filters.switchover.SwitchoverMap;
 import dev.sluice.lifecycle.switchover.ControlLog;
 import dev.sluice.lifecycle.switchover.ControlRecord;
 import dev.sluice.lifecycle.switchover.CutoverState;
@@ -13,7 +14,7 @@ import dev.sluice.lifecycle.switchover.CutoverState.Step;
 import dev.sluice.lifecycle.switchover.FenceLog;
 import dev.sluice.switchover.LogComparison.Bounds;
 import dev.sluice.switchover.ProxyInstance.SwitchoverStatus;
-import dev.sluice.switchover.SwitchoverPlan.Limits;
+import dev.sluice.switchover.SwitchoverPlan.Fenced;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -27,6 +28,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.kafka.clients.admin.AlterConfigsOptions;
@@ -41,11 +44,12 @@ public final class Cutover {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(25);
 
   private final SwitchoverParties parties;
-  private final String prefix;
-  private final Preflight.Options options;
-  private final Operator operator;
+  private final MoveScope scope;
+  private final MoveOptions options;
+  private final SwitchoverOperator operator;
   private final ControlTopic<ControlLog> controlLog;
   private final ControlTopic<FenceLog> fenceLog;
+  private final SituationReader reader;
   private final Preflight preflight;
   private final List<Timing> timings = new CopyOnWriteArrayList<>();
   private final long startNanos = System.nanoTime();
@@ -57,28 +61,20 @@ public final class Cutover {
   private FenceLog fence = FenceLog.empty("");
 
   /** Of this command's own attempt. */
-  private Optional<SwitchoverPlan> plan = Optional.empty();
+  private Optional<Checked> checked = Optional.empty();
 
   private ProducerTable producers = ProducerTable.EMPTY;
   private List<String> refusals = List.of();
   private volatile String waitingFor = "";
 
-  /** The user of the command. */
-  public interface Operator {
-
-    /**
-     * Shows the checked plan, and returns whether it has waited for an answer.
-     *
-     * @throws IOException if the answer is no
-     */
-    boolean confirm(Preflight.Verdict verdict) throws IOException;
-
-    /** Announces a step. */
-    void onStep(Step step, String attempt);
-
-    /** Returns whether to abort after the current step, unless it commits. Called on any thread. */
-    boolean isInterrupted();
-  }
+  /**
+   * What an attempt starts with.
+   *
+   * @param measured between the source and the target. The plan has the map for clients.
+   * @param inherited the producers of the previous move
+   */
+  private record Checked(
+      Situation situation, SwitchoverMap measured, SwitchoverPlan plan, ProducerTable inherited) {}
 
   /** How long a step has taken. Some overlap. */
   public record Timing(String step, long durationMs) {}
@@ -98,16 +94,25 @@ public final class Cutover {
       Optional<Duration> pause,
       List<Timing> steps) {}
 
-  /** Finds out which topics move. */
-  public Cutover(SwitchoverParties parties, Preflight.Options options, Operator operator)
-      throws IOException, InterruptedException {
+  Cutover(
+      SwitchoverParties parties,
+      MoveScope scope,
+      MoveOptions options,
+      SwitchoverOperator operator,
+      SituationReader reader,
+      Preflight preflight) {
     this.parties = parties;
-    this.prefix = parties.prefix();
+    this.scope = scope;
     this.options = options;
     this.operator = operator;
-    this.controlLog = ControlTopic.onTarget(parties.target(), prefix);
-    this.fenceLog = ControlTopic.onSource(parties.source(), prefix);
-    this.preflight = new Preflight(parties, options);
+    this.controlLog = ControlTopic.controlLog(parties.target(), scope);
+    this.fenceLog = ControlTopic.fenceLog(parties.source(), scope.prefix());
+    this.reader = reader;
+    this.preflight = preflight;
+  }
+
+  private SwitchoverPlan plan() {
+    return checked.orElseThrow().plan();
   }
 
   /**
@@ -115,7 +120,7 @@ public final class Cutover {
    *
    * @param moving whether to start a new one afterwards
    */
-  public Ending run(boolean moving) throws InterruptedException {
+  Ending run(boolean moving) throws InterruptedException {
     var id = HexFormat.of().toHexDigits(new SecureRandom().nextLong());
     var state = CutoverState.start(moving ? Optional.of(id) : Optional.empty(), now());
     Optional<Instant> pausedAt = Optional.empty();
@@ -201,31 +206,33 @@ public final class Cutover {
         return read();
       }
       case START -> {
-        return onTarget(ControlRecord.Type.STARTED, state, plan.orElseThrow().format());
+        return onTarget(ControlRecord.Type.STARTED, state, plan().format());
       }
       case ANNOUNCE_FENCE -> {
         return onSource(
-            ControlRecord.Type.FENCED, state, Payloads.format(plan.orElseThrow().limits()));
+            ControlRecord.Type.FENCED,
+            state,
+            Payloads.format(plan().fenced().endingAt(preflight.logs().cursors())));
       }
       case CLAIM -> {
         return onSource(ControlRecord.Type.CLAIMED, state, "");
       }
       case COMMIT -> {
-        setTimestampType(plan.orElseThrow().stampedTopics(), TopicSettings.LOG_APPEND_TIME, state);
+        setTimestampType(plan().stampedTopics(), TopicSettings.LOG_APPEND_TIME, state);
         return onTarget(ControlRecord.Type.COMMITTED, state, producers.format());
       }
       case ABORT -> {
         return onTarget(ControlRecord.Type.ABORTED, state, "");
       }
       case REOPEN -> {
-        var limits =
+        var fenced =
             control.attempt().equals(attempt)
-                ? SwitchoverPlan.parse(control.plan()).limits()
-                : new Limits(Map.of());
+                ? SwitchoverPlan.parse(control.plan()).fenced()
+                : Fenced.NONE;
         return onSource(
             state.attempt().mayCommit() ? ControlRecord.Type.REOPENED : ControlRecord.Type.ABORTED,
             state,
-            Payloads.format(limits));
+            Payloads.format(fenced));
       }
       case CONFIRM -> {
         return onSource(ControlRecord.Type.UNFENCED, state, "");
@@ -285,10 +292,10 @@ public final class Cutover {
     if (control.isCommitted()) {
       return new Result.OnTarget(control);
     }
-    var _ = Preparation.find(control, parties.source().topology().clusterId());
+    var _ = Preparation.of(control, parties.source().topology().clusterId());
     fence = fenceLog.read();
     if (control.isUnfinished() && fence.state() == FenceLog.State.EMPTY) {
-      fence = parties.prepareFenceLog(fenceLog);
+      fence = parties.prepareFenceLog(fenceLog, scope.previousMap());
     }
     if (!control.isUnfinished() && !fence.isUnfinished()) {
       requireOpen();
@@ -298,37 +305,58 @@ public final class Cutover {
 
   /** A log that has been deleted and created again shows no attempt either. */
   private void requireOpen() throws IOException, InterruptedException {
-    var topics = parties.source().topology().moving(prefix).topics().keySet();
+    var topics = parties.source().topology().only(scope::moves).topics().keySet();
     Refusals.requireNone(Refusals.ofFence(parties.source().settings(topics)));
   }
 
   private void check() throws IOException, InterruptedException {
-    var verdict = requireSafe();
-    if (operator.confirm(verdict)) {
-      verdict = requireSafe();
+    var result = requireReady();
+    if (operator.confirmMove(result.verdict())) {
+      result = requireReady();
     }
-    var checked = verdict.plan().orElseThrow();
+    var situation = result.ready().orElseThrow();
     var logs = preflight.logs();
+    var inherited =
+        reader
+            .previousMap()
+            .map(map -> ProducerTable.parse(map.producers()))
+            .orElse(ProducerTable.EMPTY);
     // The first commit on a cluster creates its offsets topic, which is too slow for the pause.
     parties.progress().accept("Copying the groups' offsets");
-    GroupOffsets.copy(parties.source(), parties.target(), checked.map(), logs);
+    GroupOffsets.copy(parties.source(), parties.target(), scope.prefix(), logs);
+    fenceProducers(situation.transactions().keySet());
     trim(logs.readBounds());
     parties.onInstances(instance -> instance::sync);
     logs.approachPresent();
-    Refusals.requireNone(Refusals.ofLogs(logs.cursors(), options.allowGaps()));
-    plan =
+    Refusals.requireNone(Refusals.ofLogs(logs.cursors(), options.acceptedGaps()));
+    var measured = preflight.measure(situation, logs.readBounds());
+    checked =
         Optional.of(
-            new SwitchoverPlan(
-                preflight.map(logs.readBounds()), checked.limits(), checked.targetOverrides()));
+            new Checked(situation, measured, preflight.plan(situation, measured), inherited));
   }
 
-  private Preflight.Verdict requireSafe() throws IOException, InterruptedException {
-    var verdict = preflight.check();
-    refusals = verdict.refusals();
-    if (!refusals.isEmpty()) {
-      throw new IOException("The switchover is refused.");
+  private Preflight.Result requireReady() throws IOException, InterruptedException {
+    var result = preflight.check(false);
+    refusals = result.verdict().refusals();
+    if (result.ready().isEmpty()) {
+      throw new IOException(result.unprepared().orElse("The switchover is refused."));
     }
-    return verdict;
+    return result;
+  }
+
+  /** A target that does not know an ID would accept a producer that the source has fenced. */
+  private void fenceProducers(Set<String> ids) throws IOException, InterruptedException {
+    if (!ids.isEmpty()) {
+      parties
+          .target()
+          .call(
+              "fence the transactional producers",
+              "Write on all transactional IDs that move",
+              admin -> {
+                admin.fenceProducers(ids).all().get();
+                return true;
+              });
+    }
   }
 
   /** Deletes the target's records before the source's first one. */
@@ -397,7 +425,7 @@ public final class Cutover {
   private void catchUp() throws IOException, InterruptedException {
     waitingFor = "the mirror to catch up";
     preflight.logs().catchUp();
-    Refusals.requireNone(Refusals.ofLogs(preflight.logs().cursors(), options.allowGaps()));
+    Refusals.requireNone(Refusals.ofLogs(preflight.logs().cursors(), options.acceptedGaps()));
   }
 
   private void stopMirror() throws IOException, InterruptedException {
@@ -409,8 +437,7 @@ public final class Cutover {
           waitingFor = "the groups' offsets to be copied";
         },
         () -> {
-          GroupOffsets.copy(
-              parties.source(), parties.target(), plan.orElseThrow().map(), preflight.logs());
+          GroupOffsets.copy(parties.source(), parties.target(), scope.prefix(), preflight.logs());
           recordTiming("copy_offsets", started);
         });
   }
@@ -420,7 +447,7 @@ public final class Cutover {
     for (var value : TopicSettings.FENCES) {
       parties
           .source()
-          .alter(MAX_BYTES, plan.orElseThrow().map().topics().keySet(), value, alterOptions(state));
+          .alter(MAX_BYTES, plan().fenced().topics().keySet(), value, alterOptions(state));
     }
   }
 
@@ -435,7 +462,7 @@ public final class Cutover {
    * copied.
    */
   private void verify(String attempt) throws IOException, InterruptedException {
-    var map = plan.orElseThrow().map();
+    var map = checked.orElseThrow().measured();
     var logs = preflight.logs();
     Tasks.together(
         () -> {
@@ -444,11 +471,10 @@ public final class Cutover {
                   () -> parties.source().topology(map.sourceClusterId()),
                   () -> parties.target().topology(map.targetClusterId()));
           Refusals.requireNone(
-              Refusals.ofTopology(
-                  clusters.getFirst().moving(map.prefix()), clusters.getLast(), map));
+              Refusals.ofTopology(clusters.getFirst().only(scope::moves), clusters.getLast(), map));
           var bounds = logs.readBounds();
           Refusals.requireNone(Refusals.ofEnds(bounds, logs.cursors()));
-          if (!preflight.map(bounds).equals(map)) {
+          if (!preflight.measure(checked.orElseThrow().situation(), bounds).equals(map)) {
             throw new IOException(
                 "A log with gaps has changed on the source during the pause. Try again.");
           }
@@ -490,8 +516,23 @@ public final class Cutover {
         }
       }
     }
-    Refusals.requireNone(Refusals.ofProducerCount(entries.size()));
-    return new ProducerTable(Instant.now(), entries);
+    var measured = checked.orElseThrow().measured().topics();
+    var previous = reader.previousMap().map(map -> map.clientMap().map());
+    var table =
+        new ProducerTable(Instant.now(), entries)
+            .inherit(
+                checked.orElseThrow().inherited(),
+                key -> {
+                  var topic = measured.get(key.topic());
+                  return topic != null
+                          && previous
+                              .flatMap(map -> map.findContinued(key.topic(), topic))
+                              .isPresent()
+                      ? OptionalLong.of(topic.delta(key.partition()))
+                      : OptionalLong.empty();
+                });
+    Refusals.requireNone(Refusals.ofProducerCount(table.size()));
+    return table;
   }
 
   /** Leaves alone the topics that were replaced, and the settings that were changed, since. */
@@ -501,30 +542,45 @@ public final class Cutover {
     }
     waitingFor = "the target's topics to get their retention and cleanup policy";
     var committed = SwitchoverPlan.parse(control.plan());
-    var topics = parties.target().topology(committed.map().targetClusterId()).topics();
+    var map = committed.clientMap().map();
+    var topics = parties.target().topology(map.targetClusterId()).topics();
     var changes = new TreeMap<String, Map<String, Optional<String>>>();
-    for (var topic : parties.target().settings(committed.map().topics().keySet()).entrySet()) {
+    for (var topic : parties.target().settings(committed.targetOverrides().keySet()).entrySet()) {
       var name = topic.getKey();
       var overrides = committed.targetOverrides().getOrDefault(name, Map.of());
       var values = new TreeMap<String, Optional<String>>();
       TopicSettings.COPYING.keySet().stream()
           .filter(topic.getValue()::isCopying)
           .forEach(key -> values.put(key, Optional.ofNullable(overrides.get(key))));
-      var copyId = Objects.requireNonNull(committed.map().topics().get(name)).targetId();
+      var copyId = Objects.requireNonNull(map.topics().get(name)).targetId();
       if (!values.isEmpty() && topics.containsKey(name) && topics.get(name).id().equals(copyId)) {
         changes.put(name, values);
       }
     }
     parties.target().alter(changes, alterOptions(state));
+    recordArrival(committed.clientMap().id());
     var _ = onTarget(ControlRecord.Type.FINISHED, state, "");
+  }
+
+  private void recordArrival(String mapId) throws IOException, InterruptedException {
+    waitingFor = "the fence log on the target";
+    var topic = ControlTopic.fenceLog(parties.target(), scope.prefix());
+    var log =
+        topic.read().state() == FenceLog.State.EMPTY
+            ? parties.prepareFenceLog(topic, mapId)
+            : topic.append(FenceLog.arrived(scope.controlTopic(), mapId));
+    if (!log.map().equals(mapId)) {
+      throw new IOException(
+          "Topic %s on the target is about another move.".formatted(FenceLog.TOPIC));
+    }
   }
 
   private void unfence(CutoverState state) throws IOException, InterruptedException {
     waitingFor = "every broker to confirm that the fence is gone";
-    var limits = Payloads.parse(fence.limits(), Limits.class).maxMessageBytes();
+    var fenced = Payloads.parse(fence.fenced(), Fenced.class).topics();
     var originals = new TreeMap<String, Map<String, Optional<String>>>();
-    for (var topic : parties.source().findFenced(limits.keySet())) {
-      var limit = limits.getOrDefault(topic, "");
+    for (var topic : parties.source().findFenced(fenced.keySet())) {
+      var limit = Objects.requireNonNull(fenced.get(topic)).maxMessageBytes();
       originals.put(
           topic, Map.of(MAX_BYTES, limit.isEmpty() ? Optional.empty() : Optional.of(limit)));
     }
@@ -534,11 +590,11 @@ public final class Cutover {
   private void startMirror() throws IOException, InterruptedException {
     waitingFor = "the mirror to start";
     var clusters = Tasks.both(parties.source()::topology, parties.target()::topology);
-    parties
-        .mirror()
-        .requireId(
-            Mirror.id(clusters.getFirst().clusterId(), clusters.getLast().clusterId(), prefix));
-    parties.mirror().start();
+    var id = scope.mirrorId(clusters.getFirst().clusterId(), clusters.getLast().clusterId());
+    // Without its connector, the next run creates one.
+    if (parties.mirror().status().filter(mirror -> mirror.id().equals(id)).isPresent()) {
+      parties.mirror().start();
+    }
     parties.onInstances(
         instance ->
             () -> {

@@ -3,7 +3,6 @@ package dev.sluice.switchover;
 import static java.util.stream.Collectors.toMap;
 import static java.util.stream.Collectors.toSet;
 
-import dev.sluice.filters.switchover.SwitchoverMap;
 import dev.sluice.switchover.LogComparison.PartitionOffset;
 import java.io.IOException;
 import java.util.Collection;
@@ -102,6 +101,27 @@ final class GroupOffsets {
         });
   }
 
+  /**
+   * Returns the groups as if they had committed the end of each empty partition that they own
+   * without an offset. A member would otherwise reset after the move, and could skip new records.
+   */
+  static Map<String, Group> commitEmptyPartitions(
+      Map<String, Group> groups, Map<TopicPartition, LogRange> logs) {
+    var completed = new TreeMap<>(groups);
+    completed.replaceAll(
+        (_, group) -> {
+          var offsets = new HashMap<>(group.offsets());
+          for (var partition : group.assigned()) {
+            var log = logs.get(partition);
+            if (log != null && log.start() == log.end()) {
+              offsets.putIfAbsent(partition, new OffsetAndMetadata(log.end()));
+            }
+          }
+          return new Group(group.type(), group.active(), group.assigned(), offsets);
+        });
+    return completed;
+  }
+
   private static boolean isActive(GroupListing group) {
     return group
         .groupState()
@@ -151,13 +171,20 @@ final class GroupOffsets {
   }
 
   /** Makes the target's offsets equal to the source's, and reads back those that it has changed. */
-  static void copy(KafkaCluster source, KafkaCluster target, SwitchoverMap map, LogComparison logs)
+  static void copy(KafkaCluster source, KafkaCluster target, String prefix, LogComparison logs)
       throws IOException, InterruptedException {
-    var prefix = map.prefix();
-    var topics = map.topics().keySet();
+    var topics = logs.cursors().keySet().stream().map(TopicPartition::topic).collect(toSet());
     var groups = Tasks.both(() -> read(source, prefix, topics), () -> read(target, prefix, topics));
-    Refusals.requireNone(Refusals.ofGroups(groups.getFirst(), groups.getLast()));
-    var changes = translate(groups.getFirst(), logs);
+    var uncommitted =
+        groups.getFirst().values().stream()
+            .flatMap(
+                group -> group.assigned().stream().filter(it -> !group.offsets().containsKey(it)))
+            .collect(toSet());
+    var originals =
+        commitEmptyPartitions(groups.getFirst(), new KafkaLogReader(source).ranges(uncommitted));
+    Refusals.requireNone(Refusals.ofGroups(originals, groups.getLast()));
+
+    var changes = translate(originals, logs);
     groups.getLast().forEach((name, group) -> changes.remove(name, group.offsets()));
     changes.values().removeIf(Map::isEmpty);
     var stored =

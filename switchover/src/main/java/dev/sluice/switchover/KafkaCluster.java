@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.toMap;
 import dev.sluice.switchover.BrokerConnections.Call;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -30,16 +31,21 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.clients.admin.AlterConfigsOptions;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.DeleteTopicsOptions;
 import org.apache.kafka.clients.admin.ProducerState;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicCollection;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.NetworkException;
 import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.errors.UnknownTopicIdException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
@@ -248,15 +254,20 @@ public final class KafkaCluster implements AutoCloseable {
         });
   }
 
-  /** Returns the topology with only these topics, once a broker knows them all. */
-  Topology awaitTopology(Set<String> topics) throws IOException, InterruptedException {
+  /** Returns the topology of another's topics, once a broker knows at least their partitions. */
+  Topology awaitTopology(Topology like) throws IOException, InterruptedException {
     return call(
         "read the metadata",
         "Describe on the topics",
         _ -> {
-          var topology = refresh().only(topics);
-          requireAll(topics, topology.topics().keySet());
-          return topology;
+          var topology = refresh();
+          requireAll(
+              like.topics().keySet(),
+              topology
+                  .only(name -> topology.partitionCount(name) >= like.partitionCount(name))
+                  .topics()
+                  .keySet());
+          return topology.only(like.topics().keySet()::contains);
         });
   }
 
@@ -431,6 +442,49 @@ public final class KafkaCluster implements AutoCloseable {
           .forEach((partition, state) -> producers.put(partition, state.activeProducers()));
     }
     return producers;
+  }
+
+  /**
+   * Deletes topics by their IDs, and waits until no broker knows their names.
+   *
+   * @param deadline after which no request is sent
+   */
+  void deleteTopics(Map<String, Uuid> topics, Instant deadline)
+      throws IOException, InterruptedException {
+    if (topics.isEmpty()) {
+      return;
+    }
+    call(
+        "delete topics",
+        "Delete on the topics",
+        _ -> {
+          long timeoutMs = Duration.between(Instant.now(), deadline).toMillis();
+          if (timeoutMs <= 0) {
+            throw new KafkaException("the command was suspended for too long");
+          }
+          var options = new DeleteTopicsOptions().timeoutMs((int) timeoutMs);
+          for (var result :
+              admin
+                  .deleteTopics(TopicCollection.ofTopicIds(topics.values()), options)
+                  .topicIdValues()
+                  .values()) {
+            var _ = succeeds(result, UnknownTopicIdException.class);
+          }
+          return true;
+        });
+    call(
+        "confirm the deletion of topics",
+        "DescribeConfigs on the topics",
+        _ -> {
+          for (var view :
+              describeConfigs(
+                  refresh().brokers(), topics.keySet(), List.of(TopicSettings.MAX_BYTES))) {
+            if (!view.isEmpty()) {
+              throw new TimeoutException("a client may have created " + view.keySet() + " again");
+            }
+          }
+          return refresh();
+        });
   }
 
   /** Deletes each partition's records before an offset. */

@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
@@ -83,6 +84,23 @@ final class LogComparison {
   /** Adds the partitions that the next {@link #catchUp} compares from their start. */
   void add(Map<TopicPartition, Hint> partitions) {
     hints.putAll(partitions);
+  }
+
+  /** Forgets the partitions of the topics that have been deleted or replaced on either cluster. */
+  void remove(Predicate<String> topics) {
+    hints.keySet().removeIf(partition -> topics.test(partition.topic()));
+    cursors.keySet().retainAll(hints.keySet());
+    probed.keySet().removeIf(offset -> !hints.containsKey(offset.partition()));
+  }
+
+  boolean contains(TopicPartition partition) {
+    return hints.containsKey(partition);
+  }
+
+  /** Gives the mirror another chance where it was behind. */
+  void resume() {
+    cursors.values().removeIf(cursor -> cursor.isBehind() && !cursor.isAligned());
+    cursors.values().stream().filter(LogCursor::isBehind).forEach(LogCursor::resume);
   }
 
   /** Catches up until little has arrived in the meantime, so that the next pass is short. */
@@ -212,20 +230,26 @@ final class LogComparison {
     return deltas;
   }
 
-  /** Estimates the number of offsets that the mirror has yet to copy, from timestamps alone. */
-  long estimateLag(Collection<TopicPartition> partitions) throws IOException, InterruptedException {
+  /** How many of the source's offsets a partition has, and how many the mirror has yet to copy. */
+  record Lag(long offsets, long behind) {}
+
+  /** Estimates the mirror's lag from timestamps alone. */
+  Map<TopicPartition, Lag> estimateLag(Collection<TopicPartition> partitions)
+      throws IOException, InterruptedException {
     var deltas = deltasOfNewest(partitions);
     var targets = target.ranges(partitions);
-    long lag = 0;
-    for (var log : source.ranges(partitions).entrySet()) {
-      var delta = deltas.get(log.getKey());
-      long copied =
-          delta == null
-              ? log.getValue().start()
-              : requireNonNull(targets.get(log.getKey())).end() + delta;
-      lag += Math.max(0, log.getValue().end() - copied);
-    }
-    return lag;
+    var lags = new HashMap<TopicPartition, Lag>();
+    source
+        .ranges(partitions)
+        .forEach(
+            (partition, log) -> {
+              var delta = deltas.get(partition);
+              long copied =
+                  delta == null ? 0 : requireNonNull(targets.get(partition)).end() + delta;
+              long offsets = log.end() - log.start();
+              lags.put(partition, new Lag(offsets, Math.clamp(log.end() - copied, 0, offsets)));
+            });
+    return lags;
   }
 
   /** Reads where the logs start and end now. None may have a problem. */

@@ -40,9 +40,6 @@ import org.apache.kafka.common.utils.Utils;
  */
 final class LogCursor {
 
-  static final String COPY_AGAIN =
-      "Copy the topic again: stop the mirror, delete the topic on the target, reset the mirror's offsets for it and run 'prepare'.";
-
   /** About 100 MB. */
   private static final int MAX_STALE_KEYS = 2_000_000;
 
@@ -98,6 +95,7 @@ final class LogCursor {
   private boolean aligned;
   private boolean skipped;
   private boolean overrun;
+  private boolean behind;
   private long wanted = Long.MAX_VALUE;
   private OptionalLong found = OptionalLong.empty();
   private Optional<String> problem = Optional.empty();
@@ -113,6 +111,12 @@ final class LogCursor {
     this.sourceStart = start.source();
     this.position = start;
     this.goal = start;
+  }
+
+  /** Returns the remedy for a damaged copy. */
+  static String copyAgain(TopicPartition partition) {
+    return "Unless something else writes to the target's topic, replace that with 'sluice switchover recopy %s'."
+        .formatted(partition.topic());
   }
 
   /** Sets the log ends to reach. The target's must have been read first. */
@@ -151,19 +155,19 @@ final class LogCursor {
       } else if (original == null) {
         fail(
             "has a record at offset %d of the target that the source does not have, so the mirror has duplicated one or another producer writes there. %s"
-                .formatted(copy.offset(), COPY_AGAIN));
+                .formatted(copy.offset(), copyAgain(partition)));
       } else if (matched == 0) {
         fail(
             "lacks the source's record at offset %d on the target. %s"
-                .formatted(original.offset(), COPY_AGAIN));
+                .formatted(original.offset(), copyAgain(partition)));
       } else if (gap < 0) {
         fail(
             "has no record at offset %d of the target, because of compaction there or the mirror's exactly-once support, which must be off. %s"
-                .formatted(copy.offset() - 1, COPY_AGAIN));
+                .formatted(copy.offset() - 1, copyAgain(partition)));
       } else {
         fail(
             "differs between offset %d of the source and offset %d of the target, so the mirror has duplicated or lost a record. %s"
-                .formatted(original.offset(), copy.offset(), COPY_AGAIN));
+                .formatted(original.offset(), copy.offset(), copyAgain(partition)));
       }
     }
     position = new Offsets(originals.position(), copies.position());
@@ -217,7 +221,7 @@ final class LogCursor {
     } else if (staleKeys.add(hash(copy.key())) && staleKeys.size() > MAX_STALE_KEYS) {
       fail(
           "has been compacted on the source in more than %,d keys since it was copied. %s"
-              .formatted(MAX_STALE_KEYS, COPY_AGAIN));
+              .formatted(MAX_STALE_KEYS, copyAgain(partition)));
     }
   }
 
@@ -251,9 +255,21 @@ final class LogCursor {
 
   /** Ends a pass that cannot reach its goal. */
   void failAsBehind() {
+    behind = problem.isEmpty();
     fail(
         "lacks the source's records from offset %d on the target. Wait if the mirror is still copying them. Otherwise they are lost there. %s"
-            .formatted(position.source(), COPY_AGAIN));
+            .formatted(position.source(), copyAgain(partition)));
+  }
+
+  /** Returns whether the only problem is that the mirror had not caught up. */
+  boolean isBehind() {
+    return behind;
+  }
+
+  /** Lets a cursor that is behind wait for the mirror once more. */
+  void resume() {
+    behind = false;
+    problem = Optional.empty();
   }
 
   private void fail(String text) {
@@ -265,12 +281,12 @@ final class LogCursor {
     if (problem.isEmpty() && delta() < matchDelta) {
       return Optional.of(
           "Partition %s has %d more offsets on the target than on the source. %s"
-              .formatted(partition, matchDelta - delta(), COPY_AGAIN));
+              .formatted(partition, matchDelta - delta(), copyAgain(partition)));
     }
     if (problem.isEmpty() && !staleKeys.isEmpty()) {
       return Optional.of(
           "Partition %s has %d keys on the target that the source has deleted, because their tombstones expired before they were copied. %s"
-              .formatted(partition, staleKeys.size(), COPY_AGAIN));
+              .formatted(partition, staleKeys.size(), copyAgain(partition)));
     }
     return problem;
   }

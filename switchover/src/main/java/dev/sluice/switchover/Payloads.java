@@ -27,7 +27,11 @@ final class Payloads {
    */
   static <T> T parse(String text, Class<T> type) {
     try {
-      return MAPPER.readValue(text, type);
+      var value = MAPPER.readValue(text, type);
+      if (value == null) {
+        throw new IllegalArgumentException("a record's JSON is null");
+      }
+      return value;
     } catch (JsonProcessingException e) {
       throw new IllegalArgumentException(
           "a record's JSON is not that of this version of Sluice", e);

@@ -3,9 +3,7 @@ package dev.sluice.switchover;
 import static java.util.Objects.requireNonNull;
 
 import dev.sluice.filters.switchover.SwitchoverMap;
-import dev.sluice.lifecycle.switchover.ControlRecord;
 import dev.sluice.lifecycle.switchover.CutoverState;
-import dev.sluice.lifecycle.switchover.FenceLog;
 import dev.sluice.switchover.LogComparison.Bounds;
 import dev.sluice.switchover.LogCursor.Hint;
 import java.io.IOException;
@@ -13,69 +11,46 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
-import org.apache.kafka.clients.admin.AlterConfigsOptions;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.ProducerState;
-import org.apache.kafka.clients.admin.TransactionDescription;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.internals.Topic;
 
 /**
- * Observes everything, compares the logs and asks for the {@link Refusals}, for both {@code plan}
- * and {@code run}. Changes nothing in Kafka, except that it takes a producer ID from each broker.
- * Not thread-safe.
+ * Compares the logs and collects all {@link Refusals}, for both {@code plan} and {@code run}.
+ * Changes nothing in Kafka. Not thread-safe.
  */
-public final class Preflight {
+final class Preflight {
 
   /** The epoch shift is a multiple of this, so that it outlasts many leader elections. */
   private static final int EPOCH_ROOM = 10_000;
 
   private final SwitchoverParties parties;
-  private final Options options;
+  private final SituationReader reader;
+  private final MoveOptions options;
   private final LogComparison logs;
 
-  /** The situation whose topics are being compared. */
-  private Optional<Situation> compared = Optional.empty();
+  /** The IDs of each topic that is being compared, on the source and on the target. */
+  private final Map<String, List<Uuid>> compared = new HashMap<>();
 
   /**
-   * What the operator has chosen.
+   * What a check has found.
    *
-   * @param since earlier records are only counted, unless a group has yet to read them
-   * @param stoppedTransactionalIds prefixes
+   * @param unprepared what {@link TargetPreparation} must do before the clients can move
+   * @param ready the situation, if every partition has been compared and the clients can move now
    */
-  public record Options(
-      Optional<Instant> since, boolean allowGaps, List<String> stoppedTransactionalIds) {}
+  record Result(Verdict verdict, Optional<String> unprepared, Optional<Situation> ready) {}
 
-  /**
-   * The result of the checks.
-   *
-   * @param plan present unless there are refusals
-   * @param warnings what the operator should know about the move
-   * @param copyBytes the disk space of the copies' replicas, which only grows until the commit
-   * @param surplusOffsets those at the start of the copies that the source has deleted
-   */
-  public record Verdict(
-      List<String> refusals,
-      Optional<SwitchoverPlan> plan,
-      List<String> warnings,
-      int groups,
-      long comparedRecords,
-      long copyBytes,
-      long surplusOffsets) {
-
-    static Verdict refused(List<String> refusals) {
-      return new Verdict(refusals, Optional.empty(), List.of(), 0, 0, 0, 0);
-    }
-  }
-
-  public Preflight(SwitchoverParties parties, Options options) {
+  Preflight(SwitchoverParties parties, SituationReader reader, MoveOptions options) {
     this.parties = parties;
+    this.reader = reader;
     this.options = options;
     this.logs =
         new LogComparison(
@@ -91,35 +66,120 @@ public final class Preflight {
 
   /**
    * Checks whether the virtual cluster can move now. A later call compares only what has arrived
-   * since.
+   * since. The comparison can take hours, so everything else is observed after it.
    *
-   * <p>The comparison can take hours, so everything else is checked both before and after it. What
-   * cannot be observed is a refusal too.
+   * @param scanning whether to look for gaps in the partitions that cannot be compared yet
    */
-  public Verdict check() throws InterruptedException {
+  Result check(boolean scanning) throws IOException, InterruptedException {
+    parties.progress().accept("Checking the instances and both clusters");
+    var ofLogs = new LinkedHashSet<String>();
+    var before = reader.readRecent();
+    long surplus = 0;
     try {
-      var before = observe();
-      var refusals = Refusals.of(before, options);
-      if (!refusals.isEmpty()) {
-        return Verdict.refused(refusals);
-      }
-      if (compared.isEmpty()) {
-        logs.add(hints(before.source()));
-        compared = Optional.of(before);
-      }
+      follow(before);
+      logs.resume();
       logs.approachPresent();
-      var after = observe();
-      refusals = new ArrayList<>(Refusals.of(after, options));
-      refusals.addAll(Refusals.ofLogs(logs.cursors(), options.allowGaps()));
-      return refusals.isEmpty() ? plan(after) : Verdict.refused(refusals);
+      ofLogs.addAll(Refusals.ofLogs(logs.cursors(), options.acceptedGaps()));
+      if (logs.cursors().values().stream().allMatch(log -> log.problem().isEmpty())) {
+        var bounds = logs.readBounds();
+        ofLogs.addAll(Refusals.ofStarts(bounds));
+        surplus =
+            bounds.values().stream().mapToLong(log -> log.first() - log.target().start()).sum();
+      }
+      if (scanning) {
+        scan(before).forEach(topic -> ofLogs.add(Refusals.ofGaps(topic)));
+      }
     } catch (IOException e) {
-      return Verdict.refused(List.of(String.valueOf(e.getMessage())));
+      ofLogs.add(String.valueOf(e.getMessage()));
     }
+
+    var after = reader.read();
+    var refusals = new LinkedHashSet<>(Refusals.ofCopy(after));
+    refusals.addAll(Refusals.ofMove(after, options));
+    refusals.addAll(ofLogs);
+    var source = after.source().topology();
+    boolean replaced = forgetReplaced(after);
+    int uncompared =
+        (int) source.partitions().stream().filter(it -> !logs.cursors().containsKey(it)).count();
+    var unprepared = after.findUnprepared();
+    if (unprepared.isEmpty() && (replaced || (refusals.isEmpty() && uncompared > 0))) {
+      unprepared = Optional.of("The topics have changed during the comparison.");
+    }
+    var sizes = ClusterFacts.readSizes(parties.source(), source);
+    var summary =
+        new Verdict.Summary(
+            source.clusterId(),
+            after.target().topology().clusterId(),
+            after.scope().prefix(),
+            source.topics().size(),
+            source.partitions().size(),
+            after.source().groups().size(),
+            source.partitions().stream().mapToLong(it -> sizes.getOrDefault(it, 0L)).sum(),
+            logs.cursors().values().stream().mapToLong(LogCursor::matched).sum(),
+            uncompared,
+            surplus);
+    return new Result(
+        new Verdict(
+            List.copyOf(refusals), MoveWarnings.of(after, logs.cursors()), Optional.of(summary)),
+        unprepared,
+        refusals.isEmpty() && unprepared.isEmpty() ? Optional.of(after) : Optional.empty());
   }
 
-  private Map<TopicPartition, Hint> hints(ClusterFacts source)
+  /** Starts to compare the partitions that the mirror has begun to copy. */
+  private void follow(Situation situation) throws IOException, InterruptedException {
+    var _ = forgetReplaced(situation);
+    var added =
+        situation.source().topology().only(situation::isMirrored).partitions().stream()
+            .filter(
+                it ->
+                    !logs.contains(it)
+                        && situation.source().logs().containsKey(it)
+                        && situation.target().logs().containsKey(it))
+            .toList();
+    logs.add(hints(situation.source(), added));
+    added.forEach(it -> compared.put(it.topic(), idsOf(it.topic(), situation)));
+  }
+
+  /** Returns whether a compared topic has been deleted or replaced on either cluster. */
+  private boolean forgetReplaced(Situation situation) {
+    boolean replaced =
+        compared
+            .entrySet()
+            .removeIf(topic -> !topic.getValue().equals(idsOf(topic.getKey(), situation)));
+    logs.remove(topic -> !compared.containsKey(topic));
+    return replaced;
+  }
+
+  private static List<Uuid> idsOf(String topic, Situation situation) {
+    return Stream.of(situation.source(), situation.target())
+        .flatMap(facts -> Stream.ofNullable(facts.topology().topics().get(topic)))
+        .map(Topology.Topic::id)
+        .toList();
+  }
+
+  private Set<String> scan(Situation situation) throws IOException, InterruptedException {
+    var source = situation.source();
+    var ranges = new HashMap<>(source.logs());
+    ranges
+        .keySet()
+        .removeIf(
+            partition ->
+                options.acceptedGaps().matches(partition.topic())
+                    || (logs.cursors().containsKey(partition)
+                        && logs.cursors().get(partition).problem().isEmpty()));
+    var hints = hints(source, List.copyOf(ranges.keySet()));
+    ranges.replaceAll(
+        (partition, log) -> {
+          var hint = requireNonNull(hints.get(partition));
+          return hint.compacted()
+              ? log
+              : new LogRange(Math.max(log.start(), hint.skipUntil()), log.end());
+        });
+    return GapScan.findTopics(new KafkaLogReader(parties.source()), ranges, parties.progress());
+  }
+
+  private Map<TopicPartition, Hint> hints(ClusterFacts source, List<TopicPartition> partitions)
       throws IOException, InterruptedException {
-    var partitions = source.topology().partitions();
     var recent =
         new KafkaLogReader(parties.source())
             .lookUp(
@@ -146,36 +206,13 @@ public final class Preflight {
     return hints;
   }
 
-  private Verdict plan(Situation situation) throws IOException, InterruptedException {
-    var bounds = logs.readBounds();
-    var map = map(bounds);
-    var refusals = new ArrayList<>(Refusals.ofStarts(bounds));
-    refusals.addAll(
-        Refusals.ofTopology(situation.source().topology(), situation.target().topology(), map));
-    if (!refusals.isEmpty()) {
-      return Verdict.refused(refusals);
-    }
-    var limits = new TreeMap<String, String>();
-    var overrides = new TreeMap<String, Map<String, String>>();
-    for (var topic : map.topics().keySet()) {
-      var settings = situation.source().settingsOf(topic);
-      limits.put(topic, settings.override(TopicSettings.MAX_BYTES).orElse(""));
-      overrides.put(topic, settings.afterMove(situation.ownSettingsOf(topic).orElseThrow()));
-    }
-    var stored = ClusterFacts.readStoredTopics(parties.target(), situation.target().topology());
-    return new Verdict(
-        List.of(),
-        Optional.of(new SwitchoverPlan(map, new SwitchoverPlan.Limits(limits), overrides)),
-        warnings(situation),
-        situation.source().groups().size(),
-        logs.cursors().values().stream().mapToLong(LogCursor::matched).sum(),
-        map.topics().keySet().stream().mapToLong(topic -> stored.getOrDefault(topic, 0L)).sum(),
-        bounds.values().stream().mapToLong(log -> log.first() - log.target().start()).sum());
-  }
-
-  /** Returns the map for the logs as far as they have been compared, once the target is trimmed. */
-  SwitchoverMap map(Map<TopicPartition, Bounds> bounds) {
-    var situation = compared.orElseThrow();
+  /**
+   * Returns this move's own map, for the logs as far as they have been compared, once the target is
+   * trimmed.
+   *
+   * @param situation see {@link Result#ready}
+   */
+  SwitchoverMap measure(Situation situation, Map<TopicPartition, Bounds> bounds) {
     var source = situation.source().topology();
     var target = situation.target().topology();
     var topics = new TreeMap<String, SwitchoverMap.Topic>();
@@ -194,111 +231,36 @@ public final class Preflight {
                 }
               }
               topics.put(
-                  name,
-                  new SwitchoverMap.Topic(
-                      topic.id(), requireNonNull(target.topics().get(name)).id(), deltas, floors));
+                  name, new SwitchoverMap.Topic(topic.id(), target.idOf(name), deltas, floors));
             });
     int shift = (source.maxLeaderEpoch() / EPOCH_ROOM + 2) * EPOCH_ROOM;
     return new SwitchoverMap(
-        source.clusterId(), target.clusterId(), situation.prefix(), shift, topics);
+        source.clusterId(), target.clusterId(), situation.scope().prefix(), shift, topics);
   }
 
-  private List<String> warnings(Situation situation) throws IOException, InterruptedException {
-    var warnings = new ArrayList<String>();
-    parties.source().topology().topics().keySet().stream()
-        .filter(
-            topic ->
-                topic.startsWith(situation.prefix()) && !Topology.moves(topic, situation.prefix()))
-        .filter(topic -> !Topic.isInternal(topic) && !topic.startsWith(ControlRecord.TOPIC_PREFIX))
-        .forEach(
-            topic ->
-                warnings.add(
-                    "Topic " + topic + " does not move, because its name marks it as internal."));
-    warnings.addAll(Refusals.warningsOf(situation, logs.cursors()));
-    return warnings;
-  }
-
-  private Situation observe() throws IOException, InterruptedException {
-    parties.progress().accept("Checking the instances and both clusters");
-    var instances = parties.onInstances(instance -> instance::describe);
-    var prefix = instances.getFirst().prefix();
-    var control = ControlTopic.onTarget(parties.target(), prefix).read();
-    // After a commit, the source may be gone.
-    var fence =
-        control.isCommitted()
-            ? FenceLog.empty("")
-            : ControlTopic.onSource(parties.source(), prefix).read();
-    Refusals.requireNone(Refusals.ofControlLogs(control, fence));
-    var topologies = Tasks.both(parties.source()::topology, parties.target()::topology);
-    var source = topologies.getFirst().moving(prefix);
-    var target = topologies.getLast().only(source.topics().keySet());
-    var extra = new TreeMap<String, Uuid>();
-    topologies
-        .getLast()
-        .moving(prefix)
+  /** Returns what an attempt publishes. */
+  SwitchoverPlan plan(Situation situation, SwitchoverMap measured)
+      throws IOException, InterruptedException {
+    var fenced = new TreeMap<String, SwitchoverPlan.FencedTopic>();
+    var overrides = new TreeMap<String, Map<String, String>>();
+    measured
         .topics()
-        .forEach((name, topic) -> extra.put(name, topic.id()));
-    extra.keySet().removeAll(source.topics().keySet());
-    var facts =
-        Tasks.both(
-            () -> ClusterFacts.read(parties.source(), source, prefix),
-            () -> ClusterFacts.read(parties.target(), target, prefix));
-    var stored = ClusterFacts.readStoredTopics(parties.source(), source).keySet();
-    var hidden = new TreeSet<>(stored);
-    hidden.removeIf(topic -> !Topology.moves(topic, prefix) || source.topics().containsKey(topic));
-    // Looking for a transaction coordinator would create its topic.
-    var transactions =
-        stored.contains(Topic.TRANSACTION_STATE_TOPIC_NAME)
-            ? ClusterFacts.readTransactions(parties.source(), prefix)
-            : Map.<String, TransactionDescription>of();
-    return new Situation(
-        prefix,
-        instances,
-        facts.getFirst(),
-        facts.getLast(),
-        hidden,
-        extra,
-        transactions,
-        fence.state() == FenceLog.State.EMPTY
-            ? Optional.empty()
-            : Preparation.find(control, source.clusterId()),
-        findObstacles(source, target, prefix));
-  }
-
-  /** Rehearses the changes of a switchover, which also opens the connections that they need. */
-  private List<String> findObstacles(Topology source, Topology target, String prefix)
-      throws InterruptedException {
-    var validate = new AlterConfigsOptions().validateOnly(true);
-    var rehearsals =
-        List.<Tasks.Action>of(
-            () ->
-                parties
-                    .source()
-                    .alter(
-                        TopicSettings.MAX_BYTES,
-                        source.topics().keySet(),
-                        TopicSettings.FENCES.getLast(),
-                        validate),
-            () ->
-                parties
-                    .target()
-                    .alter(
-                        TopicSettings.TIMESTAMP_TYPE,
-                        target.topics().keySet(),
-                        TopicSettings.CREATE_TIME,
-                        validate),
-            () -> {
-              parties.mirror().requireId(Mirror.id(source.clusterId(), target.clusterId(), prefix));
-              parties.mirror().requireRunning();
+        .forEach(
+            (name, topic) -> {
+              var settings = situation.source().settingsOf(name);
+              fenced.put(
+                  name,
+                  new SwitchoverPlan.FencedTopic(
+                      topic.sourceId().toString(),
+                      settings.override(TopicSettings.MAX_BYTES).orElse(""),
+                      0));
+              overrides.put(name, settings.afterMove(situation.ownSettingsOf(name).orElseThrow()));
             });
-    var obstacles = new ArrayList<String>();
-    for (var rehearsal : rehearsals) {
-      try {
-        rehearsal.run();
-      } catch (IOException e) {
-        obstacles.add(String.valueOf(e.getMessage()));
-      }
-    }
-    return obstacles;
+    var map =
+        reader
+            .previousMap()
+            .map(previous -> previous.clientMap().andThen(measured))
+            .orElseGet(() -> ClientMap.first(measured));
+    return new SwitchoverPlan(map, new SwitchoverPlan.Fenced(map.id(), fenced), overrides);
   }
 }

@@ -4,23 +4,32 @@ import dev.sluice.lifecycle.switchover.ControlLog;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import org.apache.kafka.common.Uuid;
 
 /**
- * What {@code prepare} has recorded in the control log about the target's topics.
+ * What the control log records about the target's topics.
  *
- * @param foreignTopicIds those that had records before the first {@code prepare}. They are not
- *     copies, so nothing may be mirrored to them or deleted from them.
- * @param copies by topic ID, the values that the settings for copying have replaced
+ * @param copies by name
  */
-record Preparation(
-    String sourceClusterId, Set<String> foreignTopicIds, Map<String, TopicSettings> copies) {
+record Preparation(String sourceClusterId, Map<String, Copy> copies) {
 
-  /** Returns the latest one, and fails if it is for another source. */
-  static Optional<Preparation> find(ControlLog log, String sourceClusterId) throws IOException {
+  /**
+   * A topic that the mirror writes to.
+   *
+   * @param partitions those that the mirror was started with
+   * @param created whether a command has created it. Another may have other users.
+   * @param ownSettings the values that the settings for copying have replaced
+   */
+  record Copy(
+      String sourceId,
+      String targetId,
+      int partitions,
+      boolean created,
+      TopicSettings ownSettings) {}
+
+  /** Returns the latest one, which may have no copies, and fails if it is for another source. */
+  static Preparation of(ControlLog log, String sourceClusterId) throws IOException {
     if (log.state() == ControlLog.State.EMPTY) {
-      return Optional.empty();
+      return new Preparation(sourceClusterId, Map.of());
     }
     var found = Payloads.parse(log.preparation(), Preparation.class);
     if (!found.sourceClusterId.equals(sourceClusterId)) {
@@ -28,14 +37,11 @@ record Preparation(
           "The target was prepared for the topics of Kafka cluster %s, but the source is %s. Correct source.bootstrapServers or target.bootstrapServers."
               .formatted(found.sourceClusterId, sourceClusterId));
     }
-    return Optional.of(found);
+    return found;
   }
 
-  boolean isForeign(Uuid topicId) {
-    return foreignTopicIds.contains(topicId.toString());
-  }
-
-  Optional<TopicSettings> settingsOf(Uuid topicId) {
-    return Optional.ofNullable(copies.get(topicId.toString()));
+  /** Returns the entry of a target's topic, unless that has been replaced. */
+  Optional<Copy> find(String topic, Topology target) {
+    return Optional.ofNullable(copies.get(topic)).filter(copy -> target.has(topic, copy.targetId));
   }
 }

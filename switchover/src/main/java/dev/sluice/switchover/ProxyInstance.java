@@ -1,5 +1,6 @@
 package dev.sluice.switchover;
 
+import dev.sluice.lifecycle.switchover.CopyProgress;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -16,8 +17,13 @@ public interface ProxyInstance {
   /** Returns the instance's address, without credentials. */
   String name();
 
-  /** Returns the prefix of the virtual cluster's topics, which is empty without one. */
-  String prefix() throws IOException, InterruptedException;
+  Identity identify() throws IOException, InterruptedException;
+
+  /** Returns the map that clients are being served with, if any. */
+  Optional<CommittedMap> readMap() throws IOException, InterruptedException;
+
+  /** Lets the instance show the progress of the copy. */
+  void report(CopyProgress progress) throws IOException, InterruptedException;
 
   Description describe() throws IOException, InterruptedException;
 
@@ -25,16 +31,23 @@ public interface ProxyInstance {
   SwitchoverStatus sync() throws IOException, InterruptedException;
 
   /**
+   * What tells one move from another.
+   *
+   * @param prefix that of the virtual cluster's {@code TopicPrefix} filter, or empty
+   * @param map the ID of its {@code targetCluster.map}, or empty
+   */
+  record Identity(String prefix, String map, boolean hasSwitchover) {}
+
+  /**
    * The virtual cluster's configuration and clients.
    *
-   * @param prefix that of its {@code TopicPrefix} filter, or empty
    * @param clusterId of the Kafka cluster that it serves, if the instance knows it
    * @param users those who are connected
    * @param neighbors the prefixes of the other virtual clusters on that Kafka cluster, by name
    */
   record Description(
       String name,
-      String prefix,
+      Identity identity,
       Optional<String> clusterId,
       Optional<SwitchoverStatus> switchover,
       Set<String> users,

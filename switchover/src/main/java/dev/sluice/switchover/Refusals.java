@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.NodeApiVersions;
 import org.apache.kafka.clients.admin.TransactionState;
@@ -27,12 +28,8 @@ import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclBinding;
-import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.resource.PatternType;
-import org.apache.kafka.common.resource.ResourcePatternFilter;
-import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.helpers.MessageFormatter;
 
@@ -44,7 +41,10 @@ final class Refusals {
   /** The source's brokers can still hand out the rest of their blocks. */
   static final long PRODUCER_ID_BLOCK = 1_000;
 
-  private static final String PREPARE = "Run 'sluice switchover prepare'.";
+  /** MirrorMaker renames these, or skips them as internal. */
+  private static final Pattern UNCOPYABLE =
+      Pattern.compile("\\..*|.*heartbeats|mm2.*\\.internal|.*\\.checkpoints\\.internal");
+
   private static final Set<TransactionState> ENDED =
       Set.of(
           TransactionState.EMPTY,
@@ -55,12 +55,24 @@ final class Refusals {
 
   private Refusals() {}
 
-  /** Checks everything but the records. */
-  static List<String> of(Situation situation, Preflight.Options options) {
+  /** Checks what must hold before anything is changed on the target. */
+  static List<String> ofCopy(Situation situation) {
     var refusals = new Refusals();
     refusals.found.addAll(situation.obstacles());
     refusals.checkInstances(situation);
+    refusals.checkFenceLogs(situation);
     refusals.checkTopics(situation);
+    refusals.refuseIf(
+        situation.mirror().filter(mirror -> !mirror.id().equals(situation.mirrorId())).isPresent(),
+        "The connector in mirror.connector is not this switchover's mirror. Choose another name, or delete it if its own move has ended.");
+    return List.copyOf(refusals.found);
+  }
+
+  /** Checks what else must hold when the clients move, except for the records. */
+  static List<String> ofMove(Situation situation, MoveOptions options) {
+    var refusals = new Refusals();
+    situation.mirror().flatMap(ConnectMirror.Status::failure).ifPresent(refusals.found::add);
+    refusals.checkPartitions(situation);
     refusals.checkProducers(situation, options);
     refusals.checkAccess(situation);
     refusals.checkApis(situation);
@@ -71,7 +83,7 @@ final class Refusals {
   /** Checks that no attempt is committed or unfinished. */
   static List<String> ofControlLogs(ControlLog control, FenceLog fence) {
     if (control.isCommitted()) {
-      return List.of("The virtual cluster has already moved. A second move is not supported.");
+      return List.of("The virtual cluster has already moved. Run 'sluice switchover finish'.");
     }
     if (fence.state() == FenceLog.State.CLAIMED && !fence.attempt().equals(control.attempt())) {
       return List.of(
@@ -94,82 +106,8 @@ final class Refusals {
         .toList();
   }
 
-  /** Checks that the target's topics with the names of those that move are their copies. */
-  static List<String> ofForeignTopics(Topology target, Preparation preparation) {
-    return target.topics().entrySet().stream()
-        .filter(topic -> preparation.isForeign(topic.getValue().id()))
-        .map(
-            topic ->
-                "Topic %s had records on the target before 'prepare', so it is not this switchover's copy. Find out what uses it there, such as a Connect worker, and give that another topic."
-                    .formatted(topic.getKey()))
-        .toList();
-  }
-
-  static String sameCluster(String clusterId) {
-    return "The source and the target are the same Kafka cluster, %s. Correct their bootstrapServers."
-        .formatted(clusterId);
-  }
-
-  /** Returns what the operator should know about a move that is not refused. */
-  static List<String> warningsOf(Situation situation, Map<TopicPartition, LogCursor> logs) {
-    var warnings = new TreeSet<String>();
-    var source = situation.source();
-    for (var topic : situation.extraTopics().keySet()) {
-      warnings.add(
-          "Topic %s exists only on the target, where clients can read it.".formatted(topic));
-    }
-    source
-        .settings()
-        .forEach(
-            (topic, settings) -> {
-              var own = situation.ownSettingsOf(topic).orElseThrow();
-              for (var key :
-                  settings.findOverridesMissingIn(situation.target().settingsOf(topic), own)) {
-                warnings.add(
-                    "Topic %s has %s=%s on the source, but will have another value on the target. To keep it, set it there after the move."
-                        .formatted(topic, key, settings.get(key)));
-              }
-            });
-    logs.forEach(
-        (partition, log) -> {
-          if (log.isShifted()) {
-            warnings.add(
-                "Partition %s has gaps. A consumer that does not resume from its group's commit goes back by up to %d records."
-                    .formatted(partition, log.shift()));
-          }
-        });
-    source
-        .groups()
-        .forEach(
-            (name, group) -> {
-              if (group.active()
-                  && source.topology().topics().keySet().stream()
-                      .anyMatch(
-                          topic -> topic.startsWith(name + "-") && topic.endsWith("-changelog"))) {
-                warnings.add(
-                    "Kafka Streams application %s processes its uncommitted records again after the move, so its counts and sums can stay too high. To avoid that, stop it for the move."
-                        .formatted(name));
-              }
-            });
-    var controlTopic = ControlLog.topicFor(situation.prefix());
-    var writers =
-        situation.target().acls().stream()
-            .filter(acl -> allowsWriting(acl, controlTopic))
-            .map(acl -> acl.entry().principal())
-            .collect(toCollection(TreeSet::new));
-    if (writers.size() > 1 || writers.contains("User:*")) {
-      warnings.add(
-          "%s may write to topic %s on the target, and so move the clients. Only this command's principal needs that."
-              .formatted(String.join(", ", writers), controlTopic));
-    }
-    return List.copyOf(warnings);
-  }
-
-  private static boolean allowsWriting(AclBinding acl, String topic) {
-    return acl.entry().permissionType() == AclPermissionType.ALLOW
-        && Set.of(AclOperation.WRITE, AclOperation.ALL).contains(acl.entry().operation())
-        && new ResourcePatternFilter(ResourceType.TOPIC, topic, PatternType.MATCH)
-            .matches(acl.pattern());
+  static boolean hasEnded(TransactionState state) {
+    return ENDED.contains(state);
   }
 
   /** Fails with the first refusal. */
@@ -194,25 +132,26 @@ final class Refusals {
 
   private void checkInstances(Situation situation) {
     var sourceId = situation.source().topology().clusterId();
-    var prefix = situation.prefix();
+    var prefix = situation.scope().prefix();
     var targetId = situation.target().topology().clusterId();
-    if (sourceId.equals(targetId)) {
-      found.add(sameCluster(sourceId));
-    }
+    refuseIf(
+        sourceId.equals(targetId),
+        "The source and the target are the same Kafka cluster, {}. Correct their bootstrapServers.",
+        sourceId);
     for (var instance : situation.instances()) {
       var name = instance.name();
       var status = instance.switchover();
       if (status.filter(SwitchoverStatus::hasMoved).isPresent()) {
         refuse(
-            "The virtual cluster on instance {} has already moved, and cannot move again.", name);
+            "The virtual cluster on instance {} has already moved. Run 'sluice switchover finish' for that move, and change targetCluster as it says.",
+            name);
         continue;
       }
       refuseIf(
-          !instance.prefix().equals(prefix),
-          "Instance {} has the topic prefix '{}' instead of '{}'. Give all instances the same configuration.",
-          name,
-          instance.prefix(),
-          prefix);
+          !instance.identity().prefix().equals(prefix)
+              || !instance.identity().map().equals(situation.scope().previousMap()),
+          "Instance {} has another topic prefix or map than the first. Give all instances the same configuration.",
+          name);
       instance
           .clusterId()
           .ifPresent(
@@ -251,83 +190,103 @@ final class Refusals {
     }
   }
 
+  private void checkFenceLogs(Situation situation) {
+    var prefix = situation.scope().prefix();
+    refuseIf(
+        situation.sourceLog().isReceiving(),
+        "The source is the target of a switchover that has not ended. Complete that with its 'run'.");
+    situation
+        .targetLogs()
+        .forEach(
+            (other, log) -> {
+              boolean own = other.equals(prefix);
+              boolean usable =
+                  own
+                      ? isFreeFor(situation.virtualCluster(), log)
+                      : !prefix.startsWith(other)
+                          || !(log.isUnfinished() || log.state() == FenceLog.State.RETURNING);
+              refuseIf(
+                  !usable,
+                  "The target's topics with the prefix '{}' belong to another switchover, of virtual cluster {}, according to its topic {}. Check target.bootstrapServers.",
+                  other,
+                  String.join(" or ", log.virtualClusters()),
+                  FenceLog.TOPIC);
+            });
+    var topics = situation.topics();
+    for (var topic : TopicInventory.findFenced(situation.targetLog(), topics.target()).keySet()) {
+      refuseIf(
+          !topics.leftovers().containsKey(topic),
+          "Topic {} on the target was fenced by a switchover that these clients have not made, so it may be the only copy of its records. Check target.bootstrapServers.",
+          topic);
+    }
+    for (var topic : situation.changedLeftovers()) {
+      refuse(
+          "Topic {} was left on the target by an earlier move, but has been unfenced since, so it may have records that are nowhere else. Save those, and delete it there yourself.",
+          topic);
+    }
+  }
+
+  private static boolean isFreeFor(String virtualCluster, FenceLog log) {
+    return switch (log.state()) {
+      case EMPTY, CLAIMED -> true;
+      case OPEN -> log.map().isEmpty();
+      case INCOMING, RETURNING -> log.virtualClusters().contains(virtualCluster);
+      case FENCED, REOPENING, DAMAGED -> false;
+    };
+  }
+
   private void checkTopics(Situation situation) {
+    var source = situation.source().topology();
+    var scope = situation.scope();
+    var copies = situation.topics().preparation().copies();
+    for (var topic : situation.hiddenTopics()) {
+      refuse(
+          "Topic {} is hidden on the source. Grant the command's principal Describe, DescribeConfigs, AlterConfigs and Read on it.",
+          topic);
+    }
+    found.addAll(ofFence(situation.source().settings()));
+    refuseIf(
+        source.topics().isEmpty(),
+        "The source has no topic to move with the prefix '{}'. Change targetCluster with a reload instead.",
+        scope.prefix());
+    for (var topic : situation.topics().staleCopies().keySet()) {
+      refuseIf(
+          !requireNonNull(copies.get(topic)).created(),
+          "Topic {} was deleted or excluded, but the target still has what the mirror has copied. The switchover has not created that topic, so delete it there yourself if nothing else uses it.",
+          topic);
+    }
+    // A whole cluster's target can have topics of its own.
+    for (var topic : situation.topics().extraTopics()) {
+      refuseIf(
+          copies.containsKey(topic) || (!scope.prefix().isEmpty() && scope.moves(topic)),
+          "Topic {} exists only on the target, where clients could read it. Find out what uses it there.",
+          topic);
+    }
+    for (var topic : source.topics().keySet()) {
+      refuseIf(
+          UNCOPYABLE.matcher(topic).matches(),
+          "Topic {} cannot move, because MirrorMaker renames or skips topics with such a name. Add it to excludedTopics.",
+          topic);
+      // A topic with the settings for copying was prepared before its control log was deleted.
+      refuseIf(
+          !copies.containsKey(topic)
+              && !situation.isUnusedOnTarget(topic)
+              && !situation.target().settingsOf(topic).isCopying(),
+          "Topic {} had records on the target before this switchover, so it is not its copy. Find out what uses it there, such as a Connect worker or an earlier mirror, and give that another topic. With excludedTopics, clients would get the target's records instead of the source's.",
+          topic);
+      int copied = situation.target().topology().partitionCount(topic);
+      refuseIf(
+          copied > source.partitionCount(topic),
+          "Topic {} has {} partitions on the source and {} on the target. If nothing else uses it there, delete it on the target.",
+          topic,
+          source.partitionCount(topic),
+          copied);
+    }
+  }
+
+  private void checkPartitions(Situation situation) {
     var source = situation.source();
     var target = situation.target();
-    situation
-        .hiddenTopics()
-        .forEach(
-            topic ->
-                refuse(
-                    "Topic {} is hidden on the source. Grant the command's principal Describe, DescribeConfigs, AlterConfigs and Read on it.",
-                    topic));
-    refuseIf(situation.preparation().isEmpty(), "The switchover is not prepared. {}", PREPARE);
-    found.addAll(ofFence(source.settings()));
-    situation
-        .preparation()
-        .ifPresent(prepared -> found.addAll(ofForeignTopics(target.topology(), prepared)));
-    // A whole cluster's target can have topics of its own, such as the mirror's.
-    situation
-        .extraTopics()
-        .forEach(
-            (topic, id) -> {
-              if (situation
-                  .preparation()
-                  .flatMap(prepared -> prepared.settingsOf(id))
-                  .isPresent()) {
-                refuse(
-                    "Topic {} was deleted on the source, but its copy is still on the target. Delete it there.",
-                    topic);
-              } else {
-                refuseIf(
-                    !situation.prefix().isEmpty(),
-                    "Topic {} exists only on the target, where the tenant could read it. Find out what uses it there.",
-                    topic);
-              }
-            });
-    refuseIf(
-        source.topology().topics().isEmpty(),
-        "The source has no topic with the prefix '{}', so there is nothing to move. Change targetCluster with a reload instead.",
-        situation.prefix());
-    for (var topic : source.topology().topics().keySet()) {
-      var settings = source.settingsOf(topic);
-      var copy = target.settingsOf(topic);
-      int partitions = source.topology().partitionCount(topic);
-      int copied = target.topology().partitionCount(topic);
-      refuseIf(
-          topic.endsWith("heartbeats"),
-          "Topic {} cannot move, because MirrorMaker renames topics that end in 'heartbeats'. Use another name.",
-          topic);
-      refuseIf(
-          copied == 0,
-          "Topic {} is missing or hidden on the target. Run 'sluice switchover prepare', and let the mirror copy it.",
-          topic);
-      if (copied > 0) {
-        refuseIf(
-            copied != partitions,
-            "Topic {} has {} partitions on the source and {} on the target. Add the missing ones.",
-            topic,
-            partitions,
-            copied);
-        refuseIf(
-            situation.preparation().isPresent()
-                && (!copy.isCopying() || situation.ownSettingsOf(topic).isEmpty()),
-            "Topic {} does not have the settings for copying on the target, so it could delete or reject records there. {}",
-            topic,
-            PREPARE);
-        settings
-            .findLackingIn(copy)
-            .forEach(
-                key ->
-                    refuse(
-                        "Topic {} has {}={} on the source, but {} on the target. {}",
-                        topic,
-                        key,
-                        settings.get(key),
-                        copy.get(key),
-                        PREPARE));
-      }
-    }
     for (var partition : source.topology().partitions()) {
       boolean onSource = source.unavailable().contains(partition);
       refuseIf(
@@ -338,30 +297,27 @@ final class Refusals {
     }
   }
 
-  private void checkProducers(Situation situation, Preflight.Options options) {
+  private void checkProducers(Situation situation, MoveOptions options) {
     new TreeMap<>(situation.transactions())
         .forEach(
             (id, transaction) -> {
-              if (!ENDED.contains(transaction.state())) {
-                refuse(
-                    "Transactional ID {} has an open transaction. Let its application complete it, and then stop that.",
-                    id);
-              } else {
-                refuseIf(
-                    options.stoppedTransactionalIds().stream().noneMatch(id::startsWith),
-                    "Transactional ID {} would fail after the move if its producer is running. Stop it, and add the ID or a prefix of it to stoppedTransactionalIds.",
-                    id);
-              }
+              refuseIf(
+                  !hasEnded(transaction.state()),
+                  "Transactional ID {} has an open transaction. Let its application complete it, and then stop that.",
+                  id);
+              refuseIf(
+                  options.stoppedTransactionalIds().stream().noneMatch(id::startsWith),
+                  "Transactional ID {} would fail after the move if its producer is running. Stop it for the move, and add the ID or a prefix of it to stoppedTransactionalIds.",
+                  id);
+              refuseIf(
+                  situation.openOnTarget().contains(id),
+                  "Transactional ID {} has an open transaction on the target, which the move would abort. Find out what uses it there.",
+                  id);
             });
     int entries = situation.source().producers().values().stream().mapToInt(List::size).sum();
     found.addAll(ofProducerCount(entries));
     long used = situation.source().producerIds().getMax();
-    long next = situation.target().producerIds().getMin();
-    refuseIf(
-        next <= used + PRODUCER_ID_BLOCK,
-        "The source has reached producer ID {}, but the target hands out {}. Producers that share an ID lose records. Run 'sluice switchover prepare' again.",
-        used,
-        next);
+
     situation
         .target()
         .producers()
@@ -370,7 +326,7 @@ final class Refusals {
                 refuseIf(
                     producers.stream()
                         .anyMatch(producer -> producer.producerId() <= used + PRODUCER_ID_BLOCK),
-                    "Topic {} was written to on the target with a producer ID that a client may have too, which loses records. Run 'prepare', restart the mirror, and wait for the target's producer.id.expiration.ms.",
+                    "Topic {} was written to on the target with a producer ID that a client may have too, which loses records. Stop any producer there other than the mirror. Then wait for the target's producer.id.expiration.ms, or use 'sluice switchover recopy'.",
                     partition.topic()));
   }
 
@@ -399,7 +355,7 @@ final class Refusals {
     situation.source().acls().stream()
         .filter(
             acl ->
-                applies(acl, situation.prefix(), users) && !situation.target().acls().contains(acl))
+                applies(acl, situation.scope(), users) && !situation.target().acls().contains(acl))
         .sorted(Comparator.comparing(AclBinding::toString))
         .forEach(
             acl ->
@@ -415,13 +371,13 @@ final class Refusals {
   }
 
   /** The ACLs of the cluster itself are also those of its brokers and operators. */
-  private static boolean applies(AclBinding acl, String prefix, Set<String> users) {
+  private static boolean applies(AclBinding acl, MoveScope scope, Set<String> users) {
     var name = acl.pattern().name();
     return switch (acl.pattern().resourceType()) {
       case TOPIC, GROUP, TRANSACTIONAL_ID ->
-          Topology.moves(name, prefix)
+          scope.covers(name)
               || (acl.pattern().patternType() == PatternType.PREFIXED
-                  ? prefix.startsWith(name)
+                  ? scope.prefix().startsWith(name)
                   : name.equals("*"));
       default ->
           users.contains(acl.entry().principal().replaceFirst("^User:", ""))
@@ -481,11 +437,18 @@ final class Refusals {
               "Group {} is a {} group, whose state cannot be copied. Stop its members and delete it.",
               name,
               group.type());
-          firstMissing(group.assigned(), group)
+          var copy = target.get(name);
+          // An offset on the target is from when the partition was empty, or from the operator.
+          group.assigned().stream()
+              .filter(
+                  it ->
+                      !group.offsets().containsKey(it)
+                          && (copy == null || !copy.offsets().containsKey(it)))
+              .min(Comparator.comparing(TopicPartition::toString))
               .ifPresent(
                   partition ->
                       refusals.refuse(
-                          "Group {} has no committed offset for its partition {}, so it would reset and could skip records. Let it commit there, or stop it and set the offset.",
+                          "Group {} has no committed offset for its partition {}, so it would reset and could skip records. Let it commit there, or say where it resumes: once the topic is copied, set its offset on the target with 'kafka-consumer-groups.sh --reset-offsets'.",
                           name,
                           partition));
         });
@@ -494,12 +457,15 @@ final class Refusals {
           var group = source.get(name);
           refusals.refuseIf(
               copy.active() && group != null,
-              "Group {} has members on the target, so its offsets cannot be copied. Stop them.",
+              "Group {} has members on the target, which the move would merge with the source's. Stop them, or give them another group.id. Those that a move has taken away expire with their session timeout.",
               name);
           if (!copy.active()) {
-            (group == null
-                    ? copy.offsets().keySet().stream().findAny()
-                    : firstMissing(copy.offsets().keySet(), group))
+            copy.offsets().keySet().stream()
+                .filter(
+                    it ->
+                        group == null
+                            || !(group.offsets().containsKey(it) || group.assigned().contains(it)))
+                .min(Comparator.comparing(TopicPartition::toString))
                 .ifPresent(
                     partition ->
                         refusals.refuse(
@@ -511,26 +477,24 @@ final class Refusals {
     return List.copyOf(refusals.found);
   }
 
-  private static Optional<TopicPartition> firstMissing(
-      Set<TopicPartition> partitions, Group group) {
-    return partitions.stream()
-        .filter(partition -> !group.offsets().containsKey(partition))
-        .min(Comparator.comparing(TopicPartition::toString));
-  }
-
   /** Checks the comparison, which continues during the pause. */
-  static List<String> ofLogs(Map<TopicPartition, LogCursor> logs, boolean allowGaps) {
+  static List<String> ofLogs(Map<TopicPartition, LogCursor> logs, TopicPatterns acceptedGaps) {
     var refusals = new Refusals();
     logs.forEach(
         (partition, log) -> {
           log.problem().ifPresent(refusals.found::add);
-          refusals.refuseIf(
-              log.problem().isEmpty() && log.isShifted() && !allowGaps,
-              "Partition {} has gaps on the source, from compaction or transactions, so the records before them get other offsets. Groups resume exactly, but a consumer that keeps its own position would go back by up to {} records. Accept that with --allow-gaps.",
-              partition,
-              log.shift());
+          if (log.problem().isEmpty()
+              && log.isShifted()
+              && !acceptedGaps.matches(partition.topic())) {
+            refusals.found.add(ofGaps(partition.topic()));
+          }
         });
     return List.copyOf(refusals.found);
+  }
+
+  static String ofGaps(String topic) {
+    return "Topic %s has gaps on the source, from compaction or transactions, so the records before them get other offsets. Groups resume exactly, but a consumer that keeps its own position reads some records again. To accept that, add it to acceptGaps."
+        .formatted(topic);
   }
 
   /** Checks that the target still has the source's first records. */
@@ -543,7 +507,7 @@ final class Refusals {
                 "Partition {} lacks the source's records from offset {} on the target, which has deleted them. {}",
                 partition,
                 logs.source().start(),
-                LogCursor.COPY_AGAIN));
+                LogCursor.copyAgain(partition)));
     return List.copyOf(refusals.found);
   }
 
@@ -573,7 +537,7 @@ final class Refusals {
                   mapped == null
                       || !matches(source.topics().get(name), mapped.sourceId(), mapped)
                       || !matches(target.topics().get(name), mapped.targetId(), mapped),
-                  "Topic {} was created, deleted or given more partitions meanwhile. Run 'prepare', and try again.",
+                  "Topic {} was created, deleted or given more partitions meanwhile.",
                   name);
             });
     refusals.refuseIf(

@@ -1,10 +1,8 @@
 package dev.sluice.switchover;
 
-import dev.sluice.lifecycle.switchover.ControlRecord;
 import dev.sluice.lifecycle.switchover.FenceLog;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -12,15 +10,28 @@ import java.util.function.Function;
 /**
  * What a switchover acts on.
  *
+ * @param excluded the topics that stay on the source
  * @param progress receives the current activity, often and on any thread
  */
 public record SwitchoverParties(
     String virtualCluster,
+    TopicPatterns excluded,
     KafkaCluster source,
     KafkaCluster target,
     List<ProxyInstance> instances,
-    Mirror mirror,
+    ConnectMirror mirror,
     Consumer<String> progress) {
+
+  /** The instances' {@code targetCluster} is already the target, with its map. */
+  static final class FinishedException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    FinishedException(String virtualCluster) {
+      super(
+          "Virtual cluster %s has finished its move to the target. For another move, make that the source in the command's file."
+              .formatted(virtualCluster));
+    }
+  }
 
   /** Runs a task for every instance at once. */
   <T> List<T> onInstances(Function<ProxyInstance, Tasks.Task<T>> task)
@@ -28,35 +39,74 @@ public record SwitchoverParties(
     return Tasks.all(instances.stream().map(task).toList());
   }
 
-  /** Returns the prefix of the topics that move. The source knows it if no instance responds. */
-  String prefix() throws IOException, InterruptedException {
+  /** Asks the first instance that responds which move this is. */
+  MoveScope scope() throws IOException, InterruptedException {
     var failures = new ArrayList<IOException>();
     for (var instance : instances) {
+      ProxyInstance.Identity identity;
       try {
-        return instance.prefix();
+        identity = instance.identify();
       } catch (IOException e) {
         failures.add(e);
+        continue;
       }
+      if (!identity.map().isEmpty() && servesTarget(instance, identity)) {
+        throw new FinishedException(virtualCluster);
+      }
+      return new MoveScope(identity.prefix(), identity.map(), excluded);
     }
-    var fenceLog = ControlTopic.onSource(source, "");
-    try {
-      var _ = fenceLog.read();
-    } catch (IOException e) {
-      failures.getFirst().addSuppressed(e);
-    }
-    var prefixes = new HashMap<>(fenceLog.tenants());
-    prefixes.values().removeIf(log -> !log.virtualCluster().equals(virtualCluster));
-    if (prefixes.size() != 1) {
-      throw failures.getFirst();
-    }
-    return prefixes.keySet().iterator().next();
+    throw failures.getFirst();
   }
 
-  /** Creates the source's log unless it is prepared, and returns its state. */
-  FenceLog prepareFenceLog(ControlTopic<FenceLog> topic) throws IOException, InterruptedException {
+  private boolean servesTarget(ProxyInstance instance, ProxyInstance.Identity identity)
+      throws InterruptedException {
+    try {
+      var served =
+          instance
+              .readMap()
+              .map(CommittedMap::clientMap)
+              .filter(map -> map.id().equals(identity.map()))
+              .map(map -> map.map().targetClusterId());
+      // An abort must not wait for a target that is down.
+      return served.isPresent()
+          && !(identity.hasSwitchover() && served.get().equals(source.topology().clusterId()))
+          && served.get().equals(target.topology().clusterId());
+    } catch (IOException _) {
+      return false;
+    }
+  }
+
+  /** Like {@link #scope}, but asks the source if no instance responds. */
+  MoveScope recallScope() throws IOException, InterruptedException {
+    try {
+      return scope();
+    } catch (FinishedException e) {
+      throw e;
+    } catch (IOException failure) {
+      var fenceLog = ControlTopic.fenceLog(source, "");
+      try {
+        var _ = fenceLog.read();
+      } catch (IOException e) {
+        failure.addSuppressed(e);
+      }
+      var scopes =
+          fenceLog.tenants().entrySet().stream()
+              .filter(tenant -> tenant.getValue().virtualClusters().contains(virtualCluster))
+              .map(tenant -> new MoveScope(tenant.getKey(), tenant.getValue().map(), excluded))
+              .toList();
+      if (scopes.size() != 1) {
+        throw failure;
+      }
+      return scopes.getFirst();
+    }
+  }
+
+  /** Creates a fence log, and names the virtual cluster and its map there. Returns its state. */
+  FenceLog prepareFenceLog(ControlTopic<FenceLog> topic, String map)
+      throws IOException, InterruptedException {
     var log = topic.create();
-    return log.virtualCluster().equals(virtualCluster)
+    return log.virtualClusters().contains(virtualCluster)
         ? log
-        : topic.append(ControlRecord.prepared(virtualCluster));
+        : topic.append(FenceLog.prepared(virtualCluster, map));
   }
 }

@@ -1,10 +1,10 @@
 package dev.sluice.switchover;
 
-import dev.sluice.filters.switchover.SwitchoverMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.TopicPartition;
 
 /**
  * What an attempt publishes when it starts: the map, and what any command needs to end it.
@@ -14,26 +14,39 @@ import org.apache.kafka.common.Uuid;
  *     settings for copying} after the commit. A key that is absent gets the target's default.
  */
 public record SwitchoverPlan(
-    SwitchoverMap map, Limits limits, Map<String, Map<String, String>> targetOverrides) {
+    ClientMap clientMap, Fenced fenced, Map<String, Map<String, String>> targetOverrides) {
 
   /**
-   * What the fence replaces.
+   * The source's topics that an attempt fences. After a commit, they are its leftovers.
    *
-   * @param maxMessageBytes by topic, its own setting on the source, or an empty string
+   * @param map the ID of the attempt's map
    */
-  public record Limits(Map<String, String> maxMessageBytes) {}
+  public record Fenced(String map, Map<String, FencedTopic> topics) {
+    public static final Fenced NONE = new Fenced("", Map.of());
 
-  private record TopicJson(
-      String sourceId, String targetId, List<Long> deltas, Map<Integer, Long> floors) {}
+    /** Returns this with the ends of the compared logs. A commit requires that they stay. */
+    Fenced endingAt(Map<TopicPartition, LogCursor> logs) {
+      var ends = new HashMap<String, Long>();
+      logs.forEach(
+          (partition, log) -> ends.merge(partition.topic(), log.position().source(), Long::sum));
+      var ended = new TreeMap<>(topics);
+      ended.replaceAll(
+          (name, topic) ->
+              new FencedTopic(topic.id, topic.maxMessageBytes, ends.getOrDefault(name, 0L)));
+      return new Fenced(map, ended);
+    }
+  }
+
+  /**
+   * A topic of the source.
+   *
+   * @param maxMessageBytes its own setting, which the fence replaces, or an empty string
+   * @param ends the sum of its log end offsets at the fence, or 0 before that
+   */
+  public record FencedTopic(String id, String maxMessageBytes, long ends) {}
 
   private record PlanJson(
-      String sourceClusterId,
-      String targetClusterId,
-      String prefix,
-      int epochShift,
-      Map<String, TopicJson> topics,
-      Map<String, String> sourceMaxMessageBytes,
-      Map<String, Map<String, String>> targetOverrides) {}
+      ClientMap.MapJson map, Fenced fenced, Map<String, Map<String, String>> targetOverrides) {}
 
   /**
    * Parses the result of {@link #format}.
@@ -42,50 +55,12 @@ public record SwitchoverPlan(
    */
   public static SwitchoverPlan parse(String text) {
     var json = Payloads.parse(text, PlanJson.class);
-    var topics = new TreeMap<String, SwitchoverMap.Topic>();
-    json.topics()
-        .forEach(
-            (name, topic) ->
-                topics.put(
-                    name,
-                    new SwitchoverMap.Topic(
-                        Uuid.fromString(topic.sourceId()),
-                        Uuid.fromString(topic.targetId()),
-                        topic.deltas(),
-                        topic.floors())));
-    return new SwitchoverPlan(
-        new SwitchoverMap(
-            json.sourceClusterId(),
-            json.targetClusterId(),
-            json.prefix(),
-            json.epochShift(),
-            topics),
-        new Limits(json.sourceMaxMessageBytes()),
-        json.targetOverrides());
+    return new SwitchoverPlan(ClientMap.of(json.map()), json.fenced(), json.targetOverrides());
   }
 
   /** Returns one line of JSON. */
   public String format() {
-    var topics = new TreeMap<String, TopicJson>();
-    map.topics()
-        .forEach(
-            (name, topic) ->
-                topics.put(
-                    name,
-                    new TopicJson(
-                        topic.sourceId().toString(),
-                        topic.targetId().toString(),
-                        topic.deltas(),
-                        topic.floors())));
-    return Payloads.format(
-        new PlanJson(
-            map.sourceClusterId(),
-            map.targetClusterId(),
-            map.prefix(),
-            map.epochShift(),
-            topics,
-            limits.maxMessageBytes(),
-            targetOverrides));
+    return Payloads.format(new PlanJson(clientMap.toJson(), fenced, targetOverrides));
   }
 
   /** Returns the topics whose brokers stamp each record, which they must not do to the mirror's. */

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param phase {@code not_prepared}, {@code not_started}, {@code undecided}, {@code aborting},
  *     {@code aborted}, {@code finishing} (committed, but the copies still delete nothing), {@code
- *     committed} or {@code unknown}
+ *     committed}, {@code finished} (the configuration has the map) or {@code unknown}
  * @param attempt the latest one, if any
  * @param fencedTopics absent if the source cannot be read
  * @param mirrorLag an estimate of the records that the target lacks; absent after the move
@@ -26,8 +26,13 @@ public record SwitchoverSummary(
   /** Reads the state. Only the target must be reachable. */
   public static SwitchoverSummary read(SwitchoverParties parties)
       throws IOException, InterruptedException {
-    var prefix = parties.prefix();
-    var log = ControlTopic.onTarget(parties.target(), prefix).read();
+    MoveScope scope;
+    try {
+      scope = parties.recallScope();
+    } catch (SwitchoverParties.FinishedException _) {
+      return new SwitchoverSummary("finished", null, null, null, null);
+    }
+    var log = ControlTopic.controlLog(parties.target(), scope).read();
     var phase =
         switch (log.state()) {
           case EMPTY -> "not_prepared";
@@ -41,9 +46,9 @@ public record SwitchoverSummary(
         };
     var attempt = log.attempt().isEmpty() ? null : log.attempt();
     try {
-      var source = parties.source().topology().moving(prefix);
+      var source = parties.source().topology().only(scope::moves);
       long fenced = parties.source().findFenced(source.topics().keySet()).size();
-      var fence = ControlTopic.onSource(parties.source(), prefix).read();
+      var fence = ControlTopic.fenceLog(parties.source(), scope.prefix()).read();
       if (fence.isUnfinished() && !fence.attempt().equals(log.attempt())) {
         return new SwitchoverSummary(
             "unknown",
@@ -63,7 +68,9 @@ public record SwitchoverSummary(
                     new KafkaLogReader(parties.target()),
                     Duration.ZERO,
                     _ -> {})
-                .estimateLag(partitions);
+                .estimateLag(partitions).values().stream()
+                    .mapToLong(LogComparison.Lag::behind)
+                    .sum();
       }
       return new SwitchoverSummary(phase, attempt, fenced, lag, null);
     } catch (IOException e) {

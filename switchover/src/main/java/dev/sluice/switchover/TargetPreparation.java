@@ -3,138 +3,218 @@ package dev.sluice.switchover;
 import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.joining;
 
+import dev.sluice.lifecycle.switchover.ControlLog;
 import dev.sluice.lifecycle.switchover.ControlRecord;
+import dev.sluice.lifecycle.switchover.CutoverState;
+import dev.sluice.lifecycle.switchover.FenceLog;
 import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 import org.apache.kafka.clients.admin.AlterConfigsOptions;
 import org.apache.kafka.clients.admin.CreateTopicsOptions;
+import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.errors.InvalidPartitionsException;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Makes the target ready for the mirror. It can be repeated. */
-public final class TargetPreparation {
+/**
+ * Makes the target and the mirror match the source's topics. It can be interrupted and repeated.
+ *
+ * <p>The mirror is stopped meanwhile, and its offsets for a topic are reset before that gets a new
+ * copy. So no copy starts in the middle, and none is written before it has its settings.
+ */
+final class TargetPreparation {
 
-  /** The producers that may start on the source before the target must be prepared again. */
-  private static final long PRODUCER_ID_MARGIN = 10 * Refusals.PRODUCER_ID_BLOCK;
-
+  private static final Logger LOG = LoggerFactory.getLogger(TargetPreparation.class);
   private static final int IDS_PER_ROUND = 100;
 
   /** A controller limits the metadata records of one request. */
   private static final int TOPICS_PER_REQUEST = 10;
 
-  private TargetPreparation() {}
+  /** The attempt of a record that only advances the control log. */
+  private static final String DELETION = "deletion";
+
+  private final SwitchoverParties parties;
+  private final Situation situation;
+  private final MoveScope scope;
+  private final ControlTopic<ControlLog> controlLog;
+  private final ControlTopic<FenceLog> sourceLog;
 
   /**
-   * What was prepared.
+   * Use an instance once.
    *
-   * @param prefix that of the topics that move
-   * @param mirrorId see {@link Mirror#ID_KEY}
-   * @param nextProducerId the lowest that a broker of the target can still hand out
+   * @param situation one that {@link Refusals#ofCopy} accepts. Its leftovers will be deleted.
    */
-  public record Prepared(
-      String prefix, String mirrorId, List<String> createdTopics, long nextProducerId) {}
+  TargetPreparation(SwitchoverParties parties, Situation situation) {
+    this.parties = parties;
+    this.situation = situation;
+    this.scope = situation.scope();
+    this.controlLog = ControlTopic.controlLog(parties.target(), scope);
+    this.sourceLog = ControlTopic.fenceLog(parties.source(), scope.prefix());
+  }
 
   /**
-   * Creates both logs and the missing topics, gives the copies the settings for copying, and uses
-   * up the producer IDs that the source's clients may have.
+   * Prepares everything, and returns once the mirror runs.
+   *
+   * @param again the topics whose copies to delete and make again
    */
-  public static Prepared prepare(SwitchoverParties parties)
-      throws IOException, InterruptedException {
-    var prefix = parties.instances().getFirst().prefix();
-    var source = parties.source().topology().moving(prefix);
-    var target = parties.target().topology().moving(prefix);
-    if (source.clusterId().equals(target.clusterId())) {
-      throw new IOException(Refusals.sameCluster(source.clusterId()));
+  void run(Set<String> again) throws IOException, InterruptedException {
+    LOG.debug("Preparing: {}; again: {}", situation.findUnprepared(), again);
+    var source = situation.source().topology();
+    // First, so that the mirror's next producer gets a high ID.
+    if (situation.lacksProducerIds()) {
+      useUpProducerIds();
     }
-    var controlLog = ControlTopic.onTarget(parties.target(), prefix);
-    var fenceLog = ControlTopic.onSource(parties.source(), prefix);
-    var control = controlLog.read();
-    Refusals.requireNone(Refusals.ofControlLogs(control, fenceLog.read()));
-    var originals = parties.source().settings(source.topics().keySet());
-    Refusals.requireNone(Refusals.ofFence(originals));
-    var known = Preparation.find(control, source.clusterId());
-    var earlier =
-        known.isPresent()
-            ? known.get()
-            : findForeignTopics(parties.target(), target, source.clusterId());
-    Refusals.requireNone(Refusals.ofForeignTopics(target.only(originals.keySet()), earlier));
+    prepareLogs();
 
-    // First, so that a mirror that starts too early cannot get a low ID and then a topic.
-    long nextProducerId = useUpProducerIds(parties);
-    var _ = parties.prepareFenceLog(fenceLog);
-    var _ = controlLog.create();
-    var missing = new TreeMap<>(originals);
-    missing.keySet().removeAll(target.topics().keySet());
-    create(parties, missing, source, target.brokers().size());
+    parties.progress().accept("Configuring the mirror");
+    var mirror = parties.mirror();
+    if (situation.mirror().isEmpty()) {
+      mirror.configure(situation.mirrorId(), Set.of());
+    }
+    requireNoAttempt();
+    mirror.stop();
+    var kept = situation.target().topology().only(name -> !again.contains(name));
+    deleteTopics(again);
+    mirror.resetOffsets(
+        source.only(name -> !kept.topics().containsKey(name) || isNewCopy(name)).topics().keySet());
 
-    var copies = parties.target().awaitSettings(originals.keySet());
-    var remembered = new TreeMap<>(earlier.copies());
+    var missing = new TreeMap<>(situation.source().settings());
+    missing.keySet().removeAll(kept.topics().keySet());
+    create(missing, source, kept.brokers().size());
+    addPartitions(kept);
+    recordAndConfigure(missing.keySet());
+
+    parties.progress().accept("Starting the mirror");
+    mirror.configure(situation.mirrorId(), source.topics().keySet());
+    requireNoAttempt();
+    mirror.start();
+  }
+
+  private boolean isNewCopy(String topic) {
+    return situation.ownSettingsOf(topic).isEmpty() && situation.isUnusedOnTarget(topic);
+  }
+
+  /** An attempt that has begun meanwhile owns the mirror and the settings. */
+  private void requireNoAttempt() throws IOException, InterruptedException {
+    Refusals.requireNone(Refusals.ofControlLogs(controlLog.read(), sourceLog.read()));
+  }
+
+  private void prepareLogs() throws IOException, InterruptedException {
+    if (!situation.sourceLog().virtualClusters().contains(parties.virtualCluster())) {
+      var _ = parties.prepareFenceLog(sourceLog, scope.previousMap());
+    }
+    if (controlLog.read().state() == ControlLog.State.EMPTY) {
+      var _ = controlLog.create();
+      record(situation.topics().preparation());
+    }
+    var known = situation.targetLog();
+    if (!known.isReceiving() || !known.attempt().equals(scope.controlTopic())) {
+      var targetLog = ControlTopic.fenceLog(parties.target(), scope.prefix());
+      var _ = targetLog.create();
+      var log = targetLog.append(known.incoming(parties.virtualCluster(), scope.controlTopic()));
+      if (!log.isReceiving() || !log.attempt().equals(scope.controlTopic())) {
+        throw new IOException("Another command has changed the target's fence log. Try again.");
+      }
+    }
+  }
+
+  private void record(Preparation preparation) throws IOException, InterruptedException {
+    var _ = controlLog.append(ControlRecord.prepared(Payloads.format(preparation)));
+  }
+
+  /**
+   * A commit would turn a copy into the only one. So, like a change of the fence, its deletion
+   * needs a lease: a record that stops an attempt from starting for a while.
+   */
+  private void deleteTopics(Set<String> again) throws IOException, InterruptedException {
+    parties
+        .target()
+        .deleteTopics(situation.topics().leftovers(), Instant.now().plus(Duration.ofMinutes(1)));
+    var copies = situation.topics().staleCopies();
+    situation
+        .target()
+        .topology()
+        .only(again::contains)
+        .topics()
+        .forEach((name, topic) -> copies.put(name, topic.id()));
+    if (!copies.isEmpty()) {
+      var deadline = Instant.now().plus(CutoverState.LEASE);
+      var control =
+          controlLog.append(new ControlRecord(ControlRecord.Type.ABORTED, DELETION, 0, ""));
+      Refusals.requireNone(Refusals.ofControlLogs(control, sourceLog.read()));
+      parties.target().deleteTopics(copies, deadline);
+    }
+  }
+
+  private void addPartitions(Topology copies) throws IOException, InterruptedException {
+    for (var name : copies.topics().keySet()) {
+      int count = situation.source().topology().partitionCount(name);
+      if (copies.partitionCount(name) < count) {
+        // The mirror may have added them.
+        parties
+            .target()
+            .call(
+                "add partitions to " + name,
+                "Alter on the topics",
+                admin ->
+                    KafkaCluster.succeeds(
+                        admin.createPartitions(Map.of(name, NewPartitions.increaseTo(count))).all(),
+                        InvalidPartitionsException.class));
+      }
+    }
+  }
+
+  /** Records what the settings for copying replace, and then applies them. */
+  private void recordAndConfigure(Set<String> created) throws IOException, InterruptedException {
+    var source = situation.source().topology();
+    var target = parties.target().awaitTopology(source);
+    var settings = parties.target().awaitSettings(source.topics().keySet());
+    var copies = new TreeMap<String, Preparation.Copy>();
     var changes = new TreeMap<String, Map<String, Optional<String>>>();
-    for (var topic : parties.target().awaitTopology(originals.keySet()).topics().entrySet()) {
-      var id = topic.getValue().id();
-      var original = requireNonNull(originals.get(topic.getKey()));
-      var copy = requireNonNull(copies.get(topic.getKey()));
-      remembered.put(id.toString(), copy.remember(earlier.settingsOf(id)));
+    for (var name : source.topics().keySet()) {
+      var original = situation.source().settingsOf(name);
+      var copy = requireNonNull(settings.get(name));
+      var known = situation.topics().preparation().find(name, target);
+      copies.put(
+          name,
+          new Preparation.Copy(
+              source.idOf(name).toString(),
+              target.idOf(name).toString(),
+              source.partitionCount(name),
+              created.contains(name) || known.filter(Preparation.Copy::created).isPresent(),
+              copy.remember(known.map(Preparation.Copy::ownSettings))));
+
       var values = new TreeMap<String, Optional<String>>();
       TopicSettings.COPYING.forEach((key, value) -> values.put(key, Optional.of(value)));
       values.keySet().removeIf(copy::isCopying);
       original.findLackingIn(copy).forEach(key -> values.put(key, Optional.of(original.get(key))));
       if (!values.isEmpty()) {
-        changes.put(topic.getKey(), values);
+        changes.put(name, values);
       }
     }
-    var preparation = new Preparation(source.clusterId(), earlier.foreignTopicIds(), remembered);
-    if (!known.equals(Optional.of(preparation))) {
-      control = controlLog.append(ControlRecord.prepared(Payloads.format(preparation)));
-    } else {
-      control = controlLog.read();
+    var preparation = new Preparation(source.clusterId(), copies);
+    if (!preparation.equals(situation.topics().preparation())) {
+      record(preparation);
     }
-    // An attempt that has begun meanwhile is going to replace the settings for copying.
-    Refusals.requireNone(Refusals.ofControlLogs(control, fenceLog.read()));
+    requireNoAttempt();
     parties.target().alter(changes, new AlterConfigsOptions());
-    return new Prepared(
-        prefix,
-        Mirror.id(source.clusterId(), target.clusterId(), prefix),
-        List.copyOf(missing.keySet()),
-        nextProducerId);
-  }
-
-  /** A topic with the settings for copying was prepared before its control log was deleted. */
-  private static Preparation findForeignTopics(
-      KafkaCluster cluster, Topology target, String sourceId)
-      throws IOException, InterruptedException {
-    var foreign = new TreeSet<String>();
-    var logs = new KafkaLogReader(cluster).ranges(target.partitions());
-    var used =
-        logs.entrySet().stream()
-            .filter(log -> log.getValue().end() > 0)
-            .map(log -> log.getKey().topic())
-            .collect(Collectors.toSet());
-    var settings = cluster.settings(used);
-    for (var name : used) {
-      if (!settings.containsKey(name) || !settings.get(name).isCopying()) {
-        foreign.add(requireNonNull(target.topics().get(name)).id().toString());
-      }
-    }
-    return new Preparation(sourceId, foreign, Map.of());
   }
 
   /**
    * A copy has as many replicas as the source's topic or the target's default, whichever is more.
    */
-  private static void create(
-      SwitchoverParties parties,
-      SortedMap<String, TopicSettings> missing,
-      Topology source,
-      int brokers)
+  private void create(SortedMap<String, TopicSettings> missing, Topology source, int brokers)
       throws IOException, InterruptedException {
     if (missing.isEmpty()) {
       return;
@@ -181,16 +261,14 @@ public final class TargetPreparation {
     }
   }
 
-  private static long useUpProducerIds(SwitchoverParties parties)
-      throws IOException, InterruptedException {
-    long goal = parties.source().takeProducerIds(1).getMax() + PRODUCER_ID_MARGIN;
-    long reached = parties.target().takeProducerIds(1).getMin();
+  private void useUpProducerIds() throws IOException, InterruptedException {
+    long goal = situation.source().producerIds().getMax() + Situation.PRODUCER_ID_MARGIN;
+    long reached = situation.target().producerIds().getMin();
     while (reached < goal) {
       parties
           .progress()
           .accept("Using up the target's producer IDs: %,d of %,d".formatted(reached, goal));
       reached = parties.target().takeProducerIds(IDS_PER_ROUND).getMin();
     }
-    return reached + 1;
   }
 }

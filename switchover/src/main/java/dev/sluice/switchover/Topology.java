@@ -2,10 +2,11 @@ package dev.sluice.switchover;
 
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
@@ -50,23 +51,20 @@ record Topology(String clusterId, List<Node> brokers, SortedMap<String, Topic> t
     return new Topology(response.clusterId(), List.copyOf(brokers.values()), topics);
   }
 
-  /** MirrorMaker copies no topic whose name marks it as internal. */
-  static boolean moves(String topic, String prefix) {
-    return topic.startsWith(prefix) && !topic.startsWith("__");
-  }
-
-  /** Returns this view with only the topics that move. */
-  Topology moving(String prefix) {
-    var moving = new TreeMap<>(topics);
-    moving.keySet().removeIf(name -> !moves(name, prefix));
-    return new Topology(clusterId, brokers, moving);
-  }
-
-  /** Returns this view with only the named topics. */
-  Topology only(Set<String> names) {
+  /** Returns this view with only some of the topics. */
+  Topology only(Predicate<String> names) {
     var kept = new TreeMap<>(topics);
-    kept.keySet().retainAll(names);
+    kept.keySet().removeIf(names.negate());
     return new Topology(clusterId, brokers, kept);
+  }
+
+  /** Returns whether a name belongs to the topic with this ID. */
+  boolean has(String topic, String id) {
+    return topics.containsKey(topic) && topics.get(topic).id().toString().equals(id);
+  }
+
+  Uuid idOf(String topic) {
+    return Objects.requireNonNull(topics.get(topic)).id();
   }
 
   int partitionCount(String topic) {

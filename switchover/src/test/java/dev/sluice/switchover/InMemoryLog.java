@@ -142,6 +142,9 @@ final class InMemoryLog implements LogReader {
 
   @Override
   public Map<TopicPartition, FetchedRecords> fetch(SequencedMap<TopicPartition, Long> offsets) {
+    if (offsets.isEmpty()) {
+      return Map.of();
+    }
     beforeFetch.run();
     long offset = offsets.firstEntry().getValue();
     if (offset < start || offset > end) {

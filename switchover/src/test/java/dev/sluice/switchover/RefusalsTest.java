@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.filters.switchover.ProducerTable;
 import dev.sluice.filters.switchover.SwitchoverMap;
+import dev.sluice.lifecycle.switchover.ControlLog;
+import dev.sluice.lifecycle.switchover.FenceLog;
 import dev.sluice.switchover.GroupOffsets.Group;
 import dev.sluice.switchover.LogCursor.Hint;
 import dev.sluice.switchover.ProxyInstance.SwitchoverStatus;
@@ -67,6 +69,7 @@ class RefusalsTest {
     final Map<String, Set<ScramMechanism>> users = new HashMap<>();
     final LongSummaryStatistics producerIds = new LongSummaryStatistics();
     NodeApiVersions versions = NodeApiVersions.create();
+    LogRange log = new LogRange(0, 4);
 
     Side(String id, long producerId) {
       this.id = id;
@@ -82,12 +85,18 @@ class RefusalsTest {
       topics.computeIfPresent(TOPIC, (_, old) -> topic(old.id(), partitions, epoch));
     }
 
-    ClusterFacts facts() {
+    Topology topology() {
+      return new Topology(id, List.of(BROKER), topics);
+    }
+
+    ClusterFacts facts(Topology topology) {
       return new ClusterFacts(
-          new Topology(id, List.of(BROKER), topics),
-          Map.of(TOPIC, new TopicSettings(settings, overridden)),
+          topology,
+          topology.topics().containsKey(TOPIC)
+              ? Map.of(TOPIC, new TopicSettings(settings, overridden))
+              : Map.of(),
           unavailable,
-          Map.of(),
+          Map.of(PARTITION, log),
           Map.of(PARTITION, producers),
           groups,
           acls,
@@ -119,17 +128,22 @@ class RefusalsTest {
                   TOPIC,
                   new SwitchoverMap.Topic(source.topicId(), target.topicId(), List.of(1_000L)))));
   private Optional<SwitchoverStatus> status = status("ready", "target", null);
-  private final Set<String> foreign = new HashSet<>();
-  private final Map<String, TopicSettings> copies = new HashMap<>();
+  private final Map<String, Preparation.Copy> copies = new HashMap<>();
+  private final List<String> excluded = new ArrayList<>();
+  private final Set<String> unfenced = new HashSet<>();
+  private final Set<String> openOnTarget = new HashSet<>();
+  private final Map<String, FenceLog> targetLogs = new HashMap<>();
+  private Optional<ClientMap> served = Optional.empty();
+  private Optional<ConnectMirror.Status> mirror = mirror("source>target::", true);
   private final List<String> stoppedIds = new ArrayList<>();
   private String servedCluster = "source";
-  private boolean prepared = true;
+
   private boolean allowGaps;
-  private final Map<String, Uuid> extra = new HashMap<>();
 
   RefusalsTest() {
     target.overridden.addAll(TopicSettings.COPYING.keySet());
-    copies.put(target.topicId().toString(), new TopicSettings(TopicSettings.COPYING, Set.of()));
+    recordCopy(true);
+    targetLogs.put("", fenceLog("incoming " + ControlLog.topicFor("", "") + " 0 orders"));
   }
 
   record Case(String expected, Consumer<RefusalsTest> change) {
@@ -153,19 +167,48 @@ class RefusalsTest {
         new Case(
             "another Kafka cluster in switchover.to",
             test -> test.status = test.status("ready", "third", null)),
-        new Case("is not prepared", test -> test.prepared = false),
         new Case(
             "had records on the target before",
-            test -> test.foreign.add(test.target.topicId().toString())),
+            test -> {
+              test.copies.clear();
+              test.target.overridden.clear();
+            }),
         new Case(
-            "does not have the settings for copying",
-            test -> test.target.settings.put("retention.ms", "604800000")),
+            "has not created that topic",
+            test -> {
+              test.recordCopy(false);
+              test.source.topics.put(TOPIC, topic(Uuid.randomUuid(), 1, 0));
+            }),
+        new Case("is not this switchover's mirror", test -> test.mirror = mirror("other", true)),
         new Case(
-            "min.insync.replicas=2 on the source",
-            test -> test.source.settings.put("min.insync.replicas", "2")),
+            "belong to another switchover",
+            test -> test.targetLogs.put("", fenceLog("incoming move 0 billing"))),
         new Case(
-            "Topic gone was deleted on the source",
-            test -> test.extra.put("gone", test.target.topicId())),
+            "belong to another switchover",
+            test -> test.targetLogs.put("", fenceLog("prepared map 0 orders"))),
+        new Case(
+            "belong to another switchover",
+            test -> {
+              test.prefix = "ord";
+              test.leaveTarget("map");
+            }),
+        new Case(
+            "a switchover that these clients have not made",
+            test -> {
+              test.served = Optional.of(ClientMap.first(test.map));
+              test.leaveTarget("another");
+            }),
+        new Case("has been unfenced since", test -> test.unfenced.add(TOPIC)),
+        new Case(
+            "has an open transaction on the target",
+            test -> {
+              test.transaction(TransactionState.EMPTY);
+              test.openOnTarget.add("payments");
+            }),
+        new Case("Topic .dot cannot move", test -> test.addTopic(".dot")),
+        new Case(
+            "Topic dr.checkpoints.internal cannot move",
+            test -> test.addTopic("dr.checkpoints.internal")),
         new Case("ID payments would fail", test -> test.transaction(TransactionState.EMPTY)),
         new Case(
             "a producer ID that a client may have too",
@@ -183,12 +226,11 @@ class RefusalsTest {
             "Topic ord.gone exists only on the target",
             test -> {
               test.prefix = "ord";
-              test.extra.put("ord.gone", Uuid.randomUuid());
+              test.target.topics.put("ord.gone", topic(Uuid.randomUuid(), 1, 0));
             }),
         new Case(
             "Topic heartbeats cannot move",
             test -> test.source.topics.put("heartbeats", topic(Uuid.randomUuid(), 1, 0))),
-        new Case("Topic orders is missing", test -> test.target.topics.clear()),
         new Case(
             "Topic orders has 1 partitions on the source and 2",
             test -> test.target.changeTopic(2, 0)),
@@ -205,9 +247,6 @@ class RefusalsTest {
             "orders-0 is offline, under-replicated or being reassigned on the target",
             test -> test.target.unavailable.add(PARTITION)),
         new Case("ID payments has an open", test -> test.transaction(TransactionState.ONGOING)),
-        new Case(
-            "producer ID 5000, but the target hands out 5900",
-            test -> test.target.producerIds.accept(5_900)),
         new Case(
             "User alice is connected",
             test -> test.source.users.put("alice", Set.of(ScramMechanism.SCRAM_SHA_512))),
@@ -263,7 +302,7 @@ class RefusalsTest {
                             new InMemoryLog(1_000, 9).append(0, 4),
                             new InMemoryLog(0, 9).append(0, 3).append(2, 3))
                         .cursors()),
-        new Case("Accept that with --allow-gaps", test -> test.planWithGap(false)));
+        new Case("add it to acceptGaps", test -> test.planWithGap(false)));
   }
 
   static Stream<Case> accepted() {
@@ -278,6 +317,26 @@ class RefusalsTest {
             }),
         new Case("allowed gaps", test -> test.planWithGap(true)),
         new Case(
+            "excluded topics",
+            test -> {
+              test.addTopic("mm2-offset-syncs.dr.internal");
+              test.excluded.add("mm2-*.internal");
+            }),
+        new Case(
+            "group without a commit on an empty partition",
+            test -> {
+              test.source.log = new LogRange(7, 7);
+              test.source.groups.put(
+                  "g", new Group(GroupType.CLASSIC, true, Set.of(PARTITION), Map.of()));
+            }),
+        new Case(
+            "group whose position is known on the target",
+            test -> {
+              test.source.groups.put(
+                  "g", new Group(GroupType.CLASSIC, true, Set.of(PARTITION), Map.of()));
+              test.target.groups.put("g", group(false, 2));
+            }),
+        new Case(
             "cluster ACL of a broker",
             test -> test.source.acls.add(acl(ResourceType.CLUSTER, "kafka-cluster", "broker"))),
         new Case("supported version", test -> test.use(ApiKeys.FETCH, 12)),
@@ -291,10 +350,69 @@ class RefusalsTest {
             "other tenant",
             test -> {
               test.prefix = "ord";
-              test.status = test.status("ready", "target", null);
+              test.mirror = mirror("source>target:ord:", true);
               test.neighbors.put("billing", "billing.");
               test.source.acls.add(acl(ResourceType.TOPIC, "billing.invoices", "bob"));
             }));
+  }
+
+  static Stream<Case> unprepared() {
+    return Stream.of(
+        new Case("The clusters are not prepared", test -> test.targetLogs.clear()),
+        new Case("Topic orders is not prepared", test -> test.target.topics.clear()),
+        new Case("Topic orders is not prepared", test -> test.copies.clear()),
+        new Case(
+            "Topic orders is not prepared",
+            test -> test.target.settings.put("retention.ms", "604800000")),
+        new Case(
+            "Topic orders is not prepared",
+            test -> test.source.settings.put("min.insync.replicas", "2")),
+        new Case("Topic orders is not prepared", test -> test.source.changeTopic(2, 6)),
+        new Case(
+            "Topic orders is not prepared",
+            test -> {
+              test.source.changeTopic(2, 6);
+              test.target.changeTopic(2, 6);
+            }),
+        new Case("Topic orders is not prepared", test -> test.mirror = Optional.empty()),
+        new Case(
+            "Topic orders is not prepared", test -> test.mirror = mirror("source>target::", false)),
+        new Case("Topic new is not prepared", test -> test.addTopic("new")),
+        new Case(
+            "has topics to delete",
+            test -> test.source.topics.put(TOPIC, topic(Uuid.randomUuid(), 1, 0))),
+        new Case("producer IDs", test -> test.target.producerIds.accept(5_900)));
+  }
+
+  @ParameterizedTest
+  @MethodSource("unprepared")
+  void shouldPrepareInsteadOfRefusing(Case change) {
+    assertThat(situation().findUnprepared()).isEmpty();
+
+    change.change().accept(this);
+
+    assertThat(Refusals.ofCopy(situation())).isEmpty();
+    assertThat(situation().findUnprepared().orElseThrow()).contains(change.expected());
+  }
+
+  @Test
+  void shouldDeleteOnlyTopicsThatTheseClientsHaveLeft() {
+    var first = ClientMap.first(map);
+    served =
+        Optional.of(first.andThen(new SwitchoverMap("target", "source", "", 1, new TreeMap<>())));
+    copies.clear();
+    leaveTarget(first.id());
+    target.topics.put("unrelated", topic(Uuid.randomUuid(), 1, 0));
+
+    assertThat(situation().topics().leftovers()).containsOnlyKeys(TOPIC);
+    assertThat(Refusals.ofCopy(situation())).isEmpty();
+    var log = situation().targetLog();
+    assertThat(TopicInventory.findGrown(log, Map.of(PARTITION, new LogRange(2, 4)))).isEmpty();
+    assertThat(TopicInventory.findGrown(log, Map.of(PARTITION, new LogRange(2, 5))))
+        .containsOnly(TOPIC);
+
+    target.topics.put(TOPIC, topic(Uuid.randomUuid(), 1, 0));
+    assertThat(situation().topics().leftovers()).as("after it was replaced").isEmpty();
   }
 
   @ParameterizedTest
@@ -325,8 +443,12 @@ class RefusalsTest {
 
   @Test
   void shouldWarnOfWhatMoveWillChange() {
-    assertThat(Refusals.warningsOf(situation(), logs)).isEmpty();
-    extra.put("own", Uuid.randomUuid());
+    assertThat(MoveWarnings.of(situation(), logs)).isEmpty();
+    target.topics.put("own", topic(Uuid.randomUuid(), 1, 0));
+    addTopic("heartbeats");
+    excluded.add("heartbeats");
+    source.groups.put("mailer", group(true, 1));
+    source.groups.put("stopped", group(false, 1));
     source.settings.put("retention.ms", "1");
     source.overridden.add("retention.ms");
     source.topics.put("counter-counts-changelog", topic(Uuid.randomUuid(), 1, 0));
@@ -337,11 +459,14 @@ class RefusalsTest {
             everything,
             new AccessControlEntry("User:*", "*", AclOperation.ALL, AclPermissionType.ALLOW)));
 
-    assertThat(Refusals.warningsOf(situation(), logs))
+    assertThat(MoveWarnings.of(situation(), logs))
         .satisfiesExactly(
             warning -> assertThat(warning).contains("Streams application counter"),
-            warning -> assertThat(warning).contains("retention.ms=1 on the source"),
+            warning -> assertThat(warning).contains("as after a crash: mailer. If"),
+            warning ->
+                assertThat(warning).contains("heartbeats stays", "UNKNOWN_TOPIC_OR_PARTITION"),
             warning -> assertThat(warning).contains("Topic own exists only on the target"),
+            warning -> assertThat(warning).contains("retention.ms=1 on the source"),
             warning -> assertThat(warning).contains("User:* may write to topic"));
   }
 
@@ -380,9 +505,11 @@ class RefusalsTest {
 
   private List<String> refusals() {
     var situation = situation();
+    var gaps = new TopicPatterns(allowGaps ? List.of("ord*") : List.of("other"));
     return Stream.of(
-            Refusals.of(situation, new Preflight.Options(Optional.empty(), allowGaps, stoppedIds)),
-            Refusals.ofLogs(logs, allowGaps),
+            Refusals.ofCopy(situation),
+            Refusals.ofMove(situation, new MoveOptions(Optional.empty(), gaps, stoppedIds)),
+            Refusals.ofLogs(logs, gaps),
             Refusals.ofTopology(situation.source().topology(), situation.target().topology(), map))
         .flatMap(List::stream)
         .toList();
@@ -391,17 +518,69 @@ class RefusalsTest {
   private Situation situation() {
     var instance =
         new ProxyInstance.Description(
-            "proxy-1", prefix, Optional.of(servedCluster), status, Set.of("alice"), neighbors);
+            "proxy-1",
+            new ProxyInstance.Identity(prefix, "", true),
+            Optional.of(servedCluster),
+            status,
+            Set.of("alice"),
+            neighbors);
+    var topics =
+        new TopicInventory(
+            new MoveScope(prefix, "", new TopicPatterns(excluded)),
+            source.topology(),
+            target.topology(),
+            new Preparation("source", copies),
+            TopicInventory.findLeftovers(
+                targetLogs.getOrDefault(prefix, FenceLog.empty("")), served, target.topology()));
     return new Situation(
-        prefix,
+        "orders",
         List.of(instance),
-        source.facts(),
-        target.facts(),
+        topics,
+        source.facts(topics.moving()).withEmptyPartitionsCommitted(),
+        target.facts(topics.copies()),
         hidden,
-        extra,
+        unfenced,
         transactions,
-        prepared ? Optional.of(new Preparation("source", foreign, copies)) : Optional.empty(),
+        openOnTarget,
+        fenceLog("prepared - 0 orders"),
+        targetLogs,
+        mirror,
         obstacles);
+  }
+
+  private void addTopic(String name) {
+    source.topics.put(name, topic(Uuid.randomUuid(), 1, 0));
+  }
+
+  private void recordCopy(boolean created) {
+    copies.put(
+        TOPIC,
+        new Preparation.Copy(
+            source.topicId().toString(),
+            target.topicId().toString(),
+            1,
+            created,
+            new TopicSettings(TopicSettings.COPYING, Set.of())));
+  }
+
+  /** Makes the target the source of an earlier move, with that map. */
+  private void leaveTarget(String mapId) {
+    var topic = new SwitchoverPlan.FencedTopic(target.topicId().toString(), "", 4);
+    var fenced = Payloads.format(new SwitchoverPlan.Fenced(mapId, Map.of(TOPIC, topic)));
+    targetLogs.put("", fenceLog("prepared - 0 orders", "fenced a 0 " + fenced, "claimed a 0 "));
+  }
+
+  private static FenceLog fenceLog(String... records) {
+    var log = FenceLog.empty("id");
+    for (var record : records) {
+      log = log.apply(record);
+    }
+    return log;
+  }
+
+  private static Optional<ConnectMirror.Status> mirror(String id, boolean running) {
+    return Optional.of(
+        new ConnectMirror.Status(id, Set.of(TOPIC), true, running, Optional.empty()));
   }
 
   private void planWithGap(boolean allowed) {

@@ -62,8 +62,10 @@ public final class ManagementAuthorizer {
     if (tokenFile.isPresent()) {
       LimitedConnector.exemptFromEviction(ctx);
     }
-    // A switchover repeats its request many times a second, and it changes nothing by itself.
-    if (!readOnly && !ctx.path().endsWith("/switchover/sync")) {
+    // A switchover repeats these requests all the time, and they change nothing by themselves.
+    if (!readOnly
+        && !ctx.path().endsWith("/switchover/sync")
+        && !ctx.path().endsWith("/switchover/copy")) {
       LOG.atInfo()
           .addKeyValue("method", ctx.method().name())
           .addKeyValue("path", ctx.path())

@@ -1,6 +1,6 @@
 // Describes the health of a virtual cluster and what needs an operator's attention.
 
-import { element, escapeControls, formatCount, formatDuration, formatRanges, formatTime, notice, pluralize } from "./page.js";
+import { element, escapeControls, formatCount, formatDuration, formatRanges, formatTime, notice, pluralize, timeElement } from "./page.js";
 
 /** The same period as in `sluice status`. */
 const EXPIRY_WARNING_MS = 14 * 86_400_000;
@@ -86,10 +86,18 @@ export function findProblems(cluster) {
 
 export const renderProblem = ({ tone, message }) => notice(tone, message);
 
-/** Renders the phase of a switchover, and the Kafka cluster that is served. */
-export function renderSwitchover({ phase, serving, targetClusterId }) {
+/** Renders the phase of a switchover, the Kafka cluster that is served, and the progress of the copy. */
+export function renderSwitchover({ phase, serving, targetClusterId, copy }) {
   const served = serving === "target" ? ["serving the target, ", element("code", {}, targetClusterId)] : [serving ? "serving the source" : "serving neither cluster"];
-  return notice(SWITCHOVER_TONES[phase], element("strong", {}, `Switchover ${phase}:`), " ", ...served, ".");
+  const copied = copy
+    ? [
+        ` Copied ${copy.message}, as of `,
+        timeElement(copy.time),
+        ". ",
+        element("progress", { max: Math.max(1, copy.totalBytes), value: copy.copiedBytes, "aria-label": "copied bytes" }),
+      ]
+    : [];
+  return notice(SWITCHOVER_TONES[phase], element("strong", {}, `Switchover ${phase}:`), " ", ...served, ".", ...copied);
 }
 
 /** Renders the progress of draining the virtual cluster or its previous generation. */

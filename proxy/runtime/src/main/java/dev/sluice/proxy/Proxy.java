@@ -8,6 +8,7 @@ import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Setup;
 import dev.sluice.lifecycle.quiesce.DrainCounts;
+import dev.sluice.lifecycle.switchover.CopyProgress;
 import dev.sluice.proxy.cluster.ClusterRegistries;
 import dev.sluice.proxy.cluster.CommandOutcome;
 import dev.sluice.proxy.cluster.CommandRejections;
@@ -21,6 +22,7 @@ import dev.sluice.proxy.cluster.VirtualCluster;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.config.ProxyConfig;
+import dev.sluice.proxy.config.SwitchoverFilters;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ConnectionInfo;
 import dev.sluice.proxy.drain.CloseOperation;
@@ -248,6 +250,18 @@ public final class Proxy {
     return clusterManager
         .cluster(name)
         .map(cluster -> controlExecutor.compose(cluster::syncSwitchover));
+  }
+
+  /**
+   * Keeps the progress of a switchover's copy for the status. Returns false without a switchover.
+   */
+  public boolean reportCopy(String name, CopyProgress progress) {
+    return clusterManager.cluster(name).map(cluster -> cluster.reportCopy(progress)).orElse(false);
+  }
+
+  /** Returns the committed map that a virtual cluster's clients are being served with, if any. */
+  public Optional<SwitchoverFilters.Move> servedMap(String name) {
+    return clusterManager.cluster(name).flatMap(VirtualCluster::servedMap);
   }
 
   /** Returns the lifecycle snapshots of all virtual clusters. */

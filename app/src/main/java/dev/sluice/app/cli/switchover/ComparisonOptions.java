@@ -1,7 +1,8 @@
 package dev.sluice.app.cli.switchover;
 
 import dev.sluice.app.config.ConfigValueParser;
-import dev.sluice.switchover.Preflight;
+import dev.sluice.switchover.MoveOptions;
+import dev.sluice.switchover.TopicPatterns;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.Optional;
@@ -21,15 +22,11 @@ final class ComparisonOptions {
           "Only count the records before this time, such as 24h or 2026-01-31T12:00:00Z, instead of comparing them. Logs with gaps, and what a group has yet to read, are compared anyway. Default: compare everything.")
   private @Nullable Instant since;
 
-  @Option(
-      names = "--allow-gaps",
-      description =
-          "Accept gaps in the source, from compaction or transactions. Records before a gap get other offsets. Groups resume exactly, but a consumer that keeps its own position reads some again.")
-  private boolean allowGaps;
-
-  Preflight.Options with(SwitchoverFile file) {
-    return new Preflight.Options(
-        Optional.ofNullable(since), allowGaps, file.stoppedTransactionalIds());
+  MoveOptions with(SwitchoverFile file) {
+    return new MoveOptions(
+        Optional.ofNullable(since),
+        new TopicPatterns(file.acceptGaps()),
+        file.stoppedTransactionalIds());
   }
 
   /** Accepts a time, or how long ago it was. */

@@ -2,25 +2,33 @@ package dev.sluice.app.cli.switchover;
 
 import dev.sluice.app.cli.switchover.SwitchoverReport.RefusalJson;
 import dev.sluice.app.console.ConfirmationPrompt;
+import dev.sluice.app.console.ExitStatus;
+import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Signals;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
 import dev.sluice.lifecycle.switchover.CutoverState;
 import dev.sluice.lifecycle.switchover.CutoverState.Step;
 import dev.sluice.switchover.Cutover;
-import dev.sluice.switchover.Preflight;
+import dev.sluice.switchover.Switchover;
+import dev.sluice.switchover.SwitchoverOperator;
+import dev.sluice.switchover.Verdict;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Runs {@code run} and {@code abort} on a terminal, with a confirmation, progress and signals. */
-final class CutoverConsole implements Cutover.Operator {
+/** Runs the commands that change something, with questions, progress and signals. */
+final class CutoverConsole implements SwitchoverOperator {
 
   private final Terminal terminal;
   private final SwitchoverSession session;
   private final boolean yes;
+  private final boolean deleteOldTopics;
+  private final Set<String> warned = new HashSet<>();
+
   private volatile boolean interrupted;
   private String aborting = "";
 
@@ -32,56 +40,98 @@ final class CutoverConsole implements Cutover.Operator {
       @Nullable Long pauseMs,
       List<Cutover.Timing> steps) {}
 
-  private CutoverConsole(Terminal terminal, SwitchoverSession session, boolean yes) {
+  private record PreparationJson(List<RefusalJson> refusals) {}
+
+  /**
+   * Creates a console.
+   *
+   * @param yes whether not to ask, which does not confirm a deletion
+   */
+  CutoverConsole(
+      Terminal terminal, SwitchoverSession session, boolean yes, boolean deleteOldTopics) {
     this.terminal = terminal;
     this.session = session;
     this.yes = yes;
+    this.deleteOldTopics = deleteOldTopics;
   }
 
-  /**
-   * Runs the steps and prints the result.
-   *
-   * @param comparison empty to only abort
-   */
-  static Cutover.Ending execute(
-      Terminal terminal,
-      SwitchoverOptions options,
-      Optional<ComparisonOptions> comparison,
-      boolean yes)
-      throws IOException, InterruptedException {
-    try (var session = options.open(terminal)) {
-      var console = new CutoverConsole(terminal, session, yes);
-      var chosen = comparison.orElseGet(ComparisonOptions::new).with(session.file());
-      var ending = new Cutover(session.parties(), chosen, console).run(comparison.isPresent());
-      session.progress().clear();
-      var json =
-          new EndingJson(
-              Json.label(ending.phase()),
-              ending.attempt().isEmpty() ? null : ending.attempt(),
-              ending.problem().orElse(null),
-              RefusalJson.of(ending.refusals()),
-              ending.pause().map(Duration::toMillis).orElse(null),
-              ending.steps());
-      options
-          .output()
-          .print(
-              terminal,
-              Json.toTree(json),
-              SwitchoverReport.describe(session.file().virtualCluster(), ending));
-      return ending;
-    }
+  Switchover open(ComparisonOptions comparison) throws IOException, InterruptedException {
+    return Switchover.open(session.parties(), comparison.with(session.file()), this);
+  }
+
+  /** Prepares the target, prints the result and returns the exit status. */
+  int prepare(Set<String> again, OutputOption output) throws IOException, InterruptedException {
+    var refusals = open(new ComparisonOptions()).prepare(again);
+    session.progress().clear();
+    output.print(
+        terminal,
+        Json.toTree(new PreparationJson(RefusalJson.of(refusals))),
+        refusals.isEmpty()
+            ? List.of(
+                "Connector %s is copying the topics. The copies delete nothing until the move, so watch the target's disks. 'sluice switchover run' waits for the copy, and moves the clients."
+                    .formatted(session.file().connector()))
+            : SwitchoverReport.list("refused: ", refusals));
+    return refusals.isEmpty() ? ExitStatus.SUCCESS : ExitStatus.HALTED_FOR_SAFETY;
+  }
+
+  void printEnding(Cutover.Ending ending, OutputOption output) {
+    session.progress().clear();
+    var json =
+        new EndingJson(
+            Json.label(ending.phase()),
+            ending.attempt().isEmpty() ? null : ending.attempt(),
+            ending.problem().orElse(null),
+            RefusalJson.of(ending.refusals()),
+            ending.pause().map(Duration::toMillis).orElse(null),
+            ending.steps());
+    output.print(
+        terminal,
+        Json.toTree(json),
+        SwitchoverReport.describe(session.file().virtualCluster(), ending));
+  }
+
+  private boolean mayAsk() {
+    return !yes && ConfirmationPrompt.isAvailable();
+  }
+
+  private boolean ask(String question) throws IOException {
+    return ConfirmationPrompt.ask(question, System.in, terminal.err());
   }
 
   @Override
-  public boolean confirm(Preflight.Verdict verdict) throws IOException {
+  public boolean confirmDeletion(Set<String> leftovers) throws IOException {
+    if (!deleteOldTopics && !mayAsk()) {
+      return false;
+    }
+    SwitchoverReport.list("old topic on the target: ", List.copyOf(leftovers)).forEach(this::print);
+    return deleteOldTopics
+        || ask(
+            "An earlier move has fenced these topics. Delete them, so that the current ones can be copied?");
+  }
+
+  @Override
+  public void warnOfRefusals(List<String> refusals) {
+    SwitchoverReport.list("before the move: ", refusals.stream().filter(warned::add).toList())
+        .forEach(this::print);
+  }
+
+  @Override
+  public boolean confirmRetry(List<String> refusals) throws IOException {
+    if (!mayAsk()) {
+      return false;
+    }
+    SwitchoverReport.list("refused: ", refusals).forEach(this::print);
+    return ask("Check again? A change of the configuration file needs a new run.");
+  }
+
+  @Override
+  public boolean confirmMove(Verdict verdict) throws IOException {
     SwitchoverReport.describe(session.file().virtualCluster(), verdict).forEach(this::print);
-    boolean asking = !yes && ConfirmationPrompt.isAvailable();
-    if (asking
-        && !ConfirmationPrompt.ask(
-            "Pause the clients and move them? There is no way back.", System.in, terminal.err())) {
+    if (mayAsk() && !ask("Pause the clients and move them?")) {
+      interrupted = true;
       throw new IOException("The switchover was not confirmed.");
     }
-    return asking;
+    return mayAsk();
   }
 
   @Override
@@ -89,7 +139,7 @@ final class CutoverConsole implements Cutover.Operator {
     switch (step) {
       case WAIT, SETTLE ->
           print(
-              "Waiting %ds for late requests of the last attempt"
+              "Waiting %ds for late requests of an earlier command"
                   .formatted(CutoverState.QUIET_PERIOD.toSeconds()));
       case START -> {
         // Until now, a signal could end the process without leaving anything behind.

@@ -1,11 +1,14 @@
 package dev.sluice.app.cli.switchover;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import dev.sluice.app.cli.client.ManagementClient;
 import dev.sluice.app.cli.proxy.ApiPaths;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.api.UpstreamJson;
+import dev.sluice.lifecycle.switchover.CopyProgress;
+import dev.sluice.switchover.CommittedMap;
 import dev.sluice.switchover.ProxyInstance;
 import java.io.IOException;
 import java.util.Collections;
@@ -29,11 +32,16 @@ record InstanceClient(String name, ManagementClient client, String virtualCluste
       String state,
       @Nullable String topicPrefix,
       List<String> targetBootstrapServers,
+      @Nullable String targetMap,
       @Nullable UpstreamJson upstream,
       @Nullable SwitchoverStatus switchover) {
 
     String prefix() {
       return Objects.requireNonNullElse(topicPrefix, "");
+    }
+
+    Identity identity() {
+      return new Identity(prefix(), Objects.requireNonNullElse(targetMap, ""), switchover != null);
     }
 
     Optional<String> clusterId() {
@@ -65,7 +73,7 @@ record InstanceClient(String name, ManagementClient client, String virtualCluste
     }
     return new Description(
         name,
-        own.prefix(),
+        own.identity(),
         own.clusterId(),
         Optional.ofNullable(own.switchover()),
         readUsers(),
@@ -77,8 +85,36 @@ record InstanceClient(String name, ManagementClient client, String virtualCluste
   }
 
   @Override
-  public String prefix() throws IOException, InterruptedException {
-    return Json.fromTree(status(), ClusterJson.class).prefix();
+  public Identity identify() throws IOException, InterruptedException {
+    return Json.fromTree(status(), ClusterJson.class).identity();
+  }
+
+  /** Returns the addresses of the Kafka cluster that the instance serves. */
+  List<String> bootstrapServers() throws IOException, InterruptedException {
+    return Json.fromTree(status(), ClusterJson.class).targetBootstrapServers();
+  }
+
+  @Override
+  public Optional<CommittedMap> readMap() throws IOException, InterruptedException {
+    var json =
+        send(
+            () ->
+                client
+                    .find(ApiPaths.cluster(virtualCluster) + "/map")
+                    .orElse(MissingNode.getInstance()));
+    return json.isMissingNode()
+        ? Optional.empty()
+        : Optional.of(CommittedMap.parse(json.toString()));
+  }
+
+  @Override
+  public void report(CopyProgress progress) throws IOException, InterruptedException {
+    var _ =
+        send(
+            () ->
+                client.post(
+                    ApiPaths.cluster(virtualCluster) + "/switchover/copy",
+                    Json.serialize(progress)));
   }
 
   private Set<String> readUsers() throws IOException, InterruptedException {

@@ -1,13 +1,10 @@
 package dev.sluice.app.cli.switchover;
 
-import dev.sluice.switchover.Mirror;
 import java.io.IOException;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import org.apache.kafka.common.config.provider.FileConfigProvider;
 
 /** Writes the configuration with which MirrorMaker 2 keeps every record, once and in order. */
 final class MirrorSettings {
@@ -43,113 +40,40 @@ final class MirrorSettings {
   private static final Map<String, String> CONSUMER =
       Map.of("isolation.level", "read_committed", "allow.auto.create.topics", "false");
 
-  private final SortedMap<String, String> settings = new TreeMap<>();
-
   private MirrorSettings() {}
 
-  /** Returns the configuration of a connector for Kafka Connect. */
-  static SortedMap<String, String> forConnector(SwitchoverFile file, String prefix, String id)
-      throws IOException {
+  /** Returns the connector's configuration, except for its topics. */
+  static SortedMap<String, String> of(SwitchoverFile file) throws IOException {
+    var settings = new TreeMap<>(flow());
     var target = clientOf(file.target());
-    return new MirrorSettings()
-        .add(
-            "",
-            Map.of(
-                "connector.class",
-                "org.apache.kafka.connect.mirror.MirrorSourceConnector",
-                "source.cluster.alias",
-                "source",
-                "target.cluster.alias",
-                "target",
-                "key.converter",
-                BYTES,
-                "value.converter",
-                BYTES,
-                "header.converter",
-                BYTES))
-        .add("", flow(prefix))
-        .add("", Map.of(Mirror.ID_KEY, id))
-        .add("source.cluster.", clientOf(file.source()))
-        .add("source.consumer.", CONSUMER)
-        .add("target.cluster.", target)
-        .add("producer.override.", target)
-        .add("producer.override.", PRODUCER)
-        .settings;
-  }
-
-  /**
-   * Returns the properties for {@code connect-mirror-maker.sh}. It logs that it cannot configure
-   * its checkpoint connector, which is as intended.
-   */
-  static SortedMap<String, String> forDedicatedProcess(SwitchoverFile file, String prefix)
-      throws IOException {
-    // The alias names the group and the internal topics, which mirrors must not share.
-    var source = "source-" + file.virtualCluster();
-    var mirror =
-        new MirrorSettings()
-            .add(
-                "",
-                Map.of(
-                    "clusters",
-                    source + ", target",
-                    source + "->target.enabled",
-                    "true",
-                    "config.providers",
-                    "file",
-                    "config.providers.file.class",
-                    FileConfigProvider.class.getName(),
-                    "emit.heartbeats.enabled",
-                    "false",
-                    "emit.checkpoints.enabled",
-                    "false",
-                    "sync.group.offsets.enabled",
-                    "false"))
-            .add(source + "->target.", flow(prefix))
-            .add(source + ".", clientOf(file.source()))
-            .add(source + ".consumer.", CONSUMER)
-            .add("target.", clientOf(file.target()))
-            .add("target.producer.", PRODUCER)
-            // A task that is cut off before it has stored its offsets writes duplicates later.
-            .add(
-                "target.",
-                Map.of(
-                    "exactly.once.source.support",
-                    "disabled",
-                    "offset.flush.interval.ms",
-                    "1000",
-                    "offset.flush.timeout.ms",
-                    "20000",
-                    "task.shutdown.graceful.timeout.ms",
-                    "30000",
-                    "scheduled.rebalance.max.delay.ms",
-                    "0"));
-    for (var topic :
-        List.of(
-            "config.storage",
-            "offset.storage",
-            "status.storage",
-            "heartbeats.topic",
-            "checkpoints.topic")) {
-      mirror.add(topic, Map.of(".replication.factor", "-1"));
-    }
-    return mirror.settings;
+    add(settings, "source.cluster.", clientOf(file.source()));
+    add(settings, "source.consumer.", CONSUMER);
+    add(settings, "target.cluster.", target);
+    add(settings, "producer.override.", target);
+    add(settings, "producer.override.", PRODUCER);
+    return settings;
   }
 
   /**
    * Syncing the topics' settings would copy the fence, and heartbeats include other tenants'
-   * topics. A task stops only between two polls.
+   * topics. Refreshing the topics would create a deleted copy again, without its start. A task
+   * stops only between two polls.
    */
-  private static Map<String, String> flow(String prefix) {
+  private static Map<String, String> flow() {
     return Map.ofEntries(
-        Map.entry("topics", prefix.replace(".", "[.]") + ".*"),
+        Map.entry("connector.class", "org.apache.kafka.connect.mirror.MirrorSourceConnector"),
+        Map.entry("source.cluster.alias", "source"),
+        Map.entry("target.cluster.alias", "target"),
+        Map.entry("key.converter", BYTES),
+        Map.entry("value.converter", BYTES),
+        Map.entry("header.converter", BYTES),
         Map.entry("topics.exclude", "__.*"),
         Map.entry(
             "replication.policy.class",
             "org.apache.kafka.connect.mirror.IdentityReplicationPolicy"),
         Map.entry("replication.factor", "-1"),
-        Map.entry("tasks.max", "2"),
         Map.entry("consumer.poll.timeout.ms", "50"),
-        Map.entry("refresh.topics.interval.seconds", "30"),
+        Map.entry("refresh.topics.enabled", "false"),
         Map.entry("sync.topic.configs.enabled", "false"),
         Map.entry("sync.topic.acls.enabled", "false"),
         Map.entry("heartbeats.replication.enabled", "false"),
@@ -164,7 +88,7 @@ final class MirrorSettings {
         .forEach(
             (key, value) -> {
               if (key.matches("(security|sasl|ssl)\\..*")) {
-                var path = cluster.propertiesFile().orElseThrow().normalize();
+                var path = cluster.propertiesFile().orElseThrow().toAbsolutePath().normalize();
                 client.put(
                     key, PUBLIC_KEYS.contains(key) ? value : "${file:" + path + ":" + key + "}");
               }
@@ -172,8 +96,7 @@ final class MirrorSettings {
     return client;
   }
 
-  private MirrorSettings add(String prefix, Map<String, String> values) {
+  private static void add(Map<String, String> settings, String prefix, Map<String, String> values) {
     values.forEach((key, value) -> settings.put(prefix + key, value));
-    return this;
   }
 }

@@ -3,8 +3,8 @@ package dev.sluice.app.cli.switchover;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.lifecycle.switchover.CutoverState.Phase;
+import dev.sluice.switchover.Cutover;
 import java.io.IOException;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -27,7 +27,12 @@ final class SwitchoverAbortCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    var ending = CutoverConsole.execute(terminal, options, Optional.empty(), true);
+    Cutover.Ending ending;
+    try (var session = options.open(terminal)) {
+      var console = new CutoverConsole(terminal, session, true, false);
+      ending = console.open(new ComparisonOptions()).abort();
+      console.printEnding(ending, options.output());
+    }
     var phase = ending.phase();
     if (phase == Phase.COMMITTED) {
       terminal.err().println("It is too late to abort.");

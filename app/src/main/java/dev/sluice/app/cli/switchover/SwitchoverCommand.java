@@ -15,9 +15,9 @@ import picocli.CommandLine.Spec;
     footer = {
       "",
       "Examples:",
-      "  sluice switchover prepare -c switchover.yaml > mm2.properties",
       "  sluice switchover plan -c switchover.yaml",
-      "  sluice switchover run -c switchover.yaml"
+      "  sluice switchover run -c switchover.yaml",
+      "  sluice switchover finish -c switchover.yaml"
     })
 public final class SwitchoverCommand implements Runnable {
 
@@ -28,16 +28,19 @@ public final class SwitchoverCommand implements Runnable {
   /** Creates this command with its subcommands. */
   public static CommandLine create(Terminal terminal) {
     return new CommandLine(new SwitchoverCommand())
-        .addSubcommand(new SwitchoverPrepareCommand(terminal))
         .addSubcommand(new SwitchoverPlanCommand(terminal))
         .addSubcommand(new SwitchoverRunCommand(terminal))
+        .addSubcommand(new SwitchoverFinishCommand(terminal))
+        .addSubcommand(new SwitchoverStatusCommand(terminal))
         .addSubcommand(new SwitchoverAbortCommand(terminal))
-        .addSubcommand(new SwitchoverStatusCommand(terminal));
+        .addSubcommand(new SwitchoverPrepareCommand(terminal))
+        .addSubcommand(new SwitchoverRecopyCommand(terminal));
   }
 
   @Override
   public void run() {
     throw new ParameterException(
-        commandSpec.commandLine(), "Missing subcommand: prepare, plan, run, abort or status.");
+        commandSpec.commandLine(),
+        "Missing subcommand: plan, run, finish, status, abort, prepare or recopy.");
   }
 }

@@ -10,9 +10,7 @@ import dev.sluice.app.roller.config.KafkaClientConfig;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.tls.OAuthAllowLists;
 import dev.sluice.roller.cluster.client.ClientSettings;
-import dev.sluice.switchover.ConnectMirror;
 import dev.sluice.switchover.KafkaCluster;
-import dev.sluice.switchover.Mirror;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -24,10 +22,13 @@ import java.util.function.Function;
 
 /** The configuration file of the {@code sluice switchover} commands. */
 public record SwitchoverFile(
+    ConfigNode node,
     String virtualCluster,
     List<URI> instances,
     Cluster source,
     Cluster target,
+    List<String> excludedTopics,
+    List<String> acceptGaps,
     List<String> stoppedTransactionalIds,
     MirrorControl mirror) {
 
@@ -61,20 +62,11 @@ public record SwitchoverFile(
     }
   }
 
-  /** Either both keys for Kafka Connect or both commands. */
-  record MirrorControl(
-      ConfigNode node,
-      Optional<URI> connectUrl,
-      Optional<String> connector,
-      Optional<String> stopCommand,
-      Optional<String> startCommand) {
+  /** The Kafka Connect cluster that runs the mirror. */
+  record MirrorControl(URI connectUrl, Optional<String> connector) {}
 
-    Mirror create() {
-      return connectUrl.isPresent()
-          ? new ConnectMirror(connectUrl.get(), connector.orElseThrow())
-          : new CommandMirror(
-              stopCommand.orElseThrow(), startCommand.orElseThrow(), node.directory());
-    }
+  String connector() {
+    return mirror.connector().orElse("sluice-" + virtualCluster);
   }
 
   /**
@@ -99,7 +91,7 @@ public record SwitchoverFile(
     return file.filter(_ -> !document.issues().hasErrors());
   }
 
-  /** Omits the values, because a URL or a command may contain a password. */
+  /** Omits the values, because a URL may contain a password. */
   @Override
   public String toString() {
     return "SwitchoverFile[" + virtualCluster + "]";

@@ -4,10 +4,12 @@ import dev.sluice.app.cli.switchover.SwitchoverReport.RefusalJson;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
-import dev.sluice.switchover.Preflight;
+import dev.sluice.switchover.Switchover;
+import dev.sluice.switchover.Verdict;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -15,14 +17,14 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "plan",
     description = {
-      "Check that the virtual cluster can move, and compare the logs record by record, as 'run' does. Changes nothing in Kafka.",
-      "Exit status: 0 if it can move, 3 if the switchover is refused."
+      "List everything that would prevent the move, also before there is a copy. Compares what has been copied record by record, as 'run' does. Changes nothing in Kafka.",
+      "Exit status: 0 if nothing was found, 3 if the switchover would be refused."
     },
     footer = {
       "",
       "Examples:",
       "  sluice switchover plan -c switchover.yaml",
-      "  sluice switchover plan -c switchover.yaml --since 24h --allow-gaps"
+      "  sluice switchover plan -c switchover.yaml --since 24h "
     })
 final class SwitchoverPlanCommand implements Callable<Integer> {
 
@@ -33,7 +35,7 @@ final class SwitchoverPlanCommand implements Callable<Integer> {
   @Mixin private final ComparisonOptions comparison = new ComparisonOptions();
 
   private record PlanResultJson(
-      List<RefusalJson> refusals, List<String> warnings, long comparedRecords, long copyBytes) {}
+      List<RefusalJson> refusals, List<String> warnings, Verdict.@Nullable Summary summary) {}
 
   SwitchoverPlanCommand(Terminal terminal) {
     this.terminal = terminal;
@@ -42,21 +44,20 @@ final class SwitchoverPlanCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     try (var session = options.open(terminal)) {
-      var verdict = new Preflight(session.parties(), comparison.with(session.file())).check();
+      var verdict = Switchover.plan(session.parties(), comparison.with(session.file()));
       session.progress().clear();
       var json =
           new PlanResultJson(
               RefusalJson.of(verdict.refusals()),
               verdict.warnings(),
-              verdict.comparedRecords(),
-              verdict.copyBytes());
-      boolean refused = verdict.plan().isEmpty();
-      var lines =
-          refused
-              ? SwitchoverReport.list("refused: ", verdict.refusals())
-              : SwitchoverReport.describe(session.file().virtualCluster(), verdict);
-      options.output().print(terminal, Json.toTree(json), lines);
-      return refused ? ExitStatus.HALTED_FOR_SAFETY : ExitStatus.SUCCESS;
+              verdict.summary().orElse(null));
+      options
+          .output()
+          .print(
+              terminal,
+              Json.toTree(json),
+              SwitchoverReport.describe(session.file().virtualCluster(), verdict));
+      return verdict.refusals().isEmpty() ? ExitStatus.SUCCESS : ExitStatus.HALTED_FOR_SAFETY;
     }
   }
 }

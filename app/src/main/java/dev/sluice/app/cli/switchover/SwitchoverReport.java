@@ -4,7 +4,7 @@ import static dev.sluice.app.console.Plurals.count;
 
 import dev.sluice.app.logging.LogEscaper;
 import dev.sluice.switchover.Cutover;
-import dev.sluice.switchover.Preflight;
+import dev.sluice.switchover.Verdict;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -22,31 +22,49 @@ final class SwitchoverReport {
     }
   }
 
-  /** Describes a move that is not refused. */
-  static List<String> describe(String virtualCluster, Preflight.Verdict verdict) {
-    var map = verdict.plan().orElseThrow().map();
-    int partitions = map.topics().values().stream().mapToInt(topic -> topic.deltas().size()).sum();
+  /** Describes the result of the checks. */
+  static List<String> describe(String virtualCluster, Verdict verdict) {
     var lines = new ArrayList<String>();
-    lines.add(
-        "Virtual cluster %s can move from Kafka cluster %s to %s."
-            .formatted(virtualCluster, map.sourceClusterId(), map.targetClusterId()));
-    lines.add(
-        "%s%s, %s and %s. Compared %s."
-            .formatted(
-                count(map.topics().size(), "topic"),
-                map.prefix().isEmpty() ? "" : " with the prefix " + map.prefix(),
-                count(partitions, "partition"),
-                count(verdict.groups(), "group"),
-                count(verdict.comparedRecords(), "record")));
-    lines.add(
-        "The copies take %,d MB on the target, and grow until the move.%s"
-            .formatted(
-                Math.ceilDiv(verdict.copyBytes(), 1_000_000),
-                verdict.surplusOffsets() == 0
-                    ? ""
-                    : " 'run' deletes %s there that the source has deleted."
-                        .formatted(count(verdict.surplusOffsets(), "record"))));
+    verdict
+        .summary()
+        .ifPresent(
+            summary ->
+                lines.addAll(describe(virtualCluster, summary, verdict.refusals().isEmpty())));
     lines.addAll(list("warning: ", verdict.warnings()));
+    lines.addAll(list("refused: ", verdict.refusals()));
+    return lines;
+  }
+
+  private static List<String> describe(
+      String virtualCluster, Verdict.Summary summary, boolean accepted) {
+    var lines = new ArrayList<String>();
+    var ability = summary.uncomparedPartitions() == 0 ? "can move" : "can be copied";
+    lines.add(
+        "Virtual cluster %s %s from Kafka cluster %s to %s."
+            .formatted(
+                virtualCluster,
+                accepted ? ability : "cannot move yet",
+                summary.sourceClusterId(),
+                summary.targetClusterId()));
+    lines.add(
+        "%s%s, %s and %s, with %,d MB in each replica. Compared %s."
+            .formatted(
+                count(summary.topics(), "topic"),
+                summary.prefix().isEmpty() ? "" : " with the prefix " + summary.prefix(),
+                count(summary.partitions(), "partition"),
+                count(summary.groups(), "group"),
+                Math.ceilDiv(summary.bytes(), 1_000_000),
+                count(summary.comparedRecords(), "record")));
+    if (summary.uncomparedPartitions() > 0) {
+      lines.add(
+          "'run' has yet to copy and compare %s. The copies delete nothing until the move, so they also keep all that is written meanwhile."
+              .formatted(count(summary.uncomparedPartitions(), "partition")));
+    }
+    if (summary.surplusOffsets() > 0) {
+      lines.add(
+          "'run' deletes %s on the target that the source has deleted."
+              .formatted(count(summary.surplusOffsets(), "record")));
+    }
     return lines;
   }
 
@@ -81,7 +99,7 @@ final class SwitchoverReport {
                   .formatted(virtualCluster, pause);
           case COMMITTED ->
               ending.problem().isEmpty()
-                  ? "Virtual cluster %s has moved to the target. Do not start the mirror again, or remove the fence from the source.%s"
+                  ? "Virtual cluster %s has moved to the target.%s Leave the source fenced, and run 'sluice switchover finish'."
                       .formatted(virtualCluster, pause)
                   : "The move is committed, but not complete. Run 'sluice switchover run' again.";
           case REOPENED ->

@@ -2,8 +2,8 @@ package dev.sluice.app.cli.switchover;
 
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
+import dev.sluice.switchover.Cutover;
 import java.io.IOException;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -13,8 +13,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "run",
     description = {
-      "Compare the logs, pause the clients, stop the mirror, copy the groups' offsets, fence the source and move every instance to the target.",
-      "An interrupted attempt is finished first. SIGINT or SIGTERM aborts the attempt unless it is committed.",
+      "Prepare the target, start the mirror, wait for the copy and compare the logs. Then pause the clients, fence the source and move every instance to the target.",
+      "It can be interrupted and run again; the mirror keeps copying. During the pause, SIGINT or SIGTERM aborts the attempt unless it is committed.",
       "Exit status: 0 if every instance serves the target, 3 if the switchover was refused or cleanly aborted, and otherwise 1."
     },
     footer = {"", "Examples:", "  sluice switchover run -c switchover.yaml"})
@@ -24,11 +24,12 @@ final class SwitchoverRunCommand implements Callable<Integer> {
 
   @Mixin private final SwitchoverOptions options = new SwitchoverOptions();
   @Mixin private final ComparisonOptions comparison = new ComparisonOptions();
+  @Mixin private final DeletionOption deletion = new DeletionOption();
 
   @Option(
       names = {"-y", "--yes"},
       description =
-          "Do not ask for confirmation. Sluice asks only if standard input is a terminal.")
+          "Do not ask before the pause. Sluice asks only if standard input is a terminal.")
   private boolean yes;
 
   SwitchoverRunCommand(Terminal terminal) {
@@ -37,7 +38,12 @@ final class SwitchoverRunCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    var ending = CutoverConsole.execute(terminal, options, Optional.of(comparison), yes);
+    Cutover.Ending ending;
+    try (var session = options.open(terminal)) {
+      var console = new CutoverConsole(terminal, session, yes, deletion.isConfirmed());
+      ending = console.open(comparison).run();
+      console.printEnding(ending, options.output());
+    }
     return switch (ending.phase()) {
       case COMMITTED -> ending.problem().isEmpty() ? ExitStatus.SUCCESS : ExitStatus.FAILURE;
       case NOT_STARTED, ABORTED -> ExitStatus.HALTED_FOR_SAFETY;

@@ -3,7 +3,9 @@ package dev.sluice.app.cli.switchover;
 import dev.sluice.app.cli.client.ManagementCredentialOptions;
 import dev.sluice.app.console.ProgressLine;
 import dev.sluice.app.console.Terminal;
+import dev.sluice.switchover.ConnectMirror;
 import dev.sluice.switchover.SwitchoverParties;
+import dev.sluice.switchover.TopicPatterns;
 import java.io.IOException;
 import java.net.URI;
 import java.util.List;
@@ -30,6 +32,8 @@ record SwitchoverSession(
                         file.virtualCluster()))
             .toList();
     var progress = new ProgressLine(terminal);
+    var mirror =
+        new ConnectMirror(file.mirror().connectUrl(), file.connector(), MirrorSettings.of(file));
     var source = file.source().connect("source");
     try {
       var target = file.target().connect("target");
@@ -38,10 +42,11 @@ record SwitchoverSession(
           instances,
           new SwitchoverParties(
               file.virtualCluster(),
+              new TopicPatterns(file.excludedTopics()),
               source,
               target,
               List.copyOf(instances),
-              file.mirror().create(),
+              mirror,
               progress::update),
           progress);
     } catch (IOException e) {

@@ -3,6 +3,7 @@ package dev.sluice.app.proxy.api;
 import dev.sluice.app.http.Json;
 import dev.sluice.lifecycle.switchover.InstanceState.Serve;
 import dev.sluice.proxy.cluster.SwitchoverProgress;
+import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param apisInUse the API versions that clients have used on the source, with one client for each
  * @param error why the instance cannot follow the switchover: a log cannot be read, or the target
  *     cannot be served
+ * @param copy what {@code sluice switchover run} has last reported, until the move
  */
 public record SwitchoverJson(
     String phase,
@@ -25,7 +27,28 @@ public record SwitchoverJson(
     @Nullable String attempt,
     int unansweredRequests,
     List<ApiUse> apisInUse,
-    @Nullable String error) {
+    @Nullable String error,
+    @Nullable Copy copy) {
+
+  /** A {@link CopyProgress}, its description, and when it was reported. */
+  public record Copy(
+      long copiedBytes,
+      long totalBytes,
+      long bytesPerSecond,
+      long secondsLeft,
+      String message,
+      Instant time) {
+    static Copy of(SwitchoverProgress.CopyReport report) {
+      var progress = report.progress();
+      return new Copy(
+          progress.copiedBytes(),
+          progress.totalBytes(),
+          progress.bytesPerSecond(),
+          progress.secondsLeft(),
+          progress.describe(),
+          report.time());
+    }
+  }
 
   /** A version of an API that a client has used. */
   public record ApiUse(short apiKey, short version, String clientId) {}
@@ -40,6 +63,7 @@ public record SwitchoverJson(
         progress.apisInUse().stream()
             .map(use -> new ApiUse(use.apiKey(), use.version(), use.clientId()))
             .toList(),
-        progress.error().orElse(null));
+        progress.error().orElse(null),
+        progress.copy().map(Copy::of).orElse(null));
   }
 }

@@ -15,6 +15,7 @@ import dev.sluice.lifecycle.switchover.InstanceState.Serve;
 import dev.sluice.proxy.cluster.CommandOutcome;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.config.FilterConfig;
+import dev.sluice.proxy.config.MapFile;
 import dev.sluice.proxy.drain.DrainReport;
 import dev.sluice.proxy.upstream.DiscoveryStatus;
 import java.time.Instant;
@@ -37,6 +38,7 @@ public record VirtualClusterJson(
     @Nullable String topicPrefix,
     List<String> targetBootstrapServers,
     boolean targetTls,
+    @Nullable String targetMap,
     @Nullable UpstreamJson upstream,
     @Nullable SwitchoverJson switchover,
     long connections,
@@ -191,6 +193,7 @@ public record VirtualClusterJson(
         config.topicPrefix().isEmpty() ? null : config.topicPrefix(),
         config.bootstrapServers().stream().map(Object::toString).toList(),
         config.upstreamTls().isPresent(),
+        status.config().map().map(MapFile::id).orElse(null),
         UpstreamJson.of(status.upstream(), status.discovery()),
         status.switchover().map(SwitchoverJson::of).orElse(null),
         status.connections(),

@@ -3,18 +3,21 @@ package dev.sluice.app.proxy.api;
 import static dev.sluice.app.http.HttpServers.respond;
 import static dev.sluice.app.proxy.api.ReloadRoutes.DRY_RUN;
 
+import dev.sluice.app.http.Json;
 import dev.sluice.app.http.ProblemException;
 import dev.sluice.app.http.QueryFlags;
 import dev.sluice.lifecycle.TransitionReason;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState.Kind;
+import dev.sluice.lifecycle.switchover.CopyProgress;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.cluster.DryRunResult;
 import dev.sluice.proxy.cluster.RestartMode;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -63,6 +66,41 @@ final class VirtualClusterRoutes {
     routes.post(clusterPath + "/start", this::start);
     routes.post(clusterPath + "/restart", this::restart);
     routes.post(clusterPath + "/switchover/sync", this::syncSwitchover);
+    routes.post(clusterPath + "/switchover/copy", this::reportCopy);
+    routes.get(clusterPath + "/map", this::showMap);
+  }
+
+  private void showMap(Context ctx) {
+    var name = status(ctx).lifecycle().name();
+    var map =
+        proxy
+            .servedMap(name)
+            .orElseThrow(
+                () -> new ProblemException(404, "Virtual cluster " + name + " serves no map."));
+    ctx.contentType("application/json").result(map.format());
+  }
+
+  private void reportCopy(Context ctx) {
+    var _ = QueryFlags.parse(ctx);
+    var name = status(ctx).lifecycle().name();
+    CopyProgress progress;
+    try {
+      progress = Json.deserialize(ctx.body(), CopyProgress.class);
+    } catch (IOException _) {
+      progress = null;
+    }
+    if (progress == null) {
+      throw new ProblemException(400, "The body must be a CopyProgress; see /openapi.json.");
+    }
+    if (!proxy.reportCopy(name, progress)) {
+      throw noSwitchover(name);
+    }
+    respond(ctx, SwitchoverJson.of(status(ctx).switchover().orElseThrow(() -> noSwitchover(name))));
+  }
+
+  private static ProblemException noSwitchover(String name) {
+    return new ProblemException(
+        409, "Virtual cluster " + name + " has no switchover in its configuration.");
   }
 
   private void syncSwitchover(Context ctx) {
@@ -77,11 +115,7 @@ final class VirtualClusterRoutes {
             .completeOnTimeout(Optional.empty(), SYNC_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
             .join()
             .or(() -> status(ctx).switchover())
-            .orElseThrow(
-                () ->
-                    new ProblemException(
-                        409,
-                        "Virtual cluster " + name + " has no switchover in its configuration."));
+            .orElseThrow(() -> noSwitchover(name));
     respond(ctx, SwitchoverJson.of(progress));
   }
 

@@ -1,16 +1,25 @@
 package dev.sluice.app.proxy.config;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.sluice.filter.Settings;
 import dev.sluice.filters.switchover.ProducerTable;
 import dev.sluice.filters.switchover.SwitchoverFilterFactory;
 import dev.sluice.filters.switchover.SwitchoverMap;
 import dev.sluice.lifecycle.switchover.ControlRecord;
 import dev.sluice.proxy.config.FilterConfig;
+import dev.sluice.proxy.config.MapFile;
 import dev.sluice.proxy.config.SwitchoverFilters;
+import dev.sluice.proxy.tls.FileReference;
+import dev.sluice.switchover.ClientMap;
+import dev.sluice.switchover.CommittedMap;
 import dev.sluice.switchover.SwitchoverPlan;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -21,18 +30,40 @@ enum BuiltInSwitchoverFilters implements SwitchoverFilters {
 
   @Override
   public List<FilterConfig> forSource(String prefix, BooleanSupplier mayBeFenced) {
-    return chain(
-        prefix, false, filter("switchover-fence", SwitchoverFilterFactory.forFence(mayBeFenced)));
+    return chain(prefix, filter("switchover-fence", SwitchoverFilterFactory.forFence(mayBeFenced)));
   }
 
   @Override
   public SwitchoverFilters.Move parse(String plan) {
-    return new PlannedMove(SwitchoverPlan.parse(plan).map());
+    return new PlannedMove(SwitchoverPlan.parse(plan).clientMap());
+  }
+
+  /** Reads a {@code targetCluster.map}, for a virtual cluster with that ID and prefix. Blocking. */
+  static MapFile load(FileReference file, Optional<String> clusterId, String prefix) {
+    String problem;
+    try (var in = Files.newInputStream(file.path())) {
+      var committed = CommittedMap.parse(new String(in.readNBytes(FileReference.MAX_BYTES), UTF_8));
+      var move = new PlannedMove(committed.clientMap());
+      move.commit(committed.producers());
+      if (!move.prefix().equals(prefix)) {
+        problem = "it is for the topic prefix '" + move.prefix() + "'";
+      } else if (!clusterId.orElse(move.targetClusterId()).equals(move.targetClusterId())) {
+        problem = "it is for Kafka cluster " + move.targetClusterId();
+      } else {
+        return new MapFile(file, Optional.of(move), "");
+      }
+    } catch (IOException _) {
+      problem = "it cannot be read";
+    } catch (IllegalArgumentException _) {
+      problem = "it is not a file that 'sluice switchover finish' has written, or has been changed";
+    }
+    return new MapFile(
+        file, Optional.empty(), "Cannot use the map in %s: %s.".formatted(file.path(), problem));
   }
 
   /** A tenant cannot name the control topics anyway. */
-  private static List<FilterConfig> chain(String prefix, boolean committed, FilterConfig last) {
-    var guard = SwitchoverFilterFactory.forControlTopics(ControlRecord.TOPIC_PREFIX, committed);
+  private static List<FilterConfig> chain(String prefix, FilterConfig last) {
+    var guard = SwitchoverFilterFactory.forControlTopics(ControlRecord.TOPIC_PREFIX);
     return prefix.isEmpty() ? List.of(filter("switchover-topics", guard), last) : List.of(last);
   }
 
@@ -43,11 +74,27 @@ enum BuiltInSwitchoverFilters implements SwitchoverFilters {
 
   private static final class PlannedMove implements SwitchoverFilters.Move {
 
-    private final SwitchoverMap map;
-    private final AtomicReference<@Nullable ProducerTable> producers = new AtomicReference<>();
+    private record Producers(String text, ProducerTable table) {}
 
-    PlannedMove(SwitchoverMap map) {
-      this.map = map;
+    private final ClientMap clientMap;
+    private final SwitchoverMap map;
+    private final String id;
+    private final AtomicReference<@Nullable Producers> producers = new AtomicReference<>();
+
+    PlannedMove(ClientMap clientMap) {
+      this.clientMap = clientMap;
+      this.map = clientMap.map();
+      this.id = clientMap.id();
+    }
+
+    @Override
+    public String mapId() {
+      return id;
+    }
+
+    @Override
+    public String previousMapId() {
+      return clientMap.previousId();
     }
 
     @Override
@@ -67,15 +114,22 @@ enum BuiltInSwitchoverFilters implements SwitchoverFilters {
 
     @Override
     public List<FilterConfig> filters() {
-      var factory =
-          SwitchoverFilterFactory.forMap(
-              map, () -> Objects.requireNonNull(producers.get(), "The move is not committed"));
-      return chain(map.prefix(), true, filter("switchover", factory));
+      var factory = SwitchoverFilterFactory.forMap(map, () -> committed().table());
+      return chain(map.prefix(), filter("switchover", factory));
     }
 
     @Override
     public void commit(String text) {
-      producers.compareAndSet(null, ProducerTable.parse(text));
+      producers.compareAndSet(null, new Producers(text, ProducerTable.parse(text)));
+    }
+
+    private Producers committed() {
+      return Objects.requireNonNull(producers.get(), "The move is not committed");
+    }
+
+    @Override
+    public String format() {
+      return new CommittedMap(clientMap, committed().text()).format();
     }
   }
 }

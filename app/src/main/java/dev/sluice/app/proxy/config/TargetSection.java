@@ -14,7 +14,8 @@ record TargetSection(
     List<Endpoint> bootstrapServers,
     Optional<TlsConfig> tls,
     @ConfigKey("discovery.propertiesFile") Optional<FileReference> discoveryProperties,
-    Optional<String> clusterId) {
+    Optional<String> clusterId,
+    Optional<FileReference> map) {
 
   private static final Pattern TLS_LISTENER = Pattern.compile("(?i)(^|,)\\s*(SASL_)?SSL://");
 

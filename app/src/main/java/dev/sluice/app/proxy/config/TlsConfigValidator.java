@@ -10,7 +10,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Verifies that all keys, certificates and discovery credentials in a configuration can be loaded.
+ * Verifies that all keys, certificates, discovery credentials and maps in a configuration can be
+ * loaded.
  *
  * <p>This is separate from loading the configuration, because at run time an unusable key fails
  * only the virtual cluster that uses it.
@@ -40,6 +41,10 @@ public final class TlsConfigValidator {
   private void check(VirtualClusterConfig cluster) {
     var name = "virtual cluster " + cluster.name();
     check(name + ", target", () -> loadTarget(cluster));
+    cluster
+        .map()
+        .filter(map -> !map.problem().isEmpty())
+        .ifPresent(map -> errors.add(name + ": " + map.problem()));
     if (cluster.switchover().isPresent()) {
       check(name + ", switchover.to", () -> loadTarget(cluster.onTarget(Optional.empty())));
     }

@@ -6,6 +6,8 @@ import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.proxy.config.ConfigKey;
 import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.config.MapFile;
+import dev.sluice.proxy.config.SwitchoverFilters;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.time.Duration;
 import java.util.List;
@@ -41,6 +43,14 @@ record VirtualClusterSection(
     node.child("gateways").rejectDuplicateNames("gateway", false);
     var target = shared.targets().resolve(targetName).or(() -> TargetSection.bind(targetCluster));
     var filterConfigs = shared.filters().resolveAll(filters.orElse(shared.defaultFilters()));
+    var clusterId = target.flatMap(TargetSection::clusterId);
+    var map =
+        target
+            .flatMap(TargetSection::map)
+            .map(
+                file ->
+                    BuiltInSwitchoverFilters.load(
+                        file, clusterId, VirtualClusterConfig.prefixOf(filterConfigs)));
     return new VirtualClusterConfig(
         clusterName,
         new DrainConfig(drainTimeout, reconnectWait),
@@ -52,8 +62,9 @@ record VirtualClusterSection(
         filterConfigs,
         target.flatMap(TargetSection::tls),
         target.flatMap(TargetSection::discoveryProperties),
-        target.flatMap(TargetSection::clusterId),
+        clusterId.or(() -> map.flatMap(MapFile::move).map(SwitchoverFilters.Move::targetClusterId)),
         ConfigRedactor.redact(this, filterConfigs, shared),
-        switchover.flatMap(SwitchoverSection::toConfig));
+        switchover.flatMap(SwitchoverSection::toConfig),
+        map);
   }
 }

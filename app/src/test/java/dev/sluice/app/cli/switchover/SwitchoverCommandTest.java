@@ -1,7 +1,6 @@
 package dev.sluice.app.cli.switchover;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.app.cli.CommandLineFactory;
 import dev.sluice.app.console.ExitStatus;
@@ -21,8 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class SwitchoverCommandTest {
 
-  private static final String COMMANDS =
-      "{ stopCommand: 'touch stopped', startCommand: 'echo no unit; exit 5' }";
+  private static final String MIRROR = "{ connectUrl: 'http://127.0.0.1:1' }";
   private static final String JAAS =
       "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"admin\" password=\"hunter2\";";
 
@@ -39,9 +37,7 @@ class SwitchoverCommandTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "{}|none is set",
-        "{ connectUrl: 'http://c' }|set both connectUrl and connector",
-        "{ stopCommand: x }|set both stopCommand and startCommand",
+        "{}|connectUrl",
         "{ connectUrl: 'ftp://u:hunter2@c', connector: c }|must be an HTTP or HTTPS URL"
       })
   void shouldReportInvalidMirror(String mirror, String problem) throws IOException {
@@ -51,7 +47,7 @@ class SwitchoverCommandTest {
 
   @Test
   void shouldRefuseUnreachableInstanceInJson() throws IOException {
-    assertThat(run("plan", COMMANDS, "-o", "json")).isEqualTo(ExitStatus.HALTED_FOR_SAFETY);
+    assertThat(run("plan", MIRROR, "-o", "json")).isEqualTo(ExitStatus.HALTED_FOR_SAFETY);
     assertThat(output.toString())
         .contains("\"message\" : \"Instance http://127.0.0.1:1: Cannot connect")
         .doesNotContain("hunter2");
@@ -59,14 +55,14 @@ class SwitchoverCommandTest {
 
   @Test
   void shouldRejectInvalidTime() throws IOException {
-    assertThat(run("plan", COMMANDS, "--since", "yesterday")).isEqualTo(ExitStatus.USAGE_ERROR);
+    assertThat(run("plan", MIRROR, "--since", "yesterday")).isEqualTo(ExitStatus.USAGE_ERROR);
   }
 
   @Test
   void shouldNotQuoteInvalidJaasConfig() throws IOException {
     writeJaasConfig("Module required password=a hunter2;");
 
-    assertThat(run("plan", COMMANDS, "--debug")).isEqualTo(ExitStatus.FAILURE);
+    assertThat(run("plan", MIRROR, "--debug")).isEqualTo(ExitStatus.FAILURE);
     assertThat(output.toString())
         .contains("client for the source", "sasl.jaas.config")
         .doesNotContain("hunter2");
@@ -75,30 +71,12 @@ class SwitchoverCommandTest {
   @Test
   void shouldReferToSecretsInMirrorSettings() throws IOException {
     var reference = "${file:" + directory.resolve("old.properties") + ":sasl.jaas.config}";
-    var connector = MirrorSettings.forConnector(parse(), "shop.", "id");
-    var process = MirrorSettings.forDedicatedProcess(parse(), "shop.");
+    var connector = MirrorSettings.of(parse());
 
     assertThat(connector)
         .containsEntry("source.cluster.sasl.jaas.config", reference)
-        .containsEntry("topics", "shop[.].*")
         .containsEntry("producer.override.enable.idempotence", "true");
-    assertThat(process)
-        .containsEntry("source-orders.sasl.jaas.config", reference)
-        .containsEntry("source-orders->target.heartbeats.replication.enabled", "false")
-        .containsEntry("source-orders->target.sync.topic.configs.enabled", "false");
-    assertThat(connector.toString() + process).doesNotContain("hunter2");
-  }
-
-  @Test
-  void shouldRunMirrorCommandsNextToConfigFile() throws Exception {
-    var mirror = parse().mirror().create();
-
-    mirror.stop();
-
-    assertThat(directory.resolve("stopped")).exists();
-    assertThatThrownBy(mirror::start)
-        .hasMessageContaining("mirror.startCommand")
-        .hasMessageContaining("status 5: no unit");
+    assertThat(connector.toString()).doesNotContain("hunter2");
   }
 
   private void writeJaasConfig(String config) throws IOException {
@@ -108,7 +86,7 @@ class SwitchoverCommandTest {
   }
 
   private SwitchoverFile parse() {
-    return SwitchoverFile.parse(config(COMMANDS), directory, _ -> Optional.empty(), _ -> {})
+    return SwitchoverFile.parse(config(MIRROR), directory, _ -> Optional.empty(), _ -> {})
         .orElseThrow();
   }
 

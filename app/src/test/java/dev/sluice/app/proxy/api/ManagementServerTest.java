@@ -50,6 +50,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -560,13 +561,16 @@ class ManagementServerTest {
     assertThat(post("/api/v1/virtual-clusters/orders/switchover/sync").statusCode()).isEqualTo(409);
     assertThat(post("/api/v1/virtual-clusters/unknown/switchover/sync").statusCode())
         .isEqualTo(404);
+    assertThat(post("/api/v1/virtual-clusters/orders/switchover/copy").statusCode()).isEqualTo(400);
+    assertThat(get("/api/v1/virtual-clusters/orders/map").statusCode()).isEqualTo(404);
     assertThat(clusterStatus("orders").has("switchover")).isFalse();
   }
 
   @Test
   void shouldDocumentEveryFieldOfSwitchover() throws Exception {
     var apis = List.of(new SwitchoverJson.ApiUse((short) 0, (short) 9, "billing"));
-    var switchover = new SwitchoverJson("ready", "source", "new", "a1", 0, apis, "No port.");
+    var copy = new SwitchoverJson.Copy(1, 2, 1, 1, "1 of 2", Instant.EPOCH);
+    var switchover = new SwitchoverJson("ready", "source", "new", "a1", 0, apis, "No port.", copy);
     OpenApiValidator.validateBody("Switchover", Json.serialize(switchover));
   }
 

@@ -55,7 +55,7 @@ class ConfigRedactorTest {
     assertThat(visibleKeys(redacted))
         .containsOnly(
             """
-            name drainTimeout reconnectWait filters cluster bootstrapServers clusterId propertiesFile
+            name drainTimeout reconnectWait filters cluster bootstrapServers clusterId map propertiesFile
             maxFrameSize maxMemory maxConnections maxConnectionsPerAddress maxInFlightRequests
             bootstrapAddress bindAddress nodeStartPort nodePortCount start end
             advertisedBootstrapAddress advertisedNodeStartPort advertisedBrokerAddressPattern

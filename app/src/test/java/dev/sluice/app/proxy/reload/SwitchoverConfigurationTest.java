@@ -6,12 +6,19 @@ import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.proxy.config.ProxyConfigLoader;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
+import dev.sluice.app.proxy.config.TlsConfigValidator;
+import dev.sluice.filters.switchover.ProducerTable;
 import dev.sluice.filters.switchover.SwitchoverMap;
 import dev.sluice.proxy.config.ConfigHash;
 import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.switchover.ClientMap;
+import dev.sluice.switchover.CommittedMap;
 import dev.sluice.switchover.SwitchoverPlan;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -53,7 +60,7 @@ class SwitchoverConfigurationTest {
   @Test
   void shouldServeTargetWithMapAsLastFilter() {
     var map = new SwitchoverMap("old", "new", "a.", 10, new TreeMap<>());
-    var plan = new SwitchoverPlan(map, new SwitchoverPlan.Limits(Map.of()), Map.of());
+    var plan = new SwitchoverPlan(ClientMap.first(map), SwitchoverPlan.Fenced.NONE, Map.of());
     var cluster = cluster(CONFIG);
 
     var moved =
@@ -69,6 +76,41 @@ class SwitchoverConfigurationTest {
     assertThat(moved.source().sections().toString())
         .contains("target:9092")
         .doesNotContain("hunter2");
+  }
+
+  @Test
+  void shouldApplyMapFileLastAlsoDuringNextSwitchover() throws IOException {
+    var text = withMap(mapFile("a."));
+    var cluster = cluster(text);
+    var leaving = cluster(text + CONFIG.substring(PLAIN.length()));
+
+    assertThat(cluster).isEqualTo(cluster(text));
+    assertThat(cluster.clusterId()).contains("new");
+    assertThat(cluster.servedMap().orElseThrow().format()).isEqualTo(mapFile("a."));
+    assertThat(leaving.onSource(() -> false).filters())
+        .extracting(FilterConfig::name)
+        .containsExactly("tenant", "switchover-fence", "switchover");
+    assertThat(leaving.controlTopic()).isNotEqualTo(cluster(CONFIG).controlTopic());
+  }
+
+  @Test
+  void shouldFailOnlyVirtualClusterWhoseMapIsUnusable() throws IOException {
+    var good = mapFile("a.");
+    var edited = good.replace("\"epochShift\":10", "\"epochShift\":11");
+
+    for (var content :
+        List.of(edited, good.substring(0, good.length() - 1), "", "null", mapFile("b."))) {
+      assertThat(TlsConfigValidator.validate(load(withMap(content))))
+          .singleElement()
+          .asString()
+          .contains("Cannot use the map");
+    }
+    assertThat(
+            cluster(withMap(good).replace("map: ", "clusterId: old, map: "))
+                .map()
+                .orElseThrow()
+                .problem())
+        .contains("for Kafka cluster new");
   }
 
   @Test
@@ -121,5 +163,15 @@ class SwitchoverConfigurationTest {
     var result = LOADER.load(text, dir);
     assertThat(result).isInstanceOf(Accepted.class);
     return ((Accepted) result).config();
+  }
+
+  private String withMap(String content) throws IOException {
+    Files.writeString(dir.resolve("map.json"), content);
+    return PLAIN.replace("clusterId: old", "map: map.json");
+  }
+
+  private static String mapFile(String prefix) {
+    var map = ClientMap.first(new SwitchoverMap("old", "new", prefix, 10, new TreeMap<>()));
+    return new CommittedMap(map, ProducerTable.EMPTY.format()).format();
   }
 }

@@ -24,14 +24,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps clients from changing the topics that decide a switchover. It hides them, and so their IDs,
  * and disconnects a client that names one in a change. Thread-safe.
- *
- * @param committed whether appended records no longer have an effect
  */
-record ControlTopicFilter(String prefix, boolean committed) implements InlineFilter {
+record ControlTopicFilter(String prefix) implements InlineFilter {
 
   @Override
   public ApiSelector selector() {
-    return (committed ? ApiSelector.NONE : ApiSelector.NONE.withRequests(ApiKeys.PRODUCE))
+    return ApiSelector.NONE
+        .withRequests(ApiKeys.PRODUCE)
         .withRequests(ApiKeys.DELETE_RECORDS)
         .withRequests(ApiKeys.CREATE_TOPICS)
         .withRequests(ApiKeys.DELETE_TOPICS)

@@ -40,13 +40,9 @@ public final class SwitchoverFilterFactory implements FilterFactory {
     return new SwitchoverFilterFactory(() -> new FenceErrorFilter(mayBeFenced), false);
   }
 
-  /**
-   * Returns the factory of the filter that keeps clients away from the topics with a prefix.
-   *
-   * @param committed whether records no longer matter, so that Produce requests need no check
-   */
-  public static SwitchoverFilterFactory forControlTopics(String prefix, boolean committed) {
-    return new SwitchoverFilterFactory(() -> new ControlTopicFilter(prefix, committed), false);
+  /** Returns the factory of the filter that keeps clients away from the topics with a prefix. */
+  public static SwitchoverFilterFactory forControlTopics(String prefix) {
+    return new SwitchoverFilterFactory(() -> new ControlTopicFilter(prefix), false);
   }
 
   /**

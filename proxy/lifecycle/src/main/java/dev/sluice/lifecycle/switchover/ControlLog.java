@@ -45,12 +45,18 @@ public record ControlLog(
     DAMAGED
   }
 
-  /** Returns the control topic of the tenant with a prefix, which is empty for a whole cluster. */
-  public static String topicFor(String prefix) {
+  /**
+   * Returns the control topic of a move, whose name is also the move's ID.
+   *
+   * @param prefix the tenant's, or empty for a whole cluster
+   * @param previousMap the ID of the map that the source is served with, or empty
+   */
+  public static String topicFor(String prefix, String previousMap) {
     // Kafka does not allow two names that differ only in '.' and '_'.
-    var ascii = new byte[prefix.length()];
+    var name = prefix + " " + previousMap;
+    var ascii = new byte[name.length()];
     for (int i = 0; i < ascii.length; i++) {
-      ascii[i] = (byte) prefix.charAt(i);
+      ascii[i] = (byte) name.charAt(i);
     }
     var id = UUID.nameUUIDFromBytes(ascii);
     return ControlRecord.TOPIC_PREFIX + "control_" + id.toString().replace("-", "");

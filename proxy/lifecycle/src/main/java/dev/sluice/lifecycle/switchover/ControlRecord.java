@@ -7,7 +7,8 @@ import java.util.Optional;
  * A record of the {@link ControlLog} or the {@link FenceLog}. Its text is the four components,
  * separated by spaces, so that {@code kafka-console-consumer.sh} can show it.
  *
- * @param attempt a random ID without spaces, or {@code -} for {@link Type#PREPARED}
+ * @param attempt a random ID without spaces. For a record that belongs to no attempt, it is {@code
+ *     -}, or what the log describes.
  * @param position the log's position that the writer has last read. A record that begins an attempt
  *     counts only at that position, so a delayed or repeated one has no effect.
  * @param payload text whose meaning depends on the type
@@ -30,7 +31,9 @@ public record ControlRecord(Type type, String attempt, int position, String payl
     FINISHED,
     REOPENED,
     ABORTED,
-    UNFENCED
+    UNFENCED,
+    INCOMING,
+    ARRIVED
   }
 
   /** Creates a record that belongs to no attempt. */

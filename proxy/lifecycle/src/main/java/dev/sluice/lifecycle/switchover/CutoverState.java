@@ -22,7 +22,8 @@ import java.util.Optional;
  * conditional, so two rules keep a suspended one from changing the fence of a later attempt:
  *
  * <ul>
- *   <li>A command changes settings only within {@link #LEASE} of sending a record that allows it.
+ *   <li>A command changes settings or deletes a copy only within {@link #LEASE} of sending a record
+ *       that allows it.
  *   <li>An attempt begins only if neither log has changed for {@link #QUIET_PERIOD}.
  * </ul>
  *
@@ -76,7 +77,7 @@ public record CutoverState(
     COMMIT(COMMIT_LIMIT),
     /** Waits until every listed instance serves the target. */
     RELEASE(Duration.ofSeconds(60)),
-    /** Gives the target's topics their final settings, unless the log says that they have them. */
+    /** Gives the target's topics their final settings, and tells its fence log of the map. */
     FINISH(Duration.ofMinutes(2)),
     /** Appends {@code aborted} on the target. */
     ABORT(APPEND_LIMIT),
@@ -240,11 +241,13 @@ public record CutoverState(
           .begin(Step.ABORT, now);
     }
     var clean = progress.at(control.position(), fence.position());
-    if (control.position() > 0 || fence.position() > 0) {
+    if (!control.attempt().isEmpty() || !fence.attempt().isEmpty()) {
       return with(clean.in(Phase.REOPENED)).begin(Step.START_MIRROR, now);
     }
+    // Without an attempt, a record is the lease of a command that deletes a copy.
+    var first = control.position() > 0 ? Step.WAIT : Step.CHECK;
     return with(clean.in(Phase.NOT_STARTED))
-        .begin(progress.nextAttempt.isPresent() ? Step.CHECK : Step.DONE, now);
+        .begin(progress.nextAttempt.isPresent() ? first : Step.DONE, now);
   }
 
   private CutoverState withoutTarget(String reason, FenceLog fence, Instant now) {

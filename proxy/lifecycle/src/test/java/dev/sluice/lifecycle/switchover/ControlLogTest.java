@@ -55,4 +55,34 @@ class ControlLogTest {
     assertThat(log.state()).isEqualTo(ControlLog.State.EMPTY);
     assertThat(FenceLog.empty("new").apply("fenced a 0 ").isUnfinished()).isFalse();
   }
+
+  /** A configuration is a name, a map and a move, where - is none. */
+  @ParameterizedTest
+  @CsvSource({
+    "incoming m1 0 orders, orders a m1, false",
+    "incoming m1 0 orders, orders a -, true",
+    "incoming m1 0 orders, orders - -, true",
+    "incoming m1 0 orders, billing - -, false",
+    "incoming m1 0 orders; arrived a 0 m1, orders a -, false",
+    "incoming m1 0 orders; arrived a 0 m1, orders - -, true",
+    "incoming m1 0 orders; arrived a 0 m1, billing b -, true",
+    "incoming m1 0 orders; arrived a 0 m1, billing - -, false",
+    "incoming m1 0 orders; arrived a 0 m0, orders a -, true",
+    "incoming m1 0 orders; arrived a 0 m1; incoming m1 2 orders, orders a -, false",
+    "incoming m1 0 orders; arrived a 0 m1; prepared - 0 orders, orders - -, true",
+    "prepared - 0 old; fenced x 0 t; claimed x 0 -; incoming m2 2 orders, billing - -, true",
+    "prepared - 0 old; fenced x 0 t; claimed x 0 -; incoming m2 2 orders; arrived b 0 m2, old - -, true",
+    "prepared - 0 old; fenced x 0 t; claimed x 0 -; incoming m2 2 orders; arrived b 0 m2, orders b -, false",
+    "prepared a 0 orders, orders a -, false"
+  })
+  void shouldRefuseConfigurationWithoutCurrentMap(String records, String config, boolean refused) {
+    var log = FenceLog.empty("id");
+    for (var record : records.split("; ", -1)) {
+      log = log.apply(record);
+    }
+    var parts = config.replace("-", "").split(" ", -1);
+
+    assertThat(log.isUnfinished()).isFalse();
+    assertThat(log.findMapConflict(parts[0], parts[1], parts[2]).isPresent()).isEqualTo(refused);
+  }
 }

@@ -34,7 +34,7 @@ public enum ConfigSection {
   GATEWAYS("gateways", SwitchMode.HANDOVER),
   /** A client presents its certificate only in the handshake. */
   AUTHENTICATION("authentication", SwitchMode.HANDOVER),
-  /** To clients, a change of the names looks like a different Kafka cluster. */
+  /** To clients, a change of the names or the map looks like a different Kafka cluster. */
   NAMES("topic and group names", SwitchMode.DRAIN),
   /** Stands for a difference that no other section shows. */
   OTHER("other settings", SwitchMode.IN_PLACE);
@@ -71,14 +71,18 @@ public enum ConfigSection {
       case UPSTREAM_ADDRESSES -> List.of(config.bootstrapServers(), config.clusterId());
       case UPSTREAM_TLS -> config.upstreamTls();
       case DISCOVERY -> config.discoveryProperties();
-      case SWITCHOVER -> config.switchover();
+      case SWITCHOVER -> List.of(config.switchover(), config.map());
       case GATEWAYS ->
           List.of(
               config.gateways().stream().map(gateway -> gateway.withTls(Optional.empty())).toList(),
               tlsByGateway(config, TlsConfig::protocolFingerprint));
       case AUTHENTICATION -> tlsByGateway(config, TlsConfig::clientAuth);
       case NAMES ->
-          config.filters().stream().filter(filter -> filter.factory().rewritesNames()).toList();
+          List.of(
+              config.mapId(),
+              config.filters().stream()
+                  .filter(filter -> filter.factory().rewritesNames())
+                  .toList());
       case OTHER -> List.of();
     };
   }

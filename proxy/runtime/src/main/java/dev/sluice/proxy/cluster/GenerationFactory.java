@@ -4,6 +4,7 @@ import static dev.sluice.proxy.net.NettyFutures.toStage;
 
 import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.lifecycle.listener.ListenerKey;
+import dev.sluice.lifecycle.switchover.FenceLog;
 import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.NodeAddressMapping;
@@ -43,6 +44,7 @@ import io.netty.util.concurrent.Promise;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -52,6 +54,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Prepares one generation. {@link #prepare} lists the steps, which run in sequence on a virtual
@@ -236,7 +239,7 @@ final class GenerationFactory {
 
     // A virtual cluster that is serving these topics already checks afterwards, so as not to delay
     // a renewal.
-    if (serving.filter(current -> current.config().switchover().isEmpty()).isEmpty()) {
+    if (serving.filter(current -> servesSameTopics(current, upstream)).isEmpty()) {
       begin("looking for a switchover that has left the Kafka cluster");
       failIfPresent(await(() -> findDeparture(upstream)));
     }
@@ -421,19 +424,47 @@ final class GenerationFactory {
         .or(() -> upstream.findTargetError(previous, wasAnonymous));
   }
 
-  /** A check that fails or takes too long is repeated while the generation serves. */
-  private static CompletionStage<Optional<InitializationException>> findDeparture(
+  private boolean servesSameTopics(Generation current, UpstreamCluster upstream) {
+    var earlier = current.config();
+    boolean dropsAttempt =
+        earlier.switchover().isPresent() && !earlier.hasMoved() && config.switchover().isEmpty();
+    return !dropsAttempt
+        && earlier.mapId().equals(config.mapId())
+        && earlier.topicPrefix().equals(config.topicPrefix())
+        && current.clusterId().equals(upstream.clusterId())
+        && current.upstream().identity().departure().isEmpty();
+  }
+
+  /**
+   * Without a map, a check that fails or takes too long is repeated while the generation serves. No
+   * fence would stop the clients of an outdated map.
+   */
+  private CompletionStage<Optional<InitializationException>> findDeparture(
       UpstreamCluster upstream) {
     var check = upstream.checkDeparture();
     if (check.isEmpty()) {
-      return CompletableFuture.completedFuture(Optional.empty());
+      return CompletableFuture.completedFuture(unverifiedMap("no broker has responded"));
     }
     return toStage(check.get())
         .toCompletableFuture()
         .thenApply(
             found -> found.map(reason -> new InitializationException("switched_over", reason)))
-        .exceptionally(_ -> Optional.empty())
-        .completeOnTimeout(Optional.empty(), DEPARTURE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        .exceptionally(e -> unverifiedMap(Objects.requireNonNullElse(e.getCause(), e).getMessage()))
+        .completeOnTimeout(
+            unverifiedMap("the read has timed out"),
+            DEPARTURE_TIMEOUT.toMillis(),
+            TimeUnit.MILLISECONDS);
+  }
+
+  private Optional<InitializationException> unverifiedMap(@Nullable String reason) {
+    if (config.mapId().isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new InitializationException(
+            "map_unverified",
+            "Cannot check in topic %s that the map is current: %s."
+                .formatted(FenceLog.TOPIC, reason)));
   }
 
   private Optional<InitializationException> claimTenant() {

@@ -12,8 +12,7 @@ import dev.sluice.lifecycle.VirtualClusterState.Initializing;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Setup;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
-import dev.sluice.lifecycle.switchover.ControlLog;
-import dev.sluice.lifecycle.switchover.FenceLog;
+import dev.sluice.lifecycle.switchover.CopyProgress;
 import dev.sluice.lifecycle.switchover.InstancePhase;
 import dev.sluice.lifecycle.switchover.InstanceState;
 import dev.sluice.lifecycle.switchover.InstanceState.Serve;
@@ -21,6 +20,7 @@ import dev.sluice.proxy.cluster.SwitchoverMonitor.View;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayHostnameChecker;
 import dev.sluice.proxy.config.InitializationException;
+import dev.sluice.proxy.config.MapFile;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.config.VirtualClusterConfig;
@@ -136,7 +136,7 @@ final class SwitchoverController {
         Stream.concat(Stream.ofNullable(monitor), Stream.ofNullable(candidate)).toList()) {
       boolean sameLogs =
           other.config().switchover().orElseThrow().bootstrapServers().equals(servers);
-      if (other.config().topicPrefix().equals(config.topicPrefix())
+      if (other.config().controlTopic().equals(config.controlTopic())
           && !known.isCommitted()
           && (other.view().isCommitted() || (sameLogs && known.targetClusterId().isEmpty()))) {
         known = other.view();
@@ -159,12 +159,12 @@ final class SwitchoverController {
   Future<VirtualClusterConfig> choose(VirtualClusterConfig config, boolean dryRun) {
     var current = monitor;
     var control = proxy.controlExecutor();
-    if (config.switchover().isEmpty()) {
-      return check(config, clusterIds, proxy);
+    if (config.switchover().isEmpty() || findMapProblem(config).isPresent()) {
+      return check(config.withMap(), clusterIds, proxy);
     }
     if (current == null
         || !current.config().switchover().equals(config.switchover())
-        || !current.config().topicPrefix().equals(config.topicPrefix())) {
+        || !current.config().controlTopic().equals(config.controlTopic())) {
       var next = newMonitor(config);
       candidate = dryRun ? candidate : next;
       return NettyFutures.then(
@@ -188,8 +188,8 @@ final class SwitchoverController {
   /** Like {@link #choose}, for the dry run of a virtual cluster that is not serving. */
   static Future<VirtualClusterConfig> predict(
       VirtualClusterConfig config, ClusterIdRegistry clusterIds, ProxyContext proxy) {
-    if (config.switchover().isEmpty()) {
-      return check(config, clusterIds, proxy);
+    if (config.switchover().isEmpty() || findMapProblem(config).isPresent()) {
+      return check(config.withMap(), clusterIds, proxy);
     }
     var once = new SwitchoverMonitor(config, View.UNREAD, clusterIds, proxy);
     return NettyFutures.then(
@@ -235,8 +235,7 @@ final class SwitchoverController {
   private void rememberCommit(SwitchoverMonitor reader) {
     var view = reader.view();
     if (view.isCommitted()) {
-      clusterIds.onCommitted(
-          reader.config(), view.move().orElseThrow().sourceClusterId(), view.state().control());
+      clusterIds.onCommitted(reader.config(), view.state().control());
     }
   }
 
@@ -249,14 +248,14 @@ final class SwitchoverController {
     return switch (reader.serve()) {
       case SOURCE, PAUSE -> check(config.onSource(mayBeFenced), clusterIds, proxy);
       case TARGET -> check(config.onTarget(reader.view().move()), clusterIds, proxy);
-      case NOTHING -> fail("switched_over", unexplainedClaim(config), proxy);
+      case NOTHING -> fail("switched_over", reader.refusal().orElse(""), proxy);
     };
   }
 
   private static Future<VirtualClusterConfig> check(
       VirtualClusterConfig config, ClusterIdRegistry clusterIds, ProxyContext proxy) {
-    return clusterIds
-        .findSwitchoverConflict(config)
+    return findMapProblem(config)
+        .or(() -> clusterIds.findSwitchoverConflict(config))
         .map(conflict -> fail("switchover_conflict", conflict, proxy))
         .orElseGet(() -> proxy.controlExecutor().newSucceededFuture(config));
   }
@@ -266,9 +265,8 @@ final class SwitchoverController {
     return proxy.controlExecutor().newFailedFuture(new InitializationException(code, message));
   }
 
-  private static String unexplainedClaim(VirtualClusterConfig config) {
-    return "A switchover has moved these topics to another Kafka cluster, according to topic %s, but topic %s in switchover.to does not have it. Check switchover.to. If that topic was deleted, only a running instance still has the map."
-        .formatted(FenceLog.TOPIC, ControlLog.topicFor(config.topicPrefix()));
+  private static Optional<String> findMapProblem(VirtualClusterConfig config) {
+    return config.map().map(MapFile::problem).filter(problem -> !problem.isEmpty());
   }
 
   /** Returns which of the target's brokers clients could not reach after the move, if any. */
@@ -366,7 +364,10 @@ final class SwitchoverController {
   void poll() {
     if (monitor != null) {
       var _ = sync();
-    } else if (cluster.state() instanceof Serving(int number, _)) {
+    }
+    // The monitor follows the source's log.
+    if (cluster.state() instanceof Serving(int number, _)
+        && (monitor == null || generations.get(number).config().hasMoved())) {
       var generation = generations.get(number);
       generation
           .upstream()
@@ -420,13 +421,7 @@ final class SwitchoverController {
     }
     var state = cluster.state();
     var source = generations.find(state.generation()).filter(it -> !it.config().hasMoved());
-    source.ifPresent(
-        it ->
-            setDeparture(
-                it,
-                serve == Serve.NOTHING
-                    ? Optional.of(unexplainedClaim(current.config()))
-                    : Optional.empty()));
+    source.ifPresent(it -> setDeparture(it, current.refusal()));
     boolean mustMove = source.isPresent() && (serve == Serve.PAUSE || serve == Serve.TARGET);
     if (isMoving(state)
         && state instanceof Initializing(int next, _, Setup.AfterDrain(int drained), _)) {
@@ -512,13 +507,13 @@ final class SwitchoverController {
             // Read after the phase, because a connection is counted before it is removed.
             held ? (int) (metrics.unansweredProduceCount() - unansweredBeforePause) : 0,
             metrics.apiUsage().entries(),
-            current.serve() == Serve.NOTHING
-                ? Optional.of(unexplainedClaim(current.config()))
-                : current
-                    .targetError()
-                    .or(current::sourceError)
-                    .or(() -> findUnexposed(current))
-                    .or(() -> moveError)));
+            current
+                .refusal()
+                .or(current::targetError)
+                .or(current::sourceError)
+                .or(() -> findUnexposed(current))
+                .or(() -> moveError),
+            phase == InstancePhase.MOVED ? Optional.empty() : current.copyReport()));
   }
 
   /**
@@ -537,6 +532,15 @@ final class SwitchoverController {
     return serving == Serve.NOTHING && generations.connectionCount() == 0 && !outdated
         ? InstancePhase.PAUSED
         : InstancePhase.PAUSING;
+  }
+
+  /** Keeps what a command has reported about the copy, if there is a switchover. Thread-safe. */
+  boolean reportCopy(CopyProgress progress) {
+    var current = monitor;
+    if (current != null) {
+      current.setCopyReport(new SwitchoverProgress.CopyReport(progress, proxy.clock().instant()));
+    }
+    return current != null;
   }
 
   /** Called when the virtual cluster has been removed. */

@@ -61,6 +61,7 @@ final class SwitchoverMonitor {
   private volatile View view;
   private volatile Optional<String> targetError = Optional.empty();
   private volatile Optional<String> sourceError = Optional.empty();
+  private volatile Optional<SwitchoverProgress.CopyReport> copyReport = Optional.empty();
   private Future<Boolean> readingTarget;
   private Future<Boolean> readingSource;
   private boolean closed;
@@ -87,7 +88,35 @@ final class SwitchoverMonitor {
   }
 
   Serve serve() {
-    return view.state().serve(proxy.clock().instant());
+    return findMapConflict().isPresent()
+        ? Serve.NOTHING
+        : view.state().serve(proxy.clock().instant());
+  }
+
+  private Optional<String> findMapConflict() {
+    return view.isCommitted()
+        ? Optional.empty()
+        : view.state().fence().findMapConflict(config.name(), config.mapId(), "");
+  }
+
+  /** Returns why neither Kafka cluster may be served, if that is so. */
+  Optional<String> refusal() {
+    if (serve() != Serve.NOTHING) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        findMapConflict()
+            .orElse(
+                "A switchover has moved these topics to another Kafka cluster, according to topic %s, but topic %s in switchover.to does not have it. Check switchover.to. If that topic was deleted, 'sluice switchover finish' gets the map from a running instance."
+                    .formatted(FenceLog.TOPIC, config.controlTopic())));
+  }
+
+  Optional<SwitchoverProgress.CopyReport> copyReport() {
+    return copyReport;
+  }
+
+  void setCopyReport(SwitchoverProgress.CopyReport report) {
+    copyReport = Optional.of(report);
   }
 
   /** Returns why the last read of the control log failed, if it did. */
@@ -143,9 +172,7 @@ final class SwitchoverMonitor {
     var log = reading.get("");
     if (log.state() == ControlLog.State.DAMAGED) {
       throw new IOException(
-          "topic "
-              + ControlLog.topicFor(config.topicPrefix())
-              + " has a record that cannot be parsed");
+          "topic " + config.controlTopic() + " has a record that cannot be parsed");
     }
     var move = known.move();
     if ((log.isUnfinished() || log.isCommitted())
@@ -163,6 +190,9 @@ final class SwitchoverMonitor {
     var move = config.switchover().orElseThrow().filters().parse(log.plan());
     if (!move.prefix().equals(config.topicPrefix())) {
       throw new IOException("its map is for the topic prefix '" + move.prefix() + "'");
+    }
+    if (!move.previousMapId().equals(config.mapId())) {
+      throw new IOException("its map does not continue that of targetCluster");
     }
     return move;
   }

@@ -1,8 +1,10 @@
 package dev.sluice.proxy.cluster;
 
+import dev.sluice.lifecycle.switchover.CopyProgress;
 import dev.sluice.lifecycle.switchover.InstancePhase;
 import dev.sluice.lifecycle.switchover.InstanceState.Serve;
 import dev.sluice.proxy.metrics.ApiUsage;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
@@ -14,6 +16,7 @@ import java.util.Optional;
  * @param unansweredRequests the Produce requests that the current pause has left unanswered
  * @param apisInUse what clients have used on the source since the switchover was configured
  * @param error why the instance cannot follow the switchover; contains no secret
+ * @param copy what a command has last reported, until the move
  */
 public record SwitchoverProgress(
     InstancePhase phase,
@@ -22,4 +25,9 @@ public record SwitchoverProgress(
     Optional<String> attempt,
     int unansweredRequests,
     List<ApiUsage.Entry> apisInUse,
-    Optional<String> error) {}
+    Optional<String> error,
+    Optional<CopyReport> copy) {
+
+  /** The progress of the copy, and when it was reported. */
+  public record CopyReport(CopyProgress progress, Instant time) {}
+}

@@ -13,12 +13,14 @@ import dev.sluice.lifecycle.VirtualClusterState.DrainPurpose;
 import dev.sluice.lifecycle.VirtualClusterState.GenerationChange;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Setup;
+import dev.sluice.lifecycle.switchover.CopyProgress;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.ConfigHash;
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.ProxyConfig;
+import dev.sluice.proxy.config.SwitchoverFilters;
 import dev.sluice.proxy.config.SwitchoverTarget;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ClientConnection;
@@ -169,6 +171,18 @@ public final class VirtualCluster {
 
   SwitchoverController switchover() {
     return switchover;
+  }
+
+  /** Keeps the copy's progress for the status. Returns false without a switchover. Thread-safe. */
+  public boolean reportCopy(CopyProgress progress) {
+    return switchover.reportCopy(progress);
+  }
+
+  /** Returns the map that clients are being served with, if any. Thread-safe. */
+  public Optional<SwitchoverFilters.Move> servedMap() {
+    return state() instanceof Serving(int number, _)
+        ? generations.find(number).flatMap(it -> it.config().servedMap())
+        : Optional.empty();
   }
 
   /** Reads the switchover's logs and acts on them. The stage is empty without a switchover. */

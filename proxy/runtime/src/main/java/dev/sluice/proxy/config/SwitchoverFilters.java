@@ -14,6 +14,11 @@ public interface SwitchoverFilters {
    * Thread-safe.
    */
   interface Move {
+    /** Returns a hash of the map and of those before it. */
+    String mapId();
+
+    /** Returns the ID of the map that the source was served with, or an empty string. */
+    String previousMapId();
 
     String sourceClusterId();
 
@@ -31,6 +36,9 @@ public interface SwitchoverFilters {
      * @throws IllegalArgumentException if it cannot be parsed
      */
     void commit(String producers);
+
+    /** Returns the content of the map's file. It must have been committed. */
+    String format();
   }
 
   /**

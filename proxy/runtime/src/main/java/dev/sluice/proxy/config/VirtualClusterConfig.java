@@ -1,5 +1,6 @@
 package dev.sluice.proxy.config;
 
+import dev.sluice.lifecycle.switchover.ControlLog;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.tls.TlsConfig;
@@ -28,6 +29,8 @@ import java.util.stream.Stream;
  * @param source the configuration as the operator wrote it, without secrets
  * @param switchover where the virtual cluster moves to. A generation then has the configuration
  *     {@link #onSource} or {@link #onTarget}.
+ * @param map the map of the last finished switchover. Without another switchover, a generation has
+ *     the configuration {@link #withMap}.
  */
 public record VirtualClusterConfig(
     String name,
@@ -40,7 +43,8 @@ public record VirtualClusterConfig(
     Optional<FileReference> discoveryProperties,
     Optional<String> clusterId,
     RedactedSource source,
-    Optional<SwitchoverTarget> switchover) {
+    Optional<SwitchoverTarget> switchover,
+    Optional<MapFile> map) {
 
   public VirtualClusterConfig {
     bootstrapServers = List.copyOf(bootstrapServers);
@@ -71,6 +75,7 @@ public record VirtualClusterConfig(
         discoveryProperties,
         clusterId,
         source,
+        Optional.empty(),
         Optional.empty());
   }
 
@@ -87,7 +92,8 @@ public record VirtualClusterConfig(
         discoveryProperties,
         clusterId,
         source,
-        switchover);
+        switchover,
+        map);
   }
 
   /**
@@ -106,7 +112,8 @@ public record VirtualClusterConfig(
         discoveryProperties.map(replacement),
         clusterId,
         source,
-        switchover.map(target -> target.withFiles(replacement)));
+        switchover.map(target -> target.withFiles(replacement)),
+        map);
   }
 
   /** Returns the files that {@link #withFiles} replaces. */
@@ -123,6 +130,11 @@ public record VirtualClusterConfig(
 
   /** Returns what the filters put in front of the clients' topic names. */
   public String topicPrefix() {
+    return prefixOf(filters);
+  }
+
+  /** Returns the {@link #topicPrefix} of a chain of filters. */
+  public static String prefixOf(List<FilterConfig> filters) {
     return filters.reversed().stream()
         .map(filter -> filter.factory().namePrefix(filter.settings()))
         .collect(Collectors.joining());
@@ -134,7 +146,17 @@ public record VirtualClusterConfig(
    * @param mayBeFenced see {@link SwitchoverFilters#forSource}
    */
   public VirtualClusterConfig onSource(BooleanSupplier mayBeFenced) {
-    var added = switchover.orElseThrow().filters().forSource(topicPrefix(), mayBeFenced);
+    return withMapAfter(switchover.orElseThrow().filters().forSource(topicPrefix(), mayBeFenced));
+  }
+
+  /** Returns the configuration that applies {@code targetCluster.map}, if there is one. */
+  public VirtualClusterConfig withMap() {
+    return map.isEmpty() ? this : withMapAfter(List.of());
+  }
+
+  private VirtualClusterConfig withMapAfter(List<FilterConfig> first) {
+    var last = map.flatMap(MapFile::move).map(SwitchoverFilters.Move::filters).orElse(List.of());
+    var added = Stream.concat(first.stream(), last.stream()).distinct().toList();
     return new VirtualClusterConfig(
         name,
         drain,
@@ -146,7 +168,8 @@ public record VirtualClusterConfig(
         discoveryProperties,
         clusterId,
         source,
-        switchover);
+        switchover,
+        map);
   }
 
   /**
@@ -168,7 +191,8 @@ public record VirtualClusterConfig(
         to.discoveryProperties(),
         move.map(SwitchoverFilters.Move::targetClusterId).or(to::clusterId),
         source,
-        Optional.of(to.with(move)));
+        Optional.of(to.with(move)),
+        Optional.empty());
   }
 
   /** Returns the map with which this configuration serves the target, if it does. */
@@ -176,6 +200,23 @@ public record VirtualClusterConfig(
     return switchover.flatMap(SwitchoverTarget::move);
   }
 
+  /** Returns the map that clients get, from a control log or from a file. */
+  public Optional<SwitchoverFilters.Move> servedMap() {
+    return move().or(() -> map.flatMap(MapFile::move));
+  }
+
+  /** Returns the ID of the {@link #servedMap}, or an empty string. */
+  public String mapId() {
+    return move().map(SwitchoverFilters.Move::mapId).or(() -> map.map(MapFile::id)).orElse("");
+  }
+
+  /** Returns the topic that decides the switchover. */
+  public String controlTopic() {
+    return ControlLog.topicFor(
+        topicPrefix(), move().map(SwitchoverFilters.Move::previousMapId).orElseGet(this::mapId));
+  }
+
+  /** Returns whether this configuration serves the target of its switchover. */
   public boolean hasMoved() {
     return move().isPresent();
   }

@@ -1,6 +1,7 @@
 package dev.sluice.proxy.upstream;
 
 import dev.sluice.lifecycle.switchover.ControlLog;
+import dev.sluice.proxy.config.SwitchoverFilters;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -28,11 +29,11 @@ import java.util.stream.Stream;
 public final class ClusterIdRegistry {
   private static final int MAX_REMEMBERED = 100_000;
 
-  /** Starts the keys of the ID of the Kafka cluster that a switchover has left. */
-  private static final String LEFT = "left/";
-
-  /** Starts the keys of the ID of the attempt that clients have moved with. */
+  /** Starts the keys of the ID of the map that clients have been served with. */
   private static final String MAP = "map/";
+
+  /** Starts the keys of a move's committed attempt, and is followed by the previous map's ID. */
+  private static final String COMMIT = "commit/";
 
   /** These start the keys of that attempt's two payloads, and are followed by its ID. */
   private static final String PLAN = "plan/";
@@ -79,20 +80,19 @@ public final class ClusterIdRegistry {
   }
 
   /** Remembers the commit of the configuration's switchover, even if its topic is deleted. */
-  public synchronized void onCommitted(
-      VirtualClusterConfig config, String sourceClusterId, ControlLog log) {
-    for (var key : keys(config)) {
-      clusterIds.putIfAbsent(key, sourceClusterId);
-      clusterIds.putLast(LEFT + key, sourceClusterId);
-      clusterIds.putLast(MAP + key, log.attempt());
-    }
+  public synchronized void onCommitted(VirtualClusterConfig config, ControlLog log) {
+    keys(config).forEach(key -> clusterIds.putLast(commitKey(config) + key, log.attempt()));
     clusterIds.putLast(PLAN + log.attempt(), log.plan());
     clusterIds.putLast(PRODUCERS + log.attempt(), log.producers());
   }
 
-  /** Returns the commit that the virtual cluster's clients have moved with. */
+  private static String commitKey(VirtualClusterConfig config) {
+    return COMMIT + config.mapId() + "/";
+  }
+
+  /** Returns the commit with which clients have moved on from a configuration's map, or none. */
   public synchronized Optional<ControlLog> findCommit(VirtualClusterConfig config) {
-    return find(MAP, config)
+    return find(commitKey(config), config)
         .map(
             attempt ->
                 new ControlLog(
@@ -107,43 +107,29 @@ public final class ClusterIdRegistry {
 
   /** Returns whether a generation would serve a Kafka cluster that a switchover has left. */
   public synchronized boolean hasLeft(VirtualClusterConfig config) {
-    var left = find(LEFT, config);
-    return left.isPresent()
-        && !config.hasMoved()
-        && left.equals(config.clusterId().or(() -> find(config)));
+    return find(commitKey(config), config).isPresent();
   }
 
   /** Returns why a generation must not have this configuration because of a switchover, if so. */
   public synchronized Optional<String> findSwitchoverConflict(VirtualClusterConfig config) {
-    var subject = "Virtual cluster " + config.name();
-    if (hasLeft(config)) {
-      return find(LEFT, config)
-          .map(
-              id ->
-                  "%s has been switched over, and cannot return to Kafka cluster %s. Restore its switchover."
-                      .formatted(subject, id));
+    var served = find(MAP, config);
+    boolean keepsOffsets =
+        served.isEmpty()
+            || served.get().equals(config.mapId())
+            || served.equals(config.move().map(SwitchoverFilters.Move::previousMapId));
+    if (keepsOffsets && !hasLeft(config)) {
+      return Optional.empty();
     }
-    boolean mayLeaveMap = config.clusterId().isPresent() && drained.containsKey(config.name());
-    if (config.switchover().isEmpty() && find(MAP, config).isPresent() && !mayLeaveMap) {
-      return Optional.of(
-          subject
-              + " has been switched over, and its clients would see other offsets without its switchover. Restore it.");
-    }
-    return Optional.empty();
+    return Optional.of(
+        "Virtual cluster %s has been switched over, and this configuration lacks its latest map. Keep switchover, or use the targetCluster that 'sluice switchover finish' prints. A process that has missed a move must be restarted."
+            .formatted(config.name()));
   }
 
-  /**
-   * Returns a warning if the configuration gives clients another Kafka cluster or other offsets.
-   */
+  /** Returns a warning if the configuration gives clients another Kafka cluster. */
   public synchronized Optional<String> changeWarning(VirtualClusterConfig config) {
-    if (config.switchover().isEmpty() && find(MAP, config).isPresent()) {
-      return Optional.of(
-          "Removing the switchover of virtual cluster %s changes the offsets that its clients see, so they must be stopped."
-              .formatted(config.name()));
-    }
     return config
         .clusterId()
-        .filter(_ -> config.switchover().isEmpty())
+        .filter(_ -> config.switchover().isEmpty() && config.map().isEmpty())
         .flatMap(
             next ->
                 find(config)
@@ -174,8 +160,8 @@ public final class ClusterIdRegistry {
   synchronized void remember(VirtualClusterConfig config, String clusterId) {
     clusterIds.putLast(targetKey(config), clusterId);
     keys(config).forEach(key -> clusterIds.putLast(key, clusterId));
-    if (config.switchover().isEmpty()) {
-      keys(config).forEach(key -> clusterIds.remove(MAP + key));
+    if (!config.mapId().isEmpty()) {
+      keys(config).forEach(key -> clusterIds.putLast(MAP + key, config.mapId()));
     }
     while (clusterIds.size() > MAX_REMEMBERED) {
       clusterIds.pollFirstEntry();

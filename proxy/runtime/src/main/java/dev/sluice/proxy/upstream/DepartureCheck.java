@@ -14,11 +14,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out whether a switchover has taken a generation's topics to another Kafka cluster, although
- * its configuration has no {@code switchover}, because that was forgotten or rolled back.
+ * Finds out whether a generation's configuration has missed a switchover, because it was forgotten
+ * or rolled back. Its topics have then left the Kafka cluster, or need another map.
  *
- * <p>A generation that cannot read the {@link FenceLog} serves all the same, because most discovery
- * users have no ACL for it. The fence then keeps its clients from writing. Thread-safe.
+ * <p>A generation without a map serves even if it cannot read the {@link FenceLog}, because most
+ * discovery users have no ACL for it. The fence keeps its clients from writing to topics that have
+ * left. Thread-safe.
  */
 public final class DepartureCheck {
 
@@ -44,12 +45,10 @@ public final class DepartureCheck {
     this.proxy = proxy;
   }
 
-  /**
-   * Returns whether it is time to ask. A configuration with a switchover follows the log anyway.
-   */
+  /** Returns whether it is time to ask. */
   synchronized boolean isDue() {
-    return config.switchover().isEmpty()
-        && (last == null || last.isOlderThan(failures < MAX_FAILURES ? INTERVAL : BACKOFF));
+    boolean hopeful = failures < MAX_FAILURES || !config.mapId().isEmpty();
+    return last == null || last.isOlderThan(hopeful ? INTERVAL : BACKOFF);
   }
 
   /**
@@ -87,10 +86,23 @@ public final class DepartureCheck {
   /** A tenant has also left if a shorter prefix has. */
   private Optional<String> judge(LogFollower.Reading<FenceLog> reading) {
     var prefix = config.topicPrefix();
-    return reading.states().entrySet().stream()
-        .filter(tenant -> prefix.startsWith(tenant.getKey()) && tenant.getValue().isUnfinished())
-        .map(tenant -> describe(tenant.getValue()))
-        .findAny();
+    // The source of a switchover is served during an attempt, which the control log explains.
+    boolean followsAttempts = config.switchover().isPresent() && !config.hasMoved();
+    for (var tenant : reading.states().entrySet()) {
+      var log = tenant.getValue();
+      boolean own = tenant.getKey().equals(prefix);
+      boolean left =
+          own
+              ? log.isUnfinished() && !followsAttempts
+              : log.isUnfinished() || log.state() == FenceLog.State.RETURNING;
+      if (left && prefix.startsWith(tenant.getKey())) {
+        return Optional.of(describe(log));
+      }
+    }
+    return reading
+        .get(prefix)
+        .findMapConflict(
+            config.name(), config.mapId(), config.hasMoved() ? config.controlTopic() : "");
   }
 
   private synchronized void onEnded(@Nullable Throwable failure) {
@@ -106,8 +118,8 @@ public final class DepartureCheck {
 
   private static String describe(FenceLog log) {
     return switch (log.state()) {
-      case CLAIMED ->
-          "A switchover has moved these topics to another Kafka cluster, according to topic %s. Restore the switchover section of the configuration."
+      case CLAIMED, RETURNING ->
+          "A switchover has moved these topics to another Kafka cluster, according to topic %s. Use the configuration of the instances that it has moved."
               .formatted(FenceLog.TOPIC);
       case DAMAGED ->
           "Topic %s has a record that cannot be parsed, so a switchover may have moved these topics. Run 'sluice switchover status'."

@@ -69,7 +69,7 @@ public final class LogFollower<T> implements AutoCloseable {
       VirtualClusterConfig config, Duration timeout) {
     return new LogFollower<>(
         new UpstreamPoller(config.onTarget(Optional.empty()), timeout),
-        ControlLog.topicFor(config.topicPrefix()),
+        config.controlTopic(),
         false,
         ControlLog::empty,
         ControlLog::apply);

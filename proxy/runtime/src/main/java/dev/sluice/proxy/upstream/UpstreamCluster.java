@@ -366,7 +366,7 @@ public final class UpstreamCluster {
 
   /** Looking for an unknown broker would then only prolong its clients' pause. */
   private boolean expectsStaleRoutes() {
-    return identity.config().hasMoved()
+    return !identity.config().mapId().isEmpty()
         && !brokers.addresses().isEmpty()
         && System.nanoTime() - createdNanos < STALE_ROUTES_PERIOD.toNanos();
   }

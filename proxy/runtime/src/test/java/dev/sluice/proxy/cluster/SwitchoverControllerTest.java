@@ -9,6 +9,7 @@ import dev.sluice.filter.ApiSelector;
 import dev.sluice.lifecycle.Readiness;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
+import dev.sluice.lifecycle.switchover.ControlLog;
 import dev.sluice.lifecycle.switchover.ControlRecord;
 import dev.sluice.lifecycle.switchover.InstancePhase;
 import dev.sluice.lifecycle.switchover.InstanceState;
@@ -24,6 +25,7 @@ import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.config.MapFile;
 import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.SwitchoverFilters;
 import dev.sluice.proxy.config.SwitchoverTarget;
@@ -31,6 +33,7 @@ import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.metrics.ApiUsage;
 import dev.sluice.proxy.reload.ReloadReport;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
+import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.tls.TlsConfig;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -53,6 +56,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The source has broker 1 and the target broker 2. The proxy's clock moves only when told to. */
 class SwitchoverControllerTest {
+
+  private static final String MAP = "first";
 
   private final SwitchoverStubCluster source = new SwitchoverStubCluster("old", 1);
   private final SwitchoverStubCluster target = new SwitchoverStubCluster("new", 2);
@@ -212,7 +217,7 @@ class SwitchoverControllerTest {
   }
 
   @Test
-  void shouldLeaveMapOnlyWhenDrained() throws Exception {
+  void shouldReplaceSwitchoverOnlyWithItsMap() throws Exception {
     var onTarget =
         ConfigOverrides.withUpstream(plain, List.of(target.endpoint()), Optional.empty());
     try (var proxy = moved();
@@ -232,16 +237,74 @@ class SwitchoverControllerTest {
         assertServedBy(target, client);
       }
 
-      awaitResult(proxy.proxy().runToCompletion(NAME, proxy.proxy()::drain));
-      var report = reload(proxy, ConfigOverrides.withClusterId(onTarget, "new"));
-      awaitResult(proxy.proxy().runToCompletion(NAME, proxy.proxy()::start));
-      assertServedBy(target, proxy);
+      assertThat(reload(proxy, withMap("other", Optional.empty())).outcome())
+          .isEqualTo(Outcome.FAILED);
+
+      var report = reload(proxy, withMap(MAP, Optional.empty()));
+
       assertThat(report.outcome()).isEqualTo(Outcome.APPLIED);
-      assertThat(report.warnings()).singleElement().asString().contains("changes the offsets");
-      assertThat(client.awaitData()).isFalse();
-      assertThat(reload(proxy, ConfigOverrides.withClusterId(plain, "old")).outcome())
+      assertThat(report.warnings()).isEmpty();
+      assertServedBy(target, client);
+      assertThat(reload(proxy, ConfigOverrides.withClusterId(onTarget, "new")).outcome())
           .isEqualTo(Outcome.FAILED);
     }
+  }
+
+  @Test
+  void shouldStartWithMapOnlyIfItsClusterConfirmsIt() {
+    target.fenceLog.addAll(List.of("incoming move 0 " + NAME, "arrived later 0 move"));
+    try (var proxy = start(withMap(MAP, Optional.empty()))) {
+      assertThat(failure(proxy)).contains("need map later");
+    }
+    try (var proxy =
+        start(ConfigOverrides.withUpstream(plain, List.of(target.endpoint()), Optional.empty()))) {
+      assertThat(failure(proxy)).contains("need map later", "has no map");
+    }
+    target.denyTopics = true;
+    try (var proxy = start(withMap("later", Optional.empty()))) {
+      assertThat(failure(proxy)).contains("that the map is current", "not allowed");
+    }
+  }
+
+  @Test
+  void shouldReturnToFirstCluster() throws Exception {
+    try (var proxy = moved()) {
+      source.fenceLog.addAll(List.of("prepared - 0 " + NAME, "fenced 1 0 ", "claimed 1 0 "));
+      source.fenceLog.add("incoming %s 2 %s".formatted(ControlLog.topicFor("", MAP), NAME));
+      source.log.add("prepared - 0 ");
+      var back = withSwitchover(plain, source, Optional.empty()).switchover();
+      assertThat(reload(proxy, withMap(MAP, back)).outcome()).isEqualTo(Outcome.APPLIED);
+      assertThat(sync(proxy).phase()).isEqualTo(InstancePhase.READY);
+      assertServedBy(target, proxy);
+
+      source.log.add("started 2 0 back");
+      awaitPhase(proxy, InstancePhase.PAUSED);
+      source.log.add("committed 2 0 ");
+      awaitPhase(proxy, InstancePhase.MOVED);
+
+      for (var earlier : List.of(plain, config, withMap(MAP, Optional.empty()))) {
+        assertThat(reload(proxy, earlier).outcome()).isEqualTo(Outcome.FAILED);
+        assertServedBy(source, proxy);
+      }
+    }
+  }
+
+  /** Returns the configuration after the first move. */
+  private VirtualClusterConfig withMap(String id, Optional<SwitchoverTarget> switchover) {
+    var move = new StubMove(id, "", "old", "new");
+    return new VirtualClusterConfig(
+        plain.name(),
+        plain.drain(),
+        List.of(target.endpoint()),
+        plain.gateways(),
+        plain.limits(),
+        plain.filters(),
+        plain.upstreamTls(),
+        plain.discoveryProperties(),
+        Optional.of("new"),
+        plain.source(),
+        switchover,
+        Optional.of(new MapFile(new FileReference(Path.of(id), id), Optional.of(move), "")));
   }
 
   @Test
@@ -258,7 +321,7 @@ class SwitchoverControllerTest {
 
   @Test
   void shouldNotStartOnSourceThatWasLeft() {
-    source.log.addAll(List.of("prepared - 0 orders", "fenced 1 0 ", "claimed 1 0 "));
+    source.fenceLog.addAll(List.of("prepared - 0 orders", "fenced 1 0 ", "claimed 1 0 "));
     target.log.clear();
     for (var rolledBack : List.of(config, plain)) {
       try (var proxy = start(rolledBack)) {
@@ -269,7 +332,7 @@ class SwitchoverControllerTest {
 
   @Test
   void shouldRefuseClientsOnceSourceShowsThatItWasLeft() throws Exception {
-    source.log.addAll(List.of("prepared - 0 orders", "fenced 1 0 ", "claimed 1 0 "));
+    source.fenceLog.addAll(List.of("prepared - 0 orders", "fenced 1 0 ", "claimed 1 0 "));
     for (var rolledBack : List.of(config, plain)) {
       source.denyTopics = true;
       try (var proxy = serving(rolledBack);
@@ -489,7 +552,8 @@ class SwitchoverControllerTest {
         base.discoveryProperties(),
         base.clusterId(),
         base.source(),
-        Optional.of(switchover));
+        Optional.of(switchover),
+        Optional.empty());
   }
 
   private VirtualClusterConfig withLimits(VirtualClusterConfig base) {
@@ -521,30 +585,61 @@ class SwitchoverControllerTest {
 
     @Override
     public SwitchoverFilters.Move parse(String plan) {
-      return new SwitchoverFilters.Move() {
-        @Override
-        public String sourceClusterId() {
-          return "old";
-        }
+      return plan.equals("back")
+          ? new StubMove("second", MAP, "new", "old")
+          : new StubMove(MAP, "", "old", "new");
+    }
+  }
 
-        @Override
-        public String targetClusterId() {
-          return "new";
-        }
+  private final class StubMove implements SwitchoverFilters.Move {
+    private final String id;
+    private final String previous;
+    private final String from;
+    private final String to;
 
-        @Override
-        public String prefix() {
-          return "";
-        }
+    StubMove(String id, String previous, String from, String to) {
+      this.id = id;
+      this.previous = previous;
+      this.from = from;
+      this.to = to;
+    }
 
-        @Override
-        public List<FilterConfig> filters() {
-          return ScriptedFilter.addTo(plain, mapFilter).filters();
-        }
+    @Override
+    public String mapId() {
+      return id;
+    }
 
-        @Override
-        public void commit(String producers) {}
-      };
+    @Override
+    public String previousMapId() {
+      return previous;
+    }
+
+    @Override
+    public String sourceClusterId() {
+      return from;
+    }
+
+    @Override
+    public String targetClusterId() {
+      return to;
+    }
+
+    @Override
+    public String prefix() {
+      return "";
+    }
+
+    @Override
+    public List<FilterConfig> filters() {
+      return ScriptedFilter.addTo(plain, mapFilter).filters();
+    }
+
+    @Override
+    public void commit(String producers) {}
+
+    @Override
+    public String format() {
+      return id;
     }
   }
 

@@ -3,6 +3,7 @@ package dev.sluice.proxy.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.lifecycle.switchover.FenceLog;
 import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MetadataProbeCodec;
@@ -35,13 +36,16 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.RequestHeader;
 
 /**
- * A cluster of one broker with a log of a switchover. It answers Metadata and that log's Fetch,
- * never answers another Fetch, and echoes other requests.
+ * A cluster of one broker with the logs of a switchover. It answers Metadata and their Fetch, never
+ * answers another Fetch, and echoes other requests.
  */
 final class SwitchoverStubCluster implements AutoCloseable {
 
-  /** The values of the log's records. The topic exists if there are any. */
+  /** The values of the control log's records. The topic exists if there are any. */
   final List<String> log = new CopyOnWriteArrayList<>();
+
+  /** The same for the fence log. */
+  final List<String> fenceLog = new CopyOnWriteArrayList<>();
 
   /** The correlation IDs of the clients' requests. */
   final Queue<Integer> received = new ConcurrentLinkedQueue<>();
@@ -97,8 +101,8 @@ final class SwitchoverStubCluster implements AutoCloseable {
                 api, header.apiVersion(), header.correlationId(), metadata(names)));
       } else if (header.clientId().equals("sluice-switchover")) {
         var request = new FetchRequestData(new ByteBufferAccessor(body), header.apiVersion());
-        var response =
-            fetch((int) request.topics().getFirst().partitions().getFirst().fetchOffset());
+        var topic = request.topics().getFirst();
+        var response = fetch(topic.topic(), (int) topic.partitions().getFirst().fetchOffset());
         client.write(
             KafkaFrames.response(api, header.apiVersion(), header.correlationId(), response));
       } else {
@@ -119,7 +123,7 @@ final class SwitchoverStubCluster implements AutoCloseable {
         .brokers()
         .add(new MetadataResponseBroker().setNodeId(nodeId).setHost("127.0.0.1").setPort(port));
     for (var name : names) {
-      var error = log.isEmpty() ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.NONE;
+      var error = recordsOf(name).isEmpty() ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.NONE;
       metadata
           .topics()
           .add(
@@ -132,8 +136,12 @@ final class SwitchoverStubCluster implements AutoCloseable {
     return metadata;
   }
 
-  private FetchResponseData fetch(int offset) {
-    var values = List.copyOf(log);
+  private List<String> recordsOf(String topic) {
+    return List.copyOf(topic.equals(FenceLog.TOPIC) ? fenceLog : log);
+  }
+
+  private FetchResponseData fetch(String topic, int offset) {
+    var values = recordsOf(topic);
     var records =
         values.stream()
             .skip(offset)

@@ -10,6 +10,7 @@ import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.lifecycle.switchover.ControlLog;
 import dev.sluice.lifecycle.switchover.ControlRecord;
+import dev.sluice.lifecycle.switchover.FenceLog;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.config.LocalClusterConfig;
 import dev.sluice.switchover.SwitchoverPlan;
@@ -80,17 +81,19 @@ class SwitchoverCommandIT {
       var clients = new JavaClients(source.bootstrapServers());
       fill(clients, from);
 
-      var prepare = sluice(0, "prepare");
-      assertThat(prepare.json().path("topics").asText()).isEqualTo("t[.].*");
+      sluice(0, "prepare");
+      assertThat(peers.connectorConfig())
+          .contains("t[.]orders,t[.]payments,t[.]stamped")
+          .doesNotContain("hunter2");
       assertThat(to.listTopics().names().get())
-          .containsOnly(ORDERS, STAMPED, PAYMENTS, ControlLog.topicFor("t."));
+          .containsOnly(ORDERS, STAMPED, PAYMENTS, ControlLog.topicFor("t.", ""), FenceLog.TOPIC);
       peers.startMirror();
 
       try (var consumer = clients.consumer("t.live", Map.of("enable.auto.commit", false))) {
         consumer.subscribe(List.of(STAMPED));
         assertThat(JavaClients.consume(consumer, 10)).hasSize(10);
         refuseAndRepair(from, to, consumer::commitSync);
-        sluice(0, "plan", "--allow-gaps", "--since", "1h");
+        sluice(0, "plan", "--since", "1h");
         interruptBehindFence(peers, from, to);
         finishKilledAttempt(peers, from, to);
       }
@@ -98,7 +101,7 @@ class SwitchoverCommandIT {
       assertThat(setting(to, STAMPED, TIMESTAMP_TYPE).value()).isEqualTo("LogAppendTime");
       assertThat(setting(to, ORDERS, MAX_BYTES).value()).isEqualTo("3000000");
       assertThat(setting(to, ORDERS, "retention.ms").isDefault()).isTrue();
-      assertThat(SwitchoverPlan.parse(peers.readControlLog().plan()).map().topics())
+      assertThat(SwitchoverPlan.parse(peers.readControlLog().plan()).clientMap().map().topics())
           .hasEntrySatisfying(ORDERS, topic -> assertThat(topic.deltas()).startsWith(30L, 0L))
           .hasEntrySatisfying(PAYMENTS, topic -> assertThat(topic.deltas()).containsExactly(5L));
       assertThat(peers.isMirrorRunning()).isFalse();
@@ -138,22 +141,22 @@ class SwitchoverCommandIT {
             "ID t.payer would fail",
             "User alice",
             "ACL ALLOW READ for User:alice",
-            "t.stamped2 is hidden");
+            "t.stamped2 is hidden",
+            "Topic t.payments has gaps");
 
     commit.run();
     Files.writeString(
         dir.resolve("switchover.yaml"),
-        "stoppedTransactionalIds: [ t.pay ]",
+        "stoppedTransactionalIds: [ t.pay ]\nacceptGaps: [ t.payments ]",
         StandardOpenOption.APPEND);
     from.deleteTopics(List.of(STAMPED + "2")).all().get();
     from.deleteAcls(List.of(hiding.toFilter())).all().get();
     to.createAcls(acl).all().get();
     to.alterUserScramCredentials(List.of(user)).all().get();
-    assertThat(sluice(3, "plan").output()).contains("Partition t.payments-0 has gaps");
   }
 
   private void interruptBehindFence(SwitchoverPeers peers, Admin from, Admin to) throws Exception {
-    try (var run = launch("run", "--allow-gaps")) {
+    try (var run = launch("run")) {
       peers.beforeSync(
           () -> {
             try {
@@ -181,12 +184,11 @@ class SwitchoverCommandIT {
     assertRestored(peers, from, to);
 
     killBehindFence(peers, from);
-    assertThat(sluice(0, "run", "--allow-gaps").json().path("phase").asText())
-        .isEqualTo("committed");
+    assertThat(sluice(0, "run").json().path("phase").asText()).isEqualTo("committed");
   }
 
   private void killBehindFence(SwitchoverPeers peers, Admin from) throws Exception {
-    try (var run = launch("run", "--allow-gaps")) {
+    try (var run = launch("run")) {
       peers.beforeSync(
           () -> {
             try {
@@ -284,7 +286,14 @@ class SwitchoverCommandIT {
             AclOperation.ALTER_CONFIGS));
     from.createAcls(both).all().get();
     both.addAll(
-        acls("operator", ResourceType.TOPIC, "t.", AclOperation.CREATE, AclOperation.DELETE));
+        acls(
+            "operator",
+            ResourceType.TOPIC,
+            "t.",
+            AclOperation.CREATE,
+            AclOperation.ALTER,
+            AclOperation.DELETE));
+    both.addAll(acls("operator", ResourceType.TRANSACTIONAL_ID, "t.", AclOperation.WRITE));
     both.addAll(acls("operator", ResourceType.GROUP, "t.", AclOperation.READ));
     to.createAcls(both).all().get();
   }

@@ -7,7 +7,6 @@ import dev.sluice.app.proxy.api.SwitchoverJson;
 import dev.sluice.integration.fixture.ControlLogs;
 import dev.sluice.lifecycle.switchover.ControlLog;
 import dev.sluice.localcluster.LocalCluster;
-import dev.sluice.switchover.Mirror;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -42,6 +41,7 @@ final class SwitchoverPeers implements AutoCloseable {
   private final Admin targetAdmin;
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private volatile boolean mirrorRunning = true;
+  private volatile String connectorConfig = "";
   private volatile Runnable beforeSync = () -> {};
 
   SwitchoverPeers(LocalCluster source, LocalCluster target, Admin targetAdmin) throws IOException {
@@ -60,6 +60,10 @@ final class SwitchoverPeers implements AutoCloseable {
 
   void beforeSync(Runnable action) {
     beforeSync = action;
+  }
+
+  String connectorConfig() {
+    return connectorConfig;
   }
 
   boolean isMirrorRunning() {
@@ -118,8 +122,14 @@ final class SwitchoverPeers implements AutoCloseable {
 
   private void handle(HttpExchange exchange) throws IOException {
     try (exchange) {
-      var body = respond(exchange.getRequestURI().getPath()).getBytes(StandardCharsets.UTF_8);
-      exchange.sendResponseHeaders(200, body.length);
+      var path = exchange.getRequestURI().getPath();
+      if (exchange.getRequestMethod().equals("PUT") && path.endsWith("/config")) {
+        connectorConfig =
+            new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
+      }
+      var body = respond(path).getBytes(StandardCharsets.UTF_8);
+      exchange.sendResponseHeaders(
+          body.length == 0 ? 404 : 200, body.length == 0 ? -1 : body.length);
       exchange.getResponseBody().write(body);
     } catch (ExecutionException | InterruptedException e) {
       throw new IOException(e);
@@ -139,9 +149,8 @@ final class SwitchoverPeers implements AutoCloseable {
         mirrorRunning = path.endsWith("resume");
         yield "{}";
       }
-      case "/connectors/mirror/config" ->
-          Json.serialize(
-              Map.of(Mirror.ID_KEY, Mirror.id(source.clusterId(), target.clusterId(), "t.")));
+      case "/connectors/mirror/config" -> connectorConfig;
+      case "/connectors/mirror/offsets", CLUSTER + "/switchover/copy" -> "{}";
       case "/connectors/mirror/status" ->
           mirrorRunning
               ? "{\"connector\":{\"state\":\"RUNNING\"},\"tasks\":[{\"state\":\"RUNNING\"}]}"
@@ -167,11 +176,12 @@ final class SwitchoverPeers implements AutoCloseable {
             log.attempt(),
             0,
             List.of(new SwitchoverJson.ApiUse(ApiKeys.FETCH.id, (short) 12, "app")),
+            null,
             null));
   }
 
   ControlLog readControlLog() throws ExecutionException, InterruptedException {
-    return ControlLogs.read(target, targetAdmin, "t.");
+    return ControlLogs.read(target, targetAdmin, ControlLog.topicFor("t.", ""));
   }
 
   @Override

@@ -16,6 +16,7 @@ import dev.sluice.localcluster.config.LocalClusterConfig;
 import dev.sluice.localcluster.config.LocalNodeConfig;
 import dev.sluice.localcluster.config.ProcessRole;
 import dev.sluice.localcluster.ports.FreePorts;
+import dev.sluice.switchover.ClientMap;
 import dev.sluice.switchover.SwitchoverPlan;
 import java.io.IOException;
 import java.net.URI;
@@ -76,8 +77,9 @@ class SwitchoverControlLogIT {
       var topic = new SwitchoverMap.Topic(createTopic(source), createTopic(target), List.of(0L));
       var topics = new TreeMap<>(Map.of(TOPIC, topic));
       var map = new SwitchoverMap(source.clusterId(), target.clusterId(), "", 10, topics);
-      var plan = new SwitchoverPlan(map, new SwitchoverPlan.Limits(Map.of()), Map.of()).format();
-      new JavaClients(target.bootstrapServers()).createTopic(ControlLog.topicFor(""), 1, 1);
+      var plan =
+          new SwitchoverPlan(ClientMap.first(map), SwitchoverPlan.Fenced.NONE, Map.of()).format();
+      new JavaClients(target.bootstrapServers()).createTopic(ControlLog.topicFor("", ""), 1, 1);
       append(log, "prepared - 0 ");
 
       try (var instance = start(source, target);
@@ -144,7 +146,7 @@ class SwitchoverControlLogIT {
   }
 
   private static void append(KafkaProducer<String, String> log, String record) throws Exception {
-    log.send(new ProducerRecord<>(ControlLog.topicFor(""), record)).get();
+    log.send(new ProducerRecord<>(ControlLog.topicFor("", ""), record)).get();
   }
 
   private Instance start(LocalCluster source, LocalCluster target) throws IOException {

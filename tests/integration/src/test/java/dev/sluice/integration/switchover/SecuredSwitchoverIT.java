@@ -11,6 +11,7 @@ import dev.sluice.integration.switchover.SwitchoverLoad.Disruption;
 import dev.sluice.integration.switchover.SwitchoverScenario.Scope;
 import dev.sluice.localcluster.mirror.ClusterAging;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -112,6 +113,51 @@ class SecuredSwitchoverIT {
           scenario.instances().relay().heal(HaProxy.SERVERS.getLast());
 
           scenario.load().awaitProgress("the move");
+          scenario.verify(Disruption.NONE);
+        });
+  }
+
+  /** The stopped consumers keep their positions through all three moves. */
+  @Test
+  void shouldMoveThereAndBackAndThereAgain() throws Exception {
+    SwitchoverScenario.run(
+        lab,
+        Scope.TENANT,
+        Layout.BEHIND_HAPROXY,
+        scenario -> {
+          scenario.startLoad("java-idempotent,java-classic,franz-go", 4);
+          var servers = scenario.instances().bootstrapServers();
+          var ledger = new OffsetLedger(servers, lab.clientConfig(SwitchoverLab.APP));
+          for (var topic : List.of("kept", "recreated", "grown")) {
+            ledger.create(topic);
+          }
+          scenario.load().beginEvents();
+
+          for (int move = 0; move < 3; move++) {
+            ledger.age();
+            scenario.addSwitchover();
+            scenario.awaitNoMembersOnTarget();
+            if (move == 1) {
+              var run = scenario.sluiceJson("run", "--yes");
+              assertThat(run.refusals()).singleElement().asString().contains("--delete-old-topics");
+              assertThat(SwitchoverLab.topics(lab.sourceAdmin())).contains(scenario.topic());
+            }
+            scenario.move("--delete-old-topics");
+            scenario.finish();
+
+            ledger.verify(servers);
+            scenario.tryEarlierConfigurations(ledger::verify);
+            if (move == 0) {
+              ledger.create("recreated");
+            } else if (move == 1) {
+              ledger.addSecondPartition("grown");
+              scenario.instances().stop(0);
+              scenario.instances().start();
+            }
+          }
+
+          scenario.load().releaseConsumers();
+          scenario.load().awaitProgress("three moves");
           scenario.verify(Disruption.NONE);
         });
   }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.integration.fixture.SluiceProcess;
-import dev.sluice.integration.fixture.Subprocess;
 import dev.sluice.integration.switchover.SwitchoverInstances.Layout;
 import dev.sluice.integration.switchover.SwitchoverLoad.Disruption;
 import dev.sluice.integration.switchover.SwitchoverScenario.Scope;
@@ -21,7 +20,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Sends SIGKILL to the command or an instance in each phase. The first two phases are exact,
- * because the command is waiting for its {@code stopCommand}. The others are found by polling the
+ * because the command is waiting for the mirror to stop. The others are found by polling the
  * clusters, so on a busy machine the kill can come a step later; the output says when it did.
  */
 @Tag("acceptance")
@@ -103,12 +102,12 @@ class SwitchoverCrashIT {
   }
 
   private interface Crashes {
-    void run(SwitchoverScenario scenario, MirrorCommands mirror) throws Exception;
+    void run(SwitchoverScenario scenario, MirrorRelay mirror) throws Exception;
   }
 
   /** Plans a switchover, lets it crash, and finishes it with {@code run}. */
   private void runScenario(Layout instances, Crashes crashes) throws Exception {
-    Subprocess.assumeInstalled("curl");
+
     SwitchoverScenario.run(
         lab,
         Scope.TENANT,
@@ -116,7 +115,7 @@ class SwitchoverCrashIT {
         scenario -> {
           scenario.startLoad("java-idempotent,java-classic", 50);
           scenario.prepare();
-          try (var mirror = new MirrorCommands(lab.mirror(), scenario.connector())) {
+          try (var mirror = new MirrorRelay(lab.mirror(), scenario.connector())) {
             scenario.configureMirror(mirror.yaml());
             scenario.plan();
             crashes.run(scenario, mirror);
@@ -129,7 +128,7 @@ class SwitchoverCrashIT {
 
   /** Runs the command up to the phase and kills the victim. A killed instance is started again. */
   private static void kill(
-      SwitchoverScenario scenario, MirrorCommands mirror, Victim victim, Phase phase)
+      SwitchoverScenario scenario, MirrorRelay mirror, Victim victim, Phase phase)
       throws Exception {
     for (int attempt = 1; attempt <= SwitchoverScenario.MAX_ATTEMPTS; attempt++) {
       var gate = mirror.holdNextStop(phase != Phase.PAUSED);

@@ -23,7 +23,7 @@ class SwitchoverDemoIT {
 
       assertThat(status).as(demo.output()).isZero();
       assertThat(demo.output())
-          .contains("java-idempotent", "java-classic", "PASSED")
+          .contains("java-idempotent", "java-classic", "Moving back", "PASSED")
           .doesNotContain(" WARN ", " ERROR ");
       assertThat(demo.output().lines()).hasSizeLessThanOrEqualTo(20);
     }

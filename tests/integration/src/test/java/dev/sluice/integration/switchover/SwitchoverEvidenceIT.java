@@ -6,15 +6,19 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.sluice.app.HeadlessBrowser;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.switchover.SwitchoverInstances.Layout;
 import dev.sluice.integration.switchover.SwitchoverScenario.Scope;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
@@ -28,13 +32,17 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.quota.ClientQuotaAlteration;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.assertj.core.api.SoftAssertions;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -47,7 +55,7 @@ class SwitchoverEvidenceIT {
 
   private static final String TOPIC = "orders";
   private static final String OWN_TOPICS = "__sluice_switchover_";
-  private static final String[] EVERY_OPTION = {"--since", "1h", "--allow-gaps"};
+  private static final String ALL_GAPS = "acceptGaps: [ '*' ]";
 
   /** So that a hundred records are more than one fetch, and {@code --since} skips some. */
   private static final int VALUE_BYTES = 30_000;
@@ -92,12 +100,18 @@ class SwitchoverEvidenceIT {
           lab.mirror().stop(scenario.connector());
           getResult(lab.targetAdmin().deleteTopics(List.of(topic)).all());
           await().until(() -> !SwitchoverLab.topics(lab.targetAdmin()).contains(topic));
-          scenario.prepareTarget();
           lab.mirror().resume(scenario.connector());
           write(topic, 100, 110, Duration.ZERO);
           awaitCopy(topic, 10);
 
           assertRefusedWhateverTheOptions(scenario, topic);
+
+          var recopy = scenario.sluice("recopy", topic);
+          assertThat(recopy.status()).as(recopy.output()).isZero();
+          scenario.move();
+          awaitCopy(topic, 110);
+          assertThat(scenario.sluice("recopy", topic).output()).contains("has already moved");
+          awaitCopy(topic, 110);
         });
   }
 
@@ -131,13 +145,14 @@ class SwitchoverEvidenceIT {
 
   private static void assertRefusedWhateverTheOptions(SwitchoverScenario scenario, String topic)
       throws Exception {
+    scenario.configure(ALL_GAPS);
     for (var exit :
-        List.of(scenario.sluiceJson("plan", EVERY_OPTION), scenario.sluiceJson("run"))) {
+        List.of(scenario.sluiceJson("plan", "--since", "1h"), scenario.sluiceJson("run"))) {
       assertThat(exit.status()).as(exit.output()).isEqualTo(3);
       assertThat(exit.refusals())
           .singleElement()
           .asString()
-          .contains(topic, "Copy the topic again")
+          .contains("sluice switchover recopy " + topic)
           .doesNotContain("--");
     }
   }
@@ -148,10 +163,11 @@ class SwitchoverEvidenceIT {
         Map.of(),
         (scenario, topic) -> {
           write(topic, 0, 10, Duration.ZERO);
-          var config = scenario.prepareTarget();
+          mirror(scenario, topic, 10);
+          var config =
+              lab.mirror().request("GET", "/connectors/" + scenario.connector() + "/config", "");
           lab.mirror()
               .create(scenario.connector(), config.replace(":" + scenario.prefix(), ":other."));
-          awaitCopy(topic, 10);
 
           var run = scenario.sluiceJson("run");
 
@@ -189,10 +205,8 @@ class SwitchoverEvidenceIT {
               lab.sourceAdmin()
                   .deleteRecords(Map.of(first(topic), RecordsToDelete.beforeOffset(20)))
                   .all());
-          scenario.declareStopped(id);
-
-          scenario.plan("--allow-gaps");
-          scenario.move("--allow-gaps");
+          scenario.configure("stoppedTransactionalIds: [ '" + id + "' ]", ALL_GAPS);
+          scenario.move();
 
           var clients = new JavaClients(scenario.instances().bootstrapServers());
           try (var group = clients.consumer("stopped", Map.of());
@@ -281,8 +295,11 @@ class SwitchoverEvidenceIT {
           write(topic, 0, 10, Duration.ZERO);
           mirror(scenario, topic, 10);
           scenario.plan();
-          scenario.configureMirror("{ stopCommand: 'false', startCommand: 'true' }");
-          assertThat(scenario.sluiceJson("run").phase()).isEqualTo("aborted");
+          try (var relay = new MirrorRelay(lab.mirror(), scenario.connector())) {
+            scenario.configureMirror(relay.yaml());
+            relay.holdNextStop(false).proceed().complete(false);
+            assertThat(scenario.sluiceJson("run").phase()).isEqualTo("aborted");
+          }
 
           for (var name : ownTopics(lab.targetAdmin())) {
             getResult(
@@ -329,7 +346,7 @@ class SwitchoverEvidenceIT {
           instances.kill(0);
           getResult(lab.targetAdmin().deleteTopics(ownTopics(lab.targetAdmin())).all());
           await().until(() -> ownTopics(lab.targetAdmin()).isEmpty());
-          scenario.configureSwitchover();
+          instances.configure(lab.source(), scenario.switchoverYaml());
           softly
               .assertThat(instances.tryStart())
               .as("a cleanup on the target")
@@ -358,16 +375,20 @@ class SwitchoverEvidenceIT {
               JavaClients.produce(producer, "connect-configs", 1);
             }
           }
+          scenario.addSwitchover();
           assertThat(scenario.sluice("prepare").output())
               .contains("connect-configs had records on the target");
+          assertThat(scenario.sluice("recopy", "connect-configs").status()).isEqualTo(3);
+          awaitCopy("connect-configs", 1);
 
-          getResult(lab.sourceAdmin().deleteTopics(List.of("connect-configs")).all());
-          await().until(() -> SwitchoverLab.topics(lab.sourceAdmin()).isEmpty());
+          scenario.configure("excludedTopics: [ connect-configs ]");
+          new JavaClients(lab.source().bootstrapServers()).createTopic(TOPIC, 1, 2);
           scenario.prepareTarget();
           var names = ownTopics(lab.sourceAdmin());
           var admin = new JavaClients(scenario.instances().bootstrapServers()).admin();
           try {
-            assertThat(getResult(admin.listTopics().names())).isEmpty();
+            assertThat(getResult(admin.listTopics().names()))
+                .containsOnly(TOPIC, "connect-configs");
             var deletion = admin.deleteTopics(names).all();
             await()
                 .until(
@@ -379,6 +400,173 @@ class SwitchoverEvidenceIT {
           }
           assertThat(ownTopics(lab.sourceAdmin())).isNotEmpty().isEqualTo(names);
         });
+  }
+
+  @Test
+  void shouldListEveryObstacleBeforeCopyAndThenMoveUntidyCluster() throws Exception {
+    SwitchoverScenario.run(
+        lab,
+        Scope.WHOLE_CLUSTER,
+        Layout.ONE,
+        scenario -> {
+          var direct = new JavaClients(lab.source().bootstrapServers());
+          var mirrored =
+              List.of(
+                  "heartbeats", "mm2-offset-syncs.dr.internal", "dr.checkpoints.internal", ".dot");
+          for (var topic :
+              Stream.concat(mirrored.stream(), Stream.of(TOPIC, "empty", "payments")).toList()) {
+            direct.createTopic(topic, 1, 2);
+          }
+          write(TOPIC, 0, 10, Duration.ZERO);
+          try (var producer = direct.producer(Map.of("transactional.id", "old-payer"))) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            JavaClients.produce(producer, "payments", 2);
+            producer.commitTransaction();
+          }
+          var clients = new JavaClients(scenario.instances().bootstrapServers());
+          try (var live = clients.consumer("live", Map.of("enable.auto.commit", false))) {
+            live.subscribe(List.of(TOPIC, "empty"));
+            assertThat(JavaClients.consume(live, 10)).hasSize(10);
+            scenario.addSwitchover();
+
+            var refused = scenario.sluice("plan");
+            assertThat(refused.status()).isEqualTo(3);
+            assertThat(refused.output())
+                .contains(mirrored.stream().map(topic -> topic + " cannot move").toList())
+                .contains(
+                    "payments has gaps",
+                    "ID old-payer",
+                    "its partition orders-0",
+                    "after a crash: live")
+                .doesNotContain("empty-0");
+            assertThat(getResult(lab.targetAdmin().listTopics().names())).isEmpty();
+
+            scenario.configure(
+                "excludedTopics: [ heartbeats, '*.internal', .dot ]",
+                "acceptGaps: [ payments ]",
+                "stoppedTransactionalIds: [ old-, " + SwitchoverLab.TENANTS + " ]");
+            var run = scenario.sluiceJson("run");
+            assertThat(run.refusals())
+                .singleElement()
+                .asString()
+                .contains("set its offset on the target");
+            var position = Map.of(first(TOPIC), new OffsetAndMetadata(10));
+            getResult(lab.targetAdmin().alterConsumerGroupOffsets("live", position).all());
+            assertThat(scenario.sluice("plan").output())
+                .contains("can move", "Topic heartbeats stays on the source");
+            scenario.move();
+          }
+
+          assertThat(
+                  getResult(
+                      lab.targetAdmin()
+                          .listConsumerGroupOffsets("live")
+                          .partitionsToOffsetAndMetadata()))
+              .isEqualTo(
+                  Map.of(
+                      first(TOPIC),
+                      new OffsetAndMetadata(10),
+                      first("empty"),
+                      new OffsetAndMetadata(0)));
+          assertThat(SwitchoverLab.topics(lab.targetAdmin()))
+              .containsOnly(TOPIC, "empty", "payments");
+          write("heartbeats", 0, 1, Duration.ZERO);
+        });
+  }
+
+  @Test
+  void shouldShowProgressSurviveInterruptionAndFollowTopics(@TempDir Path browserDir)
+      throws Exception {
+    withTopic(
+        Map.of(),
+        (scenario, topic) -> {
+          var direct = new JavaClients(lab.source().bootstrapServers());
+          var recreated = scenario.prefix() + "recreated";
+          var created = scenario.prefix() + "created";
+          direct.createTopic(recreated, 1, 2);
+          write(recreated, 0, 5, Duration.ZERO);
+          var value = new byte[100_000];
+          for (int i = 0; i < 40; i++) {
+            new Random(i).nextBytes(value);
+            send(topic, "none", value);
+          }
+          scenario.addSwitchover();
+
+          limitMirror(100_000.0);
+          try (var run = scenario.startCommand(Map.of(), "run");
+              var browser = HeadlessBrowser.start(browserDir)) {
+            run.awaitOutput("Copying: ");
+            browser.open(scenario.instances().managementUrls().getFirst() + "/#/clusters/orders");
+            browser.awaitText("main", " MB, ");
+            run.kill();
+          } finally {
+            limitMirror(null);
+          }
+          assertThat(scenario.isCommitted()).isFalse();
+          getResult(lab.sourceAdmin().deleteTopics(List.of(recreated)).all());
+          direct.createTopic(recreated, 1, 2);
+          write(recreated, 5, 8, Duration.ZERO);
+          scenario.prepareTarget();
+
+          try (var relay = new MirrorRelay(lab.mirror(), scenario.connector())) {
+            scenario.configureMirror(relay.yaml());
+            var gate = relay.holdNextStop(true);
+            var run = scenario.startCommand(Map.of(), "run");
+            await()
+                .atMost(Duration.ofMinutes(3))
+                .until(() -> gate.reached().isDone() || run.exitsWithin(Duration.ZERO));
+            direct.createTopic(created, 1, 2);
+            write(created, 0, 2, Duration.ZERO);
+            gate.proceed().complete(true);
+            var exit = scenario.awaitExit(run);
+            assertThat(exit.status()).as(exit.output()).isZero();
+            assertThat(exit.output()).contains("Aborting attempt");
+          }
+          awaitCopy(topic, 40);
+          awaitCopy(recreated, 3);
+          awaitCopy(created, 2);
+        });
+  }
+
+  @Test
+  void shouldNotDeleteLeftoverThatHasGrown() throws Exception {
+    withTopic(
+        Map.of(),
+        (scenario, topic) -> {
+          write(topic, 0, 10, Duration.ZERO);
+          scenario.addSwitchover();
+          scenario.move();
+          scenario.finish();
+          scenario.addSwitchover();
+          var resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+          for (var limit : List.of("1000000", "0")) {
+            var change = new AlterConfigOp(new ConfigEntry("max.message.bytes", limit), OpType.SET);
+            getResult(
+                lab.sourceAdmin().incrementalAlterConfigs(Map.of(resource, List.of(change))).all());
+            if (!limit.equals("0")) {
+              await()
+                  .atMost(JavaClients.TIMEOUT)
+                  .ignoreExceptions()
+                  .untilAsserted(() -> send(topic, "none", new byte[1]));
+            }
+          }
+
+          var prepare = scenario.sluiceJson("prepare", "--delete-old-topics");
+
+          assertThat(prepare.refusals()).singleElement().asString().contains("nowhere else");
+          assertThat(SwitchoverLab.topics(lab.sourceAdmin())).contains(topic);
+        });
+  }
+
+  private void limitMirror(@Nullable Double bytesPerSecond) throws Exception {
+    var everyone =
+        new ClientQuotaEntity(Collections.singletonMap(ClientQuotaEntity.CLIENT_ID, null));
+    var limit = new ClientQuotaAlteration.Op("producer_byte_rate", bytesPerSecond);
+    getResult(
+        lab.targetAdmin()
+            .alterClientQuotas(List.of(new ClientQuotaAlteration(everyone, List.of(limit))))
+            .all());
   }
 
   private interface TopicBody {
@@ -443,7 +631,7 @@ class SwitchoverEvidenceIT {
   }
 
   private void mirror(SwitchoverScenario scenario, String topic, long records) throws Exception {
-    lab.mirror().create(scenario.connector(), scenario.prepareTarget());
+    scenario.prepareTarget();
     awaitCopy(topic, records);
   }
 

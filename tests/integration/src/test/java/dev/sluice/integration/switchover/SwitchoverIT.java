@@ -1,13 +1,13 @@
 package dev.sluice.integration.switchover;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.audit.config.AuditRunId;
 import dev.sluice.audit.ledger.RecordPayload;
 import dev.sluice.integration.availability.HaProxy;
 import dev.sluice.integration.fixture.JavaClients;
-import dev.sluice.integration.fixture.Subprocess;
 import dev.sluice.integration.switchover.PositionedConsumer.Kind;
 import dev.sluice.integration.switchover.SwitchoverInstances.Layout;
 import dev.sluice.integration.switchover.SwitchoverLoad.Disruption;
@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.utils.Bytes;
 import org.apache.kafka.streams.KafkaStreams;
@@ -207,9 +208,9 @@ class SwitchoverIT {
 
   /** The command cannot commit, because one of its ways to the instance stops responding. */
   private void killCommandBehindFence(SwitchoverScenario scenario) throws Exception {
-    Subprocess.assumeInstalled("curl");
+
     int port = FreePorts.allocate();
-    try (var mirror = new MirrorCommands(lab.mirror(), scenario.connector());
+    try (var mirror = new MirrorRelay(lab.mirror(), scenario.connector());
         var api = scenario.instances().relayManagementApi(port)) {
       scenario.configure(mirror.yaml(), List.of("http://127.0.0.1:" + port), "");
       var gate = mirror.holdNextStop(true);
@@ -251,6 +252,62 @@ class SwitchoverIT {
             awaitCount(restored, count -> count == records);
           }
         });
+  }
+
+  /** The second application lags, so it resumes in the middle of a log with gaps. */
+  @Test
+  void shouldProcessEachRecordOnceInChainedExactlyOnceApplications(@TempDir Path stateDir)
+      throws Exception {
+    SwitchoverScenario.run(
+        lab,
+        Scope.TENANT,
+        Layout.ONE,
+        scenario -> {
+          var chain = new StreamsChain(scenario.instances().bootstrapServers(), stateDir);
+          chain.write(100);
+          chain.runFirst();
+          chain.runSecond();
+          chain.write(200);
+          chain.runFirst();
+          var clients = new JavaClients(scenario.instances().bootstrapServers());
+          var zombie = clients.producer(Map.of("transactional.id", "chain-zombie"));
+          try {
+            zombie.initTransactions();
+            try (var successor = clients.producer(Map.of("transactional.id", "chain-zombie"))) {
+              successor.initTransactions();
+            }
+            var prefix = scenario.prefix();
+            scenario.configure(
+                "stoppedTransactionalIds: [ '%schain-' ]".formatted(prefix),
+                "acceptGaps: [ '%schain-*' ]".formatted(prefix));
+            scenario.addSwitchover();
+            scenario.move();
+            scenario.finish();
+
+            for (int attempt = 0; attempt < 2; attempt++) {
+              assertThatThrownBy(() -> writeTransaction(zombie))
+                  .isInstanceOfAny(KafkaException.class, IllegalStateException.class);
+            }
+          } finally {
+            zombie.close(Duration.ZERO);
+          }
+          chain.write(50);
+          chain.runFirst();
+          chain.runSecond();
+          chain.assertOutputAsWithoutMove();
+        });
+  }
+
+  /** Aborts after an error, as an application does to get a new epoch. */
+  private static void writeTransaction(KafkaProducer<String, String> producer) {
+    producer.beginTransaction();
+    try {
+      var _ = producer.send(new ProducerRecord<>(StreamsChain.MIDDLE, "zombie", "zombie"));
+      producer.commitTransaction();
+    } catch (KafkaException e) {
+      producer.abortTransaction();
+      throw e;
+    }
   }
 
   /**

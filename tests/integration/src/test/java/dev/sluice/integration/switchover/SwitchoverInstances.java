@@ -39,6 +39,7 @@ final class SwitchoverInstances implements AutoCloseable {
   private final String prefix;
   private final Path dir;
   private final List<String> hosts;
+  private final List<Upstream> history = new ArrayList<>();
   private final @Nullable HaProxy haProxy;
   private final @Nullable ResponseDroppingRelay relay;
 
@@ -96,6 +97,19 @@ final class SwitchoverInstances implements AutoCloseable {
 
   /** Writes the configuration files, with one more line for the virtual cluster. */
   void configure(LocalCluster upstream, String line) throws IOException {
+    configure(new Upstream(lab.upstreamYaml(upstream), line));
+  }
+
+  /** The value of {@code targetCluster}, and one more line for the virtual cluster. */
+  record Upstream(String targetCluster, String line) {}
+
+  /** Returns every configuration so far, ending with the current one. */
+  List<Upstream> history() {
+    return List.copyOf(history);
+  }
+
+  void configure(Upstream upstream) throws IOException {
+    history.add(upstream);
     for (int instance = 0; instance < hosts.size(); instance++) {
       Files.writeString(
           configFile(instance),
@@ -125,8 +139,8 @@ final class SwitchoverInstances implements AutoCloseable {
                       : "filterDefinitions: [ { name: tenant, type: TopicPrefix, config: { prefix: '%s' } } ]"
                           .formatted(prefix),
                   prefix.isEmpty() ? "" : "tenant",
-                  lab.upstreamYaml(upstream),
-                  line,
+                  upstream.targetCluster(),
+                  upstream.line(),
                   bootstrapServers(),
                   hosts.get(instance),
                   LAST_BROKER_ID,
@@ -186,11 +200,13 @@ final class SwitchoverInstances implements AutoCloseable {
     process(instance).kill();
   }
 
+  /** Reloads each instance, which must keep all its connections. */
   void reload() throws InterruptedException {
     for (int instance = 0; instance < hosts.size(); instance++) {
       try (var client = client(instance)) {
         var result = client.postForOutcome("/api/v1/reload", "");
         assertThat(result.path("outcome").asText()).as(result::toString).isEqualTo("applied");
+        assertThat(result.toString()).doesNotContain("must reconnect");
       }
     }
   }
@@ -213,6 +229,12 @@ final class SwitchoverInstances implements AutoCloseable {
           .until(() -> process.exitsWithin(Duration.ZERO) || isReady(client));
     }
     return process.output();
+  }
+
+  boolean isServing(int instance) throws InterruptedException {
+    try (var client = client(instance)) {
+      return isReady(client);
+    }
   }
 
   String output(int instance) {

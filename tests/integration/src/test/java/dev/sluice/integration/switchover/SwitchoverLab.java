@@ -80,6 +80,21 @@ final class SwitchoverLab implements AutoCloseable {
     targetAdmin = new JavaClients(clusters.target().bootstrapServers()).admin();
   }
 
+  private SwitchoverLab(SwitchoverLab forward) {
+    clusters =
+        new MirroredClusters(
+            /* source= */ forward.target(), /* target= */ forward.source(), forward.mirror());
+    sourceVersion = KafkaVersion.V4_4;
+    keys = forward.keys;
+    sourceAdmin = forward.targetAdmin;
+    targetAdmin = forward.sourceAdmin;
+  }
+
+  /** Returns a view in which the clusters have exchanged their roles. Do not close it. */
+  SwitchoverLab reversed() {
+    return new SwitchoverLab(this);
+  }
+
   static SwitchoverLab small() throws Exception {
     return new SwitchoverLab(
         MirroredClusters.startSmall(KafkaVersion.V4_4.classpath(), mirrorClasspath()),

@@ -16,8 +16,11 @@ import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.integration.switchover.PositionedConsumer.Kind;
 import dev.sluice.integration.switchover.SwitchoverInstances.Layout;
+import dev.sluice.integration.switchover.SwitchoverInstances.Upstream;
 import dev.sluice.lifecycle.switchover.ControlLog;
+import dev.sluice.lifecycle.switchover.FenceLog;
 import dev.sluice.localcluster.mirror.ClusterAging;
+import dev.sluice.switchover.CommittedMap;
 import dev.sluice.switchover.SwitchoverPlan;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,12 +35,14 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.ProducerState;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 
@@ -80,7 +85,11 @@ final class SwitchoverScenario {
     }
   }
 
-  private final SwitchoverLab lab;
+  private SwitchoverLab lab;
+
+  /** The ID of the map that the source is served with. */
+  private String previousMap = "";
+
   private final String name;
   private final String prefix;
   private final Path dir;
@@ -115,6 +124,7 @@ final class SwitchoverScenario {
       try {
         scenario.configureMirror(scenario.connectYaml());
         instances.start();
+        lab.mirror().awaitReady();
         body.run(scenario);
       } finally {
         scenario.deleteConnector();
@@ -192,11 +202,9 @@ final class SwitchoverScenario {
     configure(mirror, instances.managementUrls(), "");
   }
 
-  void declareStopped(String transactionalId) throws IOException {
-    configure(
-        connectYaml(),
-        instances.managementUrls(),
-        "stoppedTransactionalIds: [ '" + transactionalId + "' ]");
+  /** Writes the command's file with more lines. */
+  void configure(String... lines) throws IOException {
+    configure(connectYaml(), instances.managementUrls(), String.join("\n", lines));
   }
 
   String connectYaml() {
@@ -239,36 +247,70 @@ final class SwitchoverScenario {
     log("the clients are running");
   }
 
-  /** Runs {@code prepare} and starts the mirror with the configuration that it prints. */
+  /** Prepares, and waits until the mirror and the groups have passed the current log ends. */
   void prepare() throws Exception {
-    startMirror(prepareTarget());
+    var ends = SwitchoverLab.offsets(lab.sourceAdmin(), topics(), OffsetSpec.latest());
+    prepareTarget();
+    awaitMirror();
+    load.awaitCommitted(ends);
+    log("the mirror has caught up");
   }
 
-  /**
-   * Runs {@code prepare}, gives the instances the target, and returns the mirror's configuration.
-   */
-  String prepareTarget() throws Exception {
+  /** Gives the instances the target, and runs {@code prepare}. */
+  void prepareTarget() throws Exception {
+    addSwitchover();
     var prepare = sluice("prepare");
     assertThat(prepare.status()).as(prepare.output()).isZero();
+  }
+
+  /** Makes the first edit, unless it has been made. */
+  void addSwitchover() throws Exception {
     if (instances.serving().contains("")) {
-      configureSwitchover();
+      instances.configure(
+          new Upstream(instances.history().getLast().targetCluster(), switchoverYaml()));
       instances.reload();
     }
-    return prepare.stdout();
   }
 
-  void configureSwitchover() throws IOException {
+  String switchoverYaml() {
+    return "switchover: { to: %s }".formatted(lab.upstreamYaml(lab.target()));
+  }
+
+  /** Runs {@code finish}, and makes the last edit. The next move leads back. */
+  void finish() throws Exception {
+    var finish = sluiceJson("finish");
+    assertThat(finish.status()).as(finish.output()).isZero();
+    assertThat(lab.mirror().request("GET", "/connectors", "")).doesNotContain(connector());
+    assertThat(finish.json().path("bootstrapServers").asText())
+        .isEqualTo(lab.servers(lab.target()));
+    var map = Path.of(finish.json().path("map").asText());
     instances.configure(
-        lab.source(), "switchover: { to: %s }".formatted(lab.upstreamYaml(lab.target())));
+        new Upstream("{ map: '" + map + "'," + lab.upstreamYaml(lab.target()).substring(1), ""));
+    instances.reload();
+    assertThat(sluiceJson("status").phase()).isEqualTo("finished");
+
+    previousMap = CommittedMap.parse(Files.readString(map)).clientMap().id();
+    lab = lab.reversed();
+    configure();
   }
 
-  /** Starts the mirror, and waits until it and the groups have passed the current log ends. */
+  /** Waits until the members that a move has taken away from the target have expired there. */
+  void awaitNoMembersOnTarget() {
+    await("the session timeout")
+        .atMost(Duration.ofMinutes(3))
+        .until(
+            () ->
+                getResult(lab.targetAdmin().listGroups().all()).stream()
+                    .filter(group -> group.groupId().startsWith(prefix))
+                    .allMatch(group -> group.groupState().equals(Optional.of(GroupState.EMPTY))));
+  }
+
+  /** Starts a mirror of the test's own, and waits as {@link #prepare} does. */
   void startMirror(String config) throws Exception {
     var ends = SwitchoverLab.offsets(lab.sourceAdmin(), topics(), OffsetSpec.latest());
     lab.mirror().create(connector(), config);
     awaitMirror();
     load.awaitCommitted(ends);
-    log("the mirror has caught up");
   }
 
   /** Returns the brokers' names of the clients' topics. */
@@ -365,7 +407,7 @@ final class SwitchoverScenario {
 
   /** Releases the waiting consumers, and checks the clients, the fence and the producer IDs. */
   void checkAfterMove() throws Exception {
-    var map = SwitchoverPlan.parse(controlLog().plan()).map();
+    var map = SwitchoverPlan.parse(controlLog().plan()).clientMap().map();
     assertThat(map.epochShift()).as("epoch shift of an aged source").isGreaterThan(5);
     assertThat(map.topics())
         .hasEntrySatisfying(
@@ -403,6 +445,30 @@ final class SwitchoverScenario {
       unlisted.close();
       throw e;
     }
+  }
+
+  /**
+   * Starts an instance with each earlier configuration, and checks it unless it refuses to start.
+   */
+  void tryEarlierConfigurations(ServingCheck check) throws Exception {
+    var earlier = instances.history().subList(0, instances.history().size() - 1);
+    try (var instance = new SwitchoverInstances(lab, Layout.ONE, prefix, dir.resolve("earlier"))) {
+      for (int i = 0; i < earlier.size(); i++) {
+        instance.configure(earlier.get(i));
+        var output = instance.tryStart();
+        log("configuration " + i + (instance.isServing(0) ? " serves" : " is refused"));
+        if (instance.isServing(0)) {
+          check.run(instance.bootstrapServers());
+        } else {
+          assertThat(output).contains(FenceLog.TOPIC);
+        }
+        instance.kill(0);
+      }
+    }
+  }
+
+  interface ServingCheck {
+    void run(String bootstrapServers) throws Exception;
   }
 
   /** Requires the fence's own error, so that a failure for another reason does not pass. */
@@ -448,11 +514,11 @@ final class SwitchoverScenario {
   }
 
   private ControlLog controlLog() throws Exception {
-    return ControlLogs.read(lab.target(), lab.targetAdmin(), prefix);
+    return ControlLogs.read(lab.target(), lab.targetAdmin(), controlTopic());
   }
 
   String controlTopic() {
-    return ControlLog.topicFor(prefix);
+    return ControlLog.topicFor(prefix, previousMap);
   }
 
   Exit sluiceJson(String command, String... options) throws Exception {

@@ -13,6 +13,8 @@ enum CutoverInvariant {
   /** At the commit, the target has no record that the source had deleted before the pause. */
   NO_DELETED_RECORD,
 
+  /** After a commit, no earlier configuration would serve either cluster. */
+  NO_OUTDATED_MAP,
   /** A producer behind a listed instance gets only retriable errors. */
   NO_FATAL_ERROR,
 

@@ -50,7 +50,13 @@ final class CutoverMutants {
                 (state, result) ->
                     new Result.OnSource(
                         new FenceLog(
-                            "", 0, FenceLog.State.CLAIMED, "", state.attempt().id(), "")))),
+                            "",
+                            0,
+                            FenceLog.State.CLAIMED,
+                            Set.of(),
+                            "",
+                            state.attempt().id(),
+                            "")))),
         new Mutant<>(
             "reopens the source although its abort may have lost",
             unsafe,
@@ -104,6 +110,24 @@ final class CutoverMutants {
               @Override
               public boolean mayBeFenced(InstanceState state, Instant now) {
                 return now.isBefore(state.pauseEnd().plusSeconds(2));
+              }
+            }),
+        new Mutant<CutoverUnderTest>(
+            "forgets the previous move's producers",
+            Set.of(CutoverInvariant.EXACTLY_ONCE, CutoverInvariant.NO_FATAL_ERROR),
+            new Real() {
+              @Override
+              public ProducerTable inherit(ProducerTable own, ProducerTable previous) {
+                return own;
+              }
+            }),
+        new Mutant<CutoverUnderTest>(
+            "asks only whether the cluster has been left",
+            CutoverInvariant.NO_OUTDATED_MAP,
+            new Real() {
+              @Override
+              public boolean refuses(FenceLog log, String map) {
+                return log.isUnfinished();
               }
             }),
         new Mutant<CutoverUnderTest>(

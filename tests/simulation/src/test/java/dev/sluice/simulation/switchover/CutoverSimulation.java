@@ -13,6 +13,8 @@ import dev.sluice.simulation.VirtualTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -24,6 +26,9 @@ import java.util.function.Supplier;
  *
  * <p>Idempotent producers write through the listed instances, and another writes to the source
  * whatever the logs say.
+ *
+ * <p>Some runs move there, back and there again. A command crashes in each move, producers can
+ * sleep through one, and instances try to start with earlier configurations.
  */
 final class CutoverSimulation implements Simulation {
 
@@ -36,13 +41,16 @@ final class CutoverSimulation implements Simulation {
   private final SeededRandom random;
   private final CutoverUnderTest logic;
   private final boolean traced;
-  private final SimClusters clusters;
+  private final int moves;
+  private final Set<Integer> deletedEarlier = new HashSet<>();
   private final List<SimInstance> instances;
   private final List<SimProducer> producers;
   private final List<SimCommand> commands = new ArrayList<>();
   private final List<Integer> acknowledged = new ArrayList<>();
   private final boolean directProducer;
   private final boolean carelessOperator;
+
+  private SimClusters clusters;
 
   /** Divides the probability of every fault; 0 turns them off. */
   private int calmness;
@@ -55,9 +63,9 @@ final class CutoverSimulation implements Simulation {
     this.random = new SeededRandom(seed);
     this.logic = logic;
     this.traced = traced;
-    this.calmness = random.between(1, 5);
+    this.moves = random.oneIn(5) ? 3 : 1;
     this.directProducer = random.oneIn(3);
-    this.carelessOperator = random.oneIn(4);
+    this.carelessOperator = moves == 1 && random.oneIn(3);
     this.clusters = new SimClusters(time, random, this::lag, this::pollSoon);
     this.instances = List.of(new SimInstance(this), new SimInstance(this));
     this.producers =
@@ -68,13 +76,25 @@ final class CutoverSimulation implements Simulation {
 
   @Override
   public void run() {
-    clusters.controlLog.prepare();
-    clusters.fenceLog.prepare();
-    instances.forEach(SimInstance::poll);
+    move();
+    while (clusters.move + 1 < moves) {
+      deletedEarlier.addAll(clusters.deletedOnSource());
+      clusters = new SimClusters(clusters);
+      move();
+    }
+  }
+
+  private void move() {
+    calmness = random.between(1, 5);
+    clusters.prepare();
+    instances.forEach(SimInstance::reconfigure);
     for (int i = random.between(0, 8); i > 0; i--) {
       random.oneOf(producers).produce();
     }
     var start = time.now();
+    if (hasSeveralMoves()) {
+      startCommand(true, random.oneOf(List.copyOf(EnumSet.range(Step.CHECK, Step.FINISH))));
+    }
     for (int i = random.between(1, 6); i > 0; i--) {
       start = start.plus(random.durationMs(0, random.oneOf(List.of(1_500, 8_000, 60_000))));
       time.scheduleAt(start, () -> startCommand(!random.oneIn(4)));
@@ -124,8 +144,7 @@ final class CutoverSimulation implements Simulation {
       clusters.controlLog.delete();
     }
     if (phase != Phase.UNKNOWN && phase != Phase.COMMITTED) {
-      clusters.controlLog.prepare();
-      clusters.fenceLog.prepare();
+      clusters.prepare();
     }
   }
 
@@ -133,9 +152,13 @@ final class CutoverSimulation implements Simulation {
     if (!clusters.isCommitted() && !clusters.isCopied()) {
       clusters.copyAgain();
     }
-    boolean moving = random.oneIn(2);
+    boolean moving = hasSeveralMoves() || random.oneIn(2);
+    boolean lastMove = clusters.move + 1 == moves;
     var last = runToEnd(moving).progress();
     instances.forEach(SimInstance::poll);
+    if (lastMove) {
+      producers.forEach(SimProducer::resume);
+    }
     producers.forEach(SimProducer::produce);
     time.runUntil(time.now().plusSeconds(60));
     boolean moved = moving || committedUnderFaults;
@@ -146,15 +169,32 @@ final class CutoverSimulation implements Simulation {
                     .contains(last.phase())
                 && instances.stream()
                     .allMatch(it -> it.serve() == (moved ? Serve.TARGET : Serve.SOURCE))
-                && acknowledged.size() == records
+                && (!lastMove || acknowledged.size() == records)
+                && (!moved
+                    || !logic.refuses(
+                        clusters.targetFenceLog.latest(), SimClusters.mapAfter(clusters.move + 1)))
                 && (moved || (clusters.fencedBrokers() == 0 && clusters.isMirrorRunning()))),
         last::toString);
+    requireEarlierConfigurationsRefused();
+  }
+
+  /** Tries each ordinary configuration that an earlier move has ended with, or none had begun. */
+  private void requireEarlierConfigurationsRefused() {
+    int committed = clusters.move + (clusters.isCommitted() ? 1 : 0);
+    for (int earlier = 0; earlier < committed && !damaged; earlier++) {
+      var log =
+          (earlier % 2 == clusters.move % 2 ? clusters.fenceLog : clusters.targetFenceLog).latest();
+      var map = SimClusters.mapAfter(earlier);
+      CutoverInvariant.NO_OUTDATED_MAP.require(
+          logic.refuses(log, map), () -> "'" + map + "' is served with " + log);
+    }
   }
 
   private void requireEachRecordOnce() {
     var copies = clusters.target.records();
     var unique = Set.copyOf(copies);
-    var deleted = Set.copyOf(clusters.source.deleted());
+    var deleted = new HashSet<>(deletedEarlier);
+    deleted.addAll(clusters.deletedOnSource());
     CutoverInvariant.EXACTLY_ONCE.require(
         unique.size() == copies.size()
             && acknowledged.stream()
@@ -172,7 +212,11 @@ final class CutoverSimulation implements Simulation {
   }
 
   private SimCommand startCommand(boolean moving) {
-    var command = new SimCommand(this, commands.size(), moving);
+    return startCommand(moving, Step.DONE);
+  }
+
+  private SimCommand startCommand(boolean moving, Step lastStep) {
+    var command = new SimCommand(this, commands.size(), moving, lastStep);
     commands.add(command);
     command.beginStep();
     return command;
@@ -215,7 +259,11 @@ final class CutoverSimulation implements Simulation {
   }
 
   private void disturb() {
+    requireEarlierConfigurationsRefused();
     random.oneOf(producers).produce();
+    if (hasSeveralMoves() && fault(8)) {
+      random.oneOf(producers).suspend();
+    }
     if (directProducer && fault(4) && !clusters.isLeaderFenced()) {
       int record = nextRecord();
       clusters.source.append(record);
@@ -267,6 +315,10 @@ final class CutoverSimulation implements Simulation {
 
   void onAcknowledged(List<Integer> batch) {
     acknowledged.addAll(batch);
+  }
+
+  boolean hasSeveralMoves() {
+    return moves > 1;
   }
 
   boolean isDamaged() {

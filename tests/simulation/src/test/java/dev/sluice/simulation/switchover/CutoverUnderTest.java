@@ -3,8 +3,10 @@ package dev.sluice.simulation.switchover;
 import dev.sluice.filters.switchover.ProducerTable;
 import dev.sluice.lifecycle.switchover.CutoverState;
 import dev.sluice.lifecycle.switchover.CutoverState.Result;
+import dev.sluice.lifecycle.switchover.FenceLog;
 import dev.sluice.lifecycle.switchover.InstanceState;
 import java.time.Instant;
+import java.util.OptionalLong;
 
 /** The real decisions of the commands and the instances, or a mutant of them. */
 interface CutoverUnderTest {
@@ -21,5 +23,15 @@ interface CutoverUnderTest {
     return table
         .findOriginal(batch.key(), batch.epoch(), batch.first(), batch.last(), now)
         .isPresent();
+  }
+
+  default ProducerTable inherit(ProducerTable own, ProducerTable previous) {
+    return own.inherit(previous, _ -> OptionalLong.of(0));
+  }
+
+  /** Returns whether an instance without a switchover refuses to serve a cluster with a map. */
+  default boolean refuses(FenceLog log, String map) {
+    return log.isUnfinished()
+        || log.findMapConflict(SimClusters.VIRTUAL_CLUSTER, map, "").isPresent();
   }
 }

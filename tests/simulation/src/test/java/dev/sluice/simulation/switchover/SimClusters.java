@@ -1,5 +1,6 @@
 package dev.sluice.simulation.switchover;
 
+import dev.sluice.filters.switchover.ProducerTable;
 import dev.sluice.lifecycle.switchover.ControlLog;
 import dev.sluice.lifecycle.switchover.ControlRecord;
 import dev.sluice.lifecycle.switchover.FenceLog;
@@ -14,20 +15,34 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Both clusters with one partition each, the fence, the two logs and the mirror. */
+/** Both clusters during one move, with one partition each, the fence, the logs and the mirror. */
 final class SimClusters {
+
+  static final String VIRTUAL_CLUSTER = "orders";
 
   private static final int BROKERS = 3;
 
-  final SimLog source = new SimLog();
+  /** The number of earlier moves. */
+  final int move;
+
+  final SimLog source;
   final SimTopic<ControlLog> controlLog;
   final SimTopic<FenceLog> fenceLog;
+  final SimTopic<FenceLog> targetFenceLog;
+
+  /** That of the previous move. */
+  final ProducerTable inherited;
+
   SimLog target = new SimLog();
   boolean targetUp = true;
 
   private final VirtualTime time;
   private final SeededRandom random;
   private final Supplier<Duration> lag;
+  private final Runnable onRecord;
+
+  /** The previous move has trimmed the records before this, which can repeat later ones. */
+  private final int firstServed;
 
   /** The source's metadata log, and how much of it each broker has applied. */
   private final List<Boolean> fences = new ArrayList<>(List.of(false));
@@ -42,8 +57,52 @@ final class SimClusters {
     this.time = time;
     this.random = random;
     this.lag = lag;
+    this.onRecord = onRecord;
+    this.move = 0;
+    this.source = new SimLog();
+    this.firstServed = 0;
     this.controlLog = new SimTopic<>(ControlLog::empty, ControlLog::apply, onRecord);
     this.fenceLog = new SimTopic<>(FenceLog::empty, FenceLog::apply, onRecord);
+    this.targetFenceLog = new SimTopic<>(FenceLog::empty, FenceLog::apply, onRecord);
+    this.inherited = ProducerTable.EMPTY;
+  }
+
+  /** Begins the way back after a committed move. The old topic is deleted, and copied again. */
+  SimClusters(SimClusters previous) {
+    this.time = previous.time;
+    this.random = previous.random;
+    this.lag = previous.lag;
+    this.onRecord = previous.onRecord;
+    this.move = previous.move + 1;
+    this.source = previous.target;
+    this.firstServed = source.start();
+    this.controlLog = new SimTopic<>(ControlLog::empty, ControlLog::apply, onRecord);
+    this.fenceLog = previous.targetFenceLog;
+    this.targetFenceLog = previous.fenceLog;
+    this.inherited = ProducerTable.parse(previous.controlLog.latest().producers());
+    mirrorLater();
+  }
+
+  /** Returns the ID of the map that clients need after a number of moves. */
+  static String mapAfter(int moves) {
+    return moves == 0 ? "" : "map" + moves;
+  }
+
+  String moveId() {
+    return ControlLog.topicFor("", mapAfter(move));
+  }
+
+  void prepareFenceLog() {
+    fenceLog.create();
+    fenceLog.append(FenceLog.prepared(VIRTUAL_CLUSTER, mapAfter(move)).format());
+  }
+
+  void prepare() {
+    controlLog.create();
+    controlLog.append(ControlRecord.prepared("").format());
+    prepareFenceLog();
+    targetFenceLog.create();
+    targetFenceLog.append(targetFenceLog.latest().incoming(VIRTUAL_CLUSTER, moveId()).format());
   }
 
   /**
@@ -57,9 +116,15 @@ final class SimClusters {
       committed = true;
       requireOneWritableCluster();
       CutoverInvariant.NO_DELETED_RECORD.require(
-          Collections.disjoint(target.records(), source.deleted().subList(0, deletedBeforePause)),
+          Collections.disjoint(
+              target.records(), source.deleted().subList(firstServed, deletedBeforePause)),
           () -> "the target has " + target.records());
     }
+  }
+
+  /** Returns what retention has deleted since the source has been served. */
+  List<Integer> deletedOnSource() {
+    return source.deleted().subList(firstServed, source.start());
   }
 
   boolean isCommitted() {

@@ -29,6 +29,7 @@ final class SimCommand {
   private final SimClusters clusters;
   private final VirtualTime time;
   private final int id;
+  private final Step lastStep;
   private CutoverState state;
   private String controlTopicId = "";
   private String fenceTopicId = "";
@@ -40,7 +41,9 @@ final class SimCommand {
   private boolean killed;
   private boolean interrupted;
 
-  SimCommand(CutoverSimulation simulation, int id, boolean moving) {
+  /** Creates a command that is killed during a step, if it gets there. */
+  SimCommand(CutoverSimulation simulation, int id, boolean moving, Step lastStep) {
+    this.lastStep = lastStep;
     this.simulation = simulation;
     this.clusters = simulation.clusters();
     this.time = simulation.time();
@@ -90,7 +93,7 @@ final class SimCommand {
       time.schedule(simulation.lag(), () -> complete(token, new Result.Failed("disconnected")));
     }
     interrupted |= simulation.fault(80);
-    if (simulation.fault(30)) {
+    if (begun.step() == lastStep || simulation.fault(30)) {
       time.schedule(simulation.random().durationMs(0, 100), this::kill);
     }
   }
@@ -139,7 +142,13 @@ final class SimCommand {
       case CLAIM -> onSource(token, ControlRecord.Type.CLAIMED, begun);
       case COMMIT -> onTarget(token, ControlRecord.Type.COMMITTED, begun);
       case RELEASE -> await(token, () -> simulation.syncInstances(Serve.TARGET, attempt.id()));
-      case FINISH -> respond(token, succeededIf(clusters.targetUp));
+      case FINISH -> {
+        if (clusters.targetUp) {
+          var record = FenceLog.arrived(clusters.moveId(), SimClusters.mapAfter(clusters.move + 1));
+          appendAndRepeat(() -> clusters.targetFenceLog.append(record.format()));
+        }
+        respond(token, succeededIf(clusters.targetUp));
+      }
       case ABORT -> onTarget(token, ControlRecord.Type.ABORTED, begun);
       case REOPEN ->
           onSource(
@@ -170,8 +179,16 @@ final class SimCommand {
       return false;
     }
     clusters.trimTarget();
-    int compared = simulation.random().between(0, 2 * ProducerTable.RETAINED_BATCHES);
-    producers = clusters.source.describeProducers(compared, time.now()).format();
+    // A batch that was only counted is not recognized for as long as several moves take.
+    int compared =
+        simulation.hasSeveralMoves()
+            ? ProducerTable.RETAINED_BATCHES
+            : simulation.random().between(0, 2 * ProducerTable.RETAINED_BATCHES);
+    producers =
+        simulation
+            .logic()
+            .inherit(clusters.source.describeProducers(compared, time.now()), clusters.inherited)
+            .format();
     return true;
   }
 
@@ -185,7 +202,7 @@ final class SimCommand {
     }
     boolean unfinished = readable && control.isUnfinished();
     if (unfinished && clusters.fenceLog.latest().state() == FenceLog.State.EMPTY) {
-      clusters.fenceLog.prepare();
+      clusters.prepareFenceLog();
     }
     var fence = clusters.fenceLog.latest();
     fenceTopicId = fence.topicId();

@@ -10,9 +10,10 @@ import java.util.Optional;
 final class SimInstance {
 
   private final CutoverSimulation simulation;
-  private final SimClusters clusters;
+  private SimClusters clusters;
   private InstanceState state = InstanceState.UNREAD;
   private Optional<ProducerTable> producers = Optional.empty();
+  private ProducerTable sourceProducers = ProducerTable.EMPTY;
   private boolean started;
 
   /** Whether it has started when no log could tell it of a fence any more. */
@@ -23,9 +24,16 @@ final class SimInstance {
     this.clusters = simulation.clusters();
   }
 
+  /** Gets the configuration for the next move. */
+  void reconfigure() {
+    clusters = simulation.clusters();
+    restart();
+  }
+
   void restart() {
     state = InstanceState.UNREAD;
     producers = Optional.empty();
+    sourceProducers = ProducerTable.parse(clusters.inherited.format());
     started = false;
     poll();
   }
@@ -72,7 +80,7 @@ final class SimInstance {
       return false;
     }
     if (serve == Serve.SOURCE) {
-      requireInOrder(clusters.source.append(batch), batch);
+      append(clusters.source, sourceProducers, batch);
       clusters.mirrorLater();
       return true;
     }
@@ -81,12 +89,15 @@ final class SimInstance {
     }
     CutoverInvariant.ONE_WRITABLE_CLUSTER.require(
         clusters.isCommitted(), () -> "the target is served before the commit");
-    var table = producers.orElseThrow();
-    if (!simulation.logic().isRetry(table, batch, now)) {
-      requireInOrder(clusters.target.append(batch), batch);
+    append(clusters.target, producers.orElseThrow(), batch);
+    return true;
+  }
+
+  private void append(SimLog log, ProducerTable table, SimLog.Batch batch) {
+    if (!simulation.logic().isRetry(table, batch, simulation.time().now())) {
+      requireInOrder(log.append(batch), batch);
       table.onAppended(batch.key(), batch.epoch(), batch.last());
     }
-    return true;
   }
 
   private static void requireInOrder(boolean appended, SimLog.Batch batch) {

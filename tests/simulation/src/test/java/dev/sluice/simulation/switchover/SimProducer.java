@@ -15,6 +15,7 @@ final class SimProducer {
   private int epoch;
   private int nextSequence;
   private boolean retrying;
+  private boolean suspended;
 
   SimProducer(CutoverSimulation simulation, long id, int firstSequence) {
     this.simulation = simulation;
@@ -38,10 +39,25 @@ final class SimProducer {
     }
   }
 
+  /** Keeps its unacknowledged batches, if it has any, until it is resumed. */
+  void suspend() {
+    suspended |= retrying;
+  }
+
+  void resume() {
+    if (suspended) {
+      suspended = false;
+      send();
+    }
+  }
+
   /**
    * Pipelines all batches on one connection, which can break after the broker has appended them.
    */
   private void send() {
+    if (suspended) {
+      return;
+    }
     var instance = simulation.anyListedInstance();
     boolean connected = true;
     for (var batch : List.copyOf(unacknowledged)) {

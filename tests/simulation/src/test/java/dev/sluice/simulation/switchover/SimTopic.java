@@ -1,6 +1,5 @@
 package dev.sluice.simulation.switchover;
 
-import dev.sluice.lifecycle.switchover.ControlRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiFunction;
@@ -40,11 +39,6 @@ final class SimTopic<T> {
     id = topicId;
     states.clear();
     states.add(empty.apply(id));
-  }
-
-  void prepare() {
-    create();
-    append(ControlRecord.prepared("orders").format());
   }
 
   /** Does nothing if the topic does not exist. */

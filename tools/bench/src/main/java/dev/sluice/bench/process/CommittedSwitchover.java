@@ -4,6 +4,7 @@ import dev.sluice.filters.switchover.ProducerTable;
 import dev.sluice.filters.switchover.SwitchoverMap;
 import dev.sluice.lifecycle.switchover.ControlLog;
 import dev.sluice.lifecycle.switchover.ControlRecord;
+import dev.sluice.switchover.ClientMap;
 import dev.sluice.switchover.SwitchoverPlan;
 import java.time.Instant;
 import java.util.List;
@@ -30,13 +31,13 @@ final class CommittedSwitchover {
           name, new SwitchoverMap.Topic(Uuid.randomUuid(), cluster.topicId(name), List.of(DELTA)));
     }
     var map = new SwitchoverMap("source", cluster.clusterId(), "", EPOCH_SHIFT, topics);
-    var plan = new SwitchoverPlan(map, new SwitchoverPlan.Limits(Map.of()), Map.of());
+    var plan = new SwitchoverPlan(ClientMap.first(map), SwitchoverPlan.Fenced.NONE, Map.of());
     // With an entry, the filter reads each batch's header, as it does on the day of a move.
     var entry =
         Map.of(
             new ProducerTable.Key(topics.firstKey(), 0, Long.MAX_VALUE),
             new ProducerTable.Entry(0, 0, List.of()));
-    var topic = ControlLog.topicFor("");
+    var topic = ControlLog.topicFor("", "");
     cluster.createTopics(List.of(topic), 1);
     var config = cluster.clientConfig(cluster.bootstrapServers(), false);
     try (var producer =

@@ -19,6 +19,7 @@ import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.AuditReport;
 import dev.sluice.audit.ledger.AuditThresholds;
 import dev.sluice.audit.report.ReportTable;
+import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.LocalNode;
 import dev.sluice.localcluster.mirror.MirroredClusters;
 import dev.sluice.localcluster.ports.FreePorts;
@@ -27,7 +28,6 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -35,17 +35,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
+import org.apache.kafka.common.GroupState;
 
-/** Moves a virtual cluster under load with the commands that an operator uses. Not thread-safe. */
+/**
+ * Moves a virtual cluster there and back under load, with the commands that an operator uses. Not
+ * thread-safe.
+ */
 final class SwitchoverDemo {
 
-  private static final String CONNECTOR = "orders-mirror";
   private static final String CLIENTS = "java-idempotent,java-classic";
   private static final LoadProfile LOAD = new LoadProfile(100, LoadProfile.DEFAULT.valueBytes());
   private static final Duration LOAD_TIME = Duration.ofSeconds(2);
 
-  /** On a busy machine, a plan can find the mirror too far behind, and a run can abort. */
+  /** On a busy machine, a run can abort. */
   private static final int MAX_ATTEMPTS = 3;
 
   /** A group rereads what it had not committed, and a retry can reorder without idempotence. */
@@ -78,7 +83,7 @@ final class SwitchoverDemo {
 
   /** Returns whether the audit passed. Throws if a step fails. */
   boolean run(ProxyConfigLoader loader) throws IOException, InterruptedException {
-    writeFiles();
+    writeProxyFile(upstream(clusters.source()), "");
     var loaded = loader.load(proxyFile);
     if (!(loaded instanceof ProxyConfigLoader.Result.Accepted accepted)) {
       throw new IllegalStateException("Invalid proxy configuration: " + loaded);
@@ -95,7 +100,11 @@ final class SwitchoverDemo {
     }
   }
 
-  private void writeFiles() throws IOException {
+  private static String upstream(LocalCluster kafka) {
+    return "{ bootstrapServers: \"%s\" }".formatted(kafka.bootstrapServers());
+  }
+
+  private void writeProxyFile(String targetCluster, String switchover) throws IOException {
     Files.writeString(
         proxyFile,
         """
@@ -103,7 +112,8 @@ final class SwitchoverDemo {
         reload: { watch: false }
         virtualClusters:
           - name: orders
-            targetCluster: { bootstrapServers: "%s" }
+            targetCluster: %s
+            %s
             gateways:
               - name: local
                 portIdentifiesNode:
@@ -111,22 +121,51 @@ final class SwitchoverDemo {
                   bindAddress: 127.0.0.1
                   nodeIdRanges: [ { name: brokers, start: 1, end: 2 } ]
         """
-            .formatted(managementPort, clusters.source().bootstrapServers(), port));
+            .formatted(managementPort, targetCluster, switchover, port));
+  }
+
+  /** Takes the guide's steps, and returns the {@code targetCluster} that they end with. */
+  private String move(String targetCluster, LocalCluster from, LocalCluster to, String... options)
+      throws IOException, InterruptedException {
     Files.writeString(
         switchoverFile,
         """
         virtualCluster: orders
         instances: [ "%s" ]
-        source: { bootstrapServers: "%s" }
-        target: { bootstrapServers: "%s" }
-        mirror: { connectUrl: "%s", connector: %s }
+        source: %s
+        target: %s
+        mirror: { connectUrl: "%s" }
         """
-            .formatted(
-                managementUrl,
-                clusters.source().bootstrapServers(),
-                clusters.target().bootstrapServers(),
-                clusters.mirror().url(),
-                CONNECTOR));
+            .formatted(managementUrl, upstream(from), upstream(to), clusters.mirror().url()));
+    var file = switchoverFile.toString();
+    writeProxyFile(targetCluster, "switchover: { to: %s }".formatted(upstream(to)));
+    var _ = sluice("reload", "--management-url", managementUrl);
+    var run =
+        Stream.concat(Stream.of("switchover", "run", "-c", file, "--yes"), Stream.of(options));
+    var _ = sluice(run.toArray(String[]::new));
+    var finished = sluice("switchover", "finish", "-c", file, "-o", "json").replaceAll("\\R", " ");
+    writeProxyFile(finished, "");
+    var _ = sluice("reload", "--management-url", managementUrl);
+    return finished;
+  }
+
+  /** The first cluster would otherwise remember them until their session timeout. */
+  private void removeMovedMembers() throws InterruptedException {
+    try (var admin =
+        Admin.create(Map.of("bootstrap.servers", clusters.source().bootstrapServers()))) {
+      for (var group : admin.listGroups().all().get()) {
+        if (!group.groupState().equals(Optional.of(GroupState.EMPTY))) {
+          admin
+              .removeMembersFromConsumerGroup(
+                  group.groupId(), new RemoveMembersFromConsumerGroupOptions())
+              .all()
+              .get();
+        }
+      }
+    } catch (ExecutionException e) {
+      // A member has expired meanwhile. The command checks that none is left.
+      output.details().out().println("Cannot remove the members: " + e.getCause());
+    }
   }
 
   private AuditReport moveUnderLoad() throws IOException, InterruptedException {
@@ -135,7 +174,6 @@ final class SwitchoverDemo {
         AuditConfig.of("127.0.0.1:" + port)
             .withLoad(LOAD)
             .withClients(ClientSelection.parse(CLIENTS));
-    var file = switchoverFile.toString();
     try (var audit = Audit.start(config, new LogbackSource())) {
       output.withProgress(
           "Aging the source's offsets and leader epochs, and starting clients",
@@ -143,28 +181,24 @@ final class SwitchoverDemo {
             ageSource();
             return audit.warmUp(output.details().out()::println);
           });
-      output.withProgress(
-          "Starting the mirror (sluice switchover prepare)",
-          () -> {
-            clusters.mirror().create(CONNECTOR, sluice("switchover", "prepare", "-c", file));
-            return CONNECTOR;
-          });
-      Files.writeString(
-          proxyFile,
-          "    switchover: { to: { bootstrapServers: \"%s\" } }\n"
-              .formatted(clusters.target().bootstrapServers()),
-          StandardOpenOption.APPEND);
-      output.withProgress(
-          "Telling the proxy of the target (sluice reload)",
-          () -> sluice("reload", "--management-url", managementUrl));
       audit.enterPhase(AuditPhase.EVENT);
+      var there =
+          output.withProgress(
+              "Moving to the second cluster (sluice switchover run, finish)",
+              () -> {
+                clusters.mirror().awaitReady();
+                return move(upstream(clusters.source()), clusters.source(), clusters.target());
+              });
       output.withProgress(
-          "Comparing the logs, and moving the clients (sluice switchover run)",
-          () -> sluice("switchover", "run", "-c", file, "--yes"));
-      return output.withProgress(
-          "Stopping the source, and verifying every record",
+          "Moving back (sluice switchover run --delete-old-topics, finish)",
           () -> {
-            clusters.source().nodes().forEach(LocalNode::kill);
+            removeMovedMembers();
+            return move(there, clusters.target(), clusters.source(), "--delete-old-topics");
+          });
+      return output.withProgress(
+          "Stopping the second cluster, and verifying every record",
+          () -> {
+            clusters.target().nodes().forEach(LocalNode::kill);
             Thread.sleep(LOAD_TIME);
             return audit.finish();
           });

@@ -16,8 +16,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "switchover",
     description = {
-      "Move a virtual cluster to another Kafka cluster under load, then verify every record.",
-      "Starts two local clusters and MirrorMaker 2. Exits with status 0 if the move is committed,"
+      "Move a virtual cluster to another Kafka cluster and back under load, then verify every record.",
+      "Starts two local clusters and MirrorMaker 2. Exits with status 0 if both moves succeed,"
           + " no record is lost, and every record keeps its offset."
     })
 public final class SwitchoverDemoCommand implements Callable<Integer> {

@@ -86,9 +86,14 @@ public final class LocalMirror implements AutoCloseable {
     return logFile;
   }
 
+  /** Waits until the worker accepts requests. */
+  public void awaitReady() throws IOException, InterruptedException {
+    await("/health", body -> body.contains("\"healthy\""));
+  }
+
   /** Creates a connector from the JSON of its configuration, and waits until a task runs. */
   public void create(String connector, String config) throws IOException, InterruptedException {
-    await("/health", body -> body.contains("\"healthy\""));
+    awaitReady();
     var _ = request("PUT", "/connectors/" + connector + "/config", config);
     await(statusPath(connector), LocalMirror::hasRunningTask);
   }

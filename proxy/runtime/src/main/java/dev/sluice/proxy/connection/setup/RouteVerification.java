@@ -99,7 +99,7 @@ final class RouteVerification {
    */
   private boolean mayStandIn(short apiKey) {
     var context = state.context();
-    return context.config().hasMoved()
+    return !context.config().mapId().isEmpty()
         && !context.upstream().brokers().addresses().containsKey(broker.resolveNodeId())
         && !BROKER_SCOPED.contains(ApiKeys.forId(apiKey));
   }

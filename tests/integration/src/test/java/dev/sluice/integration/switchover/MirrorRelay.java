@@ -6,6 +6,7 @@ import dev.sluice.localcluster.mirror.LocalMirror;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -13,8 +14,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** Serves the requests of a {@code stopCommand} and a {@code startCommand}. */
-final class MirrorCommands implements AutoCloseable {
+/** Passes a command's requests on to Kafka Connect, and can hold the one that stops the mirror. */
+final class MirrorRelay implements AutoCloseable {
 
   /**
    * Holds one stop.
@@ -36,7 +37,7 @@ final class MirrorCommands implements AutoCloseable {
   private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
   private final AtomicReference<@Nullable Gate> nextGate = new AtomicReference<>();
 
-  MirrorCommands(LocalMirror mirror, String connector) throws IOException {
+  MirrorRelay(LocalMirror mirror, String connector) throws IOException {
     this.mirror = mirror;
     this.connector = connector;
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -46,8 +47,8 @@ final class MirrorCommands implements AutoCloseable {
   }
 
   String yaml() {
-    var curl = "curl -fsS --noproxy 127.0.0.1 http://127.0.0.1:" + server.getAddress().getPort();
-    return "{ stopCommand: '%s/stop', startCommand: '%s/start' }".formatted(curl, curl);
+    return "{ connectUrl: 'http://127.0.0.1:%d', connector: '%s' }"
+        .formatted(server.getAddress().getPort(), connector);
   }
 
   Gate holdNextStop(boolean afterStop) {
@@ -58,25 +59,27 @@ final class MirrorCommands implements AutoCloseable {
 
   private void handle(HttpExchange exchange) throws IOException {
     try (exchange) {
-      if (exchange.getRequestURI().getPath().equals("/start")) {
-        mirror.resume(connector);
-      } else {
-        stop();
+      var path = exchange.getRequestURI().getPath();
+      if (path.endsWith("/stop")) {
+        exchange.sendResponseHeaders(stop() ? 204 : 500, -1);
+        return;
       }
-      exchange.sendResponseHeaders(204, -1);
+      var request = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
+      var response = mirror.request(exchange.getRequestMethod(), path, request);
+      exchange.sendResponseHeaders(200, 0);
+      exchange.getResponseBody().write(response.getBytes(StandardCharsets.UTF_8));
     } catch (InterruptedException e) {
       throw new IOException(e);
     }
   }
 
-  private void stop() throws IOException, InterruptedException {
+  private boolean stop() throws IOException, InterruptedException {
     var gate = nextGate.getAndSet(null);
-    if (gate == null || gate.afterStop() || gate.pass()) {
-      mirror.stop(connector);
+    if (gate != null && !gate.afterStop() && !gate.pass()) {
+      return false;
     }
-    if (gate != null && gate.afterStop()) {
-      var _ = gate.pass();
-    }
+    mirror.stop(connector);
+    return gate == null || !gate.afterStop() || gate.pass();
   }
 
   @Override

@@ -1,0 +1,88 @@
+package dev.sluice.app.cli.switchover;
+
+import dev.sluice.app.console.ExitStatus;
+import dev.sluice.app.console.Terminal;
+import dev.sluice.app.http.Json;
+import dev.sluice.switchover.MoveCompletion;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** Implements {@code sluice switchover finish}. */
+@Command(
+    name = "finish",
+    description =
+        "After a move, write its map next to the configuration file, print the targetCluster that replaces switchover, and delete the connector.",
+    footer = {"", "Examples:", "  sluice switchover finish -c switchover.yaml"})
+final class SwitchoverFinishCommand implements Callable<Integer> {
+
+  private final Terminal terminal;
+
+  @Mixin private final SwitchoverOptions options = new SwitchoverOptions();
+
+  private record TargetClusterJson(String bootstrapServers, String clusterId, String map) {}
+
+  SwitchoverFinishCommand(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    try (var session = options.open(terminal)) {
+      var file = session.file();
+      var committed = MoveCompletion.verify(session.parties());
+      // With its ID, so that it never replaces the map that a configuration still refers to.
+      var name = "%s-map-%s.json".formatted(file.virtualCluster(), committed.clientMap().id());
+      var path = file.node().directory().resolve(name).toAbsolutePath().normalize();
+      write(path, committed.format());
+      var target =
+          new TargetClusterJson(
+              String.join(",", session.instances().getFirst().bootstrapServers()),
+              committed.clientMap().map().targetClusterId(),
+              path.toString());
+      options
+          .output()
+          .print(
+              terminal,
+              Json.toTree(target),
+              List.of(
+                  "Wrote " + path + ". Keep it safe, and give it to every instance.",
+                  "In virtual cluster %s, replace targetCluster and switchover with this, plus any tls and discovery of switchover.to. Then reload."
+                      .formatted(file.virtualCluster()),
+                  "",
+                  "    targetCluster: { bootstrapServers: \"%s\", clusterId: \"%s\", map: %s }"
+                      .formatted(target.bootstrapServers(), target.clusterId(), name),
+                  ""));
+      terminal.out().flush();
+      boolean deleted = MoveCompletion.deleteMirror(session.parties(), committed.clientMap());
+      terminal
+          .err()
+          .println(
+              (deleted ? "Deleted connector %s." : "This move has no connector %s to delete.")
+                  .formatted(file.connector()));
+      return ExitStatus.SUCCESS;
+    }
+  }
+
+  private static void write(Path path, String content) throws IOException {
+    var temporary = path.resolveSibling(path.getFileName() + ".tmp");
+    try {
+      Files.writeString(
+          temporary,
+          content + "\n",
+          StandardOpenOption.CREATE,
+          StandardOpenOption.TRUNCATE_EXISTING,
+          StandardOpenOption.WRITE,
+          StandardOpenOption.SYNC);
+      Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
+    } catch (IOException e) {
+      throw new IOException("Cannot write the map to " + path + ": " + e, e);
+    }
+  }
+}

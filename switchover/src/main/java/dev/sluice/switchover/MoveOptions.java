@@ -1,0 +1,15 @@
+package dev.sluice.switchover;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What the operator has accepted.
+ *
+ * @param since earlier records are only counted, unless a group has yet to read them
+ * @param acceptedGaps the topics whose records may get other offsets before a gap
+ * @param stoppedTransactionalIds prefixes
+ */
+public record MoveOptions(
+    Optional<Instant> since, TopicPatterns acceptedGaps, List<String> stoppedTransactionalIds) {}

@@ -1,0 +1,174 @@
+package dev.sluice.switchover;
+
+import dev.sluice.lifecycle.switchover.FenceLog;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.AlterConfigsOptions;
+import org.apache.kafka.clients.admin.TransactionDescription;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.internals.Topic;
+
+/**
+ * Observes the instances, both clusters and the mirror. Changes nothing in Kafka, except that it
+ * takes a producer ID from each broker. Not thread-safe.
+ */
+final class SituationReader {
+
+  private static final Duration FRESH = Duration.ofSeconds(2);
+
+  private final SwitchoverParties parties;
+  private final MoveScope scope;
+  private Optional<CommittedMap> previous = Optional.empty();
+  private Optional<Situation> latest = Optional.empty();
+  private long latestNanos;
+
+  SituationReader(SwitchoverParties parties, MoveScope scope) {
+    this.parties = parties;
+    this.scope = scope;
+  }
+
+  /** Returns the map that the source is served with, if any. */
+  Optional<CommittedMap> previousMap() throws IOException, InterruptedException {
+    if (previous.isEmpty() && !scope.previousMap().isEmpty()) {
+      var instance = parties.instances().getFirst();
+      previous = instance.readMap().filter(it -> it.clientMap().id().equals(scope.previousMap()));
+      if (previous.isEmpty()) {
+        throw new IOException(
+            "Instance %s does not serve its configured map, %s. If it has moved, run 'sluice switchover finish' with that move's source and target. Otherwise see 'sluice status'."
+                .formatted(instance.name(), scope.previousMap()));
+      }
+    }
+    return previous;
+  }
+
+  /** Like {@link #read}, but may return what has just been read. Not for a verdict. */
+  Situation readRecent() throws IOException, InterruptedException {
+    return latest.isPresent() && System.nanoTime() - latestNanos < FRESH.toNanos()
+        ? latest.get()
+        : read();
+  }
+
+  /** Call before changing anything. */
+  void forget() {
+    latest = Optional.empty();
+  }
+
+  /** Fails if an attempt is committed or unfinished. */
+  Situation read() throws IOException, InterruptedException {
+    var prefix = scope.prefix();
+    var control = ControlTopic.controlLog(parties.target(), scope).read();
+    // After a commit, the source may be gone.
+    var sourceLog =
+        control.isCommitted()
+            ? FenceLog.empty("")
+            : ControlTopic.fenceLog(parties.source(), prefix).read();
+    Refusals.requireNone(Refusals.ofControlLogs(control, sourceLog));
+    var targetLogs = ControlTopic.fenceLog(parties.target(), prefix);
+    var targetLog = targetLogs.read();
+
+    var topologies = Tasks.both(parties.source()::topology, parties.target()::topology);
+    var topics =
+        new TopicInventory(
+            scope,
+            topologies.getFirst(),
+            topologies.getLast(),
+            Preparation.of(control, topologies.getFirst().clusterId()),
+            TopicInventory.findLeftovers(
+                targetLog, previousMap().map(CommittedMap::clientMap), topologies.getLast()));
+    var moving = topics.moving();
+    var facts =
+        Tasks.both(
+            () -> ClusterFacts.read(parties.source(), moving, prefix),
+            () -> ClusterFacts.read(parties.target(), topics.copies(), prefix));
+
+    var stored =
+        ClusterFacts.readSizes(parties.source(), moving).keySet().stream()
+            .map(TopicPartition::topic)
+            .collect(Collectors.toSet());
+    var hidden = new TreeSet<>(stored);
+    hidden.removeIf(topic -> !scope.moves(topic) || moving.topics().containsKey(topic));
+    var changed = new TreeSet<>(topics.leftovers().keySet());
+    if (!changed.isEmpty()) {
+      var logs =
+          new KafkaLogReader(parties.target())
+              .ranges(topics.target().only(changed::contains).partitions());
+      changed.removeAll(parties.target().findFenced(changed));
+      changed.addAll(TopicInventory.findGrown(targetLog, logs));
+    }
+    // Looking for a transaction coordinator would create its topic.
+    var transactions =
+        stored.contains(Topic.TRANSACTION_STATE_TOPIC_NAME)
+            ? ClusterFacts.readTransactions(parties.source(), prefix)
+            : Map.<String, TransactionDescription>of();
+
+    var obstacles = new CopyOnWriteArrayList<String>();
+    var instances =
+        parties.onInstances(instance -> () -> attempt(instance::describe, obstacles)).stream()
+            .flatMap(Optional::stream)
+            .toList();
+    var mirror = attempt(parties.mirror()::status, obstacles).flatMap(status -> status);
+    rehearse(
+        parties.source(),
+        moving,
+        TopicSettings.MAX_BYTES,
+        TopicSettings.FENCES.getLast(),
+        obstacles);
+    rehearse(
+        parties.target(),
+        topics.copies(),
+        TopicSettings.TIMESTAMP_TYPE,
+        TopicSettings.CREATE_TIME,
+        obstacles);
+    var situation =
+        new Situation(
+            parties.virtualCluster(),
+            instances,
+            topics,
+            facts.getFirst().withEmptyPartitionsCommitted(),
+            facts.getLast(),
+            hidden,
+            changed,
+            transactions,
+            ClusterFacts.findOpenTransactions(parties.target(), transactions.keySet()),
+            sourceLog,
+            targetLogs.tenants(),
+            mirror,
+            List.copyOf(obstacles));
+    latest = Optional.of(situation);
+    latestNanos = System.nanoTime();
+    return situation;
+  }
+
+  /** Validates a change of a switchover, which also opens the connections that it needs. */
+  private static void rehearse(
+      KafkaCluster cluster, Topology topics, String key, String value, List<String> obstacles)
+      throws InterruptedException {
+    var _ =
+        attempt(
+            () -> {
+              cluster.alter(
+                  key,
+                  topics.topics().keySet(),
+                  value,
+                  new AlterConfigsOptions().validateOnly(true));
+              return true;
+            },
+            obstacles);
+  }
+
+  private static <T> Optional<T> attempt(Tasks.Task<T> task, List<String> obstacles)
+      throws InterruptedException {
+    try {
+      return Optional.of(task.run());
+    } catch (IOException e) {
+      obstacles.add(String.valueOf(e.getMessage()));
+      return Optional.empty();
+    }
+  }
+}
