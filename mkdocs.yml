@@ -57,6 +57,7 @@ nav:
           - Restart, drain and stop: proxy/drain.md
           - Upgrade: proxy/upgrade.md
           - Move to another cluster: proxy/switchover.md
+          - Move an untidy cluster: proxy/switchover-obstacles.md
           - Monitor: proxy/monitoring.md
           - Troubleshoot: proxy/troubleshooting.md
       - Filters:
