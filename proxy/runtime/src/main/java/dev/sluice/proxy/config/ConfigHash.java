@@ -67,7 +67,7 @@ public final class ConfigHash {
             cluster.upstreamTlsSettings(),
             cluster.upstreamTls().map(ConfigHash::crlSetting).orElse(""),
             cluster.discoveryProperties().isPresent(),
-            cluster.clusterId().orElse("") + " " + cluster.mapId());
+            cluster.clusterId() + cluster.mapId());
   }
 
   private static String crlSetting(TlsConfig tls) {
