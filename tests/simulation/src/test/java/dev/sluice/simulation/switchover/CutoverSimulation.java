@@ -154,7 +154,13 @@ final class CutoverSimulation implements Simulation {
     }
     boolean moving = hasSeveralMoves() || random.oneIn(2);
     boolean lastMove = clusters.move + 1 == moves;
-    var last = runToEnd(moving).progress();
+    var first = runToEnd(moving).progress();
+    // A mirror that has crashed and was stopped writes its duplicates only once it is started.
+    boolean duplicated = moving && !clusters.isCommitted() && !clusters.isCopied();
+    if (duplicated) {
+      clusters.copyAgain();
+    }
+    var last = duplicated ? runToEnd(true).progress() : first;
     instances.forEach(SimInstance::poll);
     if (lastMove) {
       producers.forEach(SimProducer::resume);
