@@ -39,7 +39,7 @@ class PackageStructureTest {
       delimiter = ':',
       textBlock =
           """
-          proxy: . > reload > cluster > drain > connection > connection.setup connection.quiesce > connection.forward > connection.state > filter > listener > upstream > net > metrics > config memory > tls
+          proxy: . > reload > cluster > drain > connection > connection.setup connection.quiesce > connection.forward > connection.state > filter > listener > upstream > login > net > metrics > config memory > tls
 
           protocol: rewrite > scan > .
 

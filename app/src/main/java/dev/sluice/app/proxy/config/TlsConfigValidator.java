@@ -2,9 +2,9 @@ package dev.sluice.app.proxy.config;
 
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.login.ClientProperties;
 import dev.sluice.proxy.tls.SslContextLoader;
 import dev.sluice.proxy.tls.TlsMaterialException;
-import dev.sluice.proxy.upstream.DiscoveryCredentials;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -64,7 +64,7 @@ public final class TlsConfigValidator {
     var tls = cluster.upstreamTls();
     var context = tls.isPresent() ? SslContextLoader.forClient(tls.get()) : null;
     if (cluster.discoveryProperties().isPresent()) {
-      var _ = DiscoveryCredentials.load(cluster.discoveryProperties().get().path(), context);
+      var _ = ClientProperties.load(cluster.discoveryProperties().get().path(), context);
     }
   }
 

@@ -22,6 +22,7 @@ import dev.sluice.proxy.listener.GatewayEndpoints;
 import dev.sluice.proxy.listener.ListenerManager;
 import dev.sluice.proxy.listener.ListenerRegistries;
 import dev.sluice.proxy.listener.PortBindException;
+import dev.sluice.proxy.login.ClientProperties;
 import dev.sluice.proxy.memory.MemoryBudget;
 import dev.sluice.proxy.memory.MemoryManager;
 import dev.sluice.proxy.metrics.DisconnectCause;
@@ -35,7 +36,6 @@ import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.tls.PeerVerifier;
 import dev.sluice.proxy.upstream.ClusterIdRegistry;
 import dev.sluice.proxy.upstream.ClusterIdentity;
-import dev.sluice.proxy.upstream.DiscoveryCredentials;
 import dev.sluice.proxy.upstream.SharedProbes;
 import dev.sluice.proxy.upstream.UpstreamCluster;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -324,18 +324,16 @@ final class GenerationFactory {
     }
   }
 
-  private Optional<DiscoveryCredentials> loadCredentials(TlsContexts tls)
+  private Optional<ClientProperties> loadCredentials(TlsContexts tls)
       throws InitializationException {
     var file = config.discoveryProperties();
     return file.isEmpty()
         ? Optional.empty()
-        : Optional.of(DiscoveryCredentials.load(file.get().path(), tls.upstreamContext()));
+        : Optional.of(ClientProperties.load(file.get().path(), tls.upstreamContext()));
   }
 
   private UpstreamCluster createUpstream(
-      TlsContexts tls,
-      Optional<DiscoveryCredentials> credentials,
-      SharedProbes.Subscription probes) {
+      TlsContexts tls, Optional<ClientProperties> credentials, SharedProbes.Subscription probes) {
     var upstream =
         new UpstreamCluster(
             config,

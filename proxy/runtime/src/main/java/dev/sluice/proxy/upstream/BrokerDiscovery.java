@@ -9,6 +9,7 @@ import static dev.sluice.proxy.net.NettyFutures.then;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.protocol.MetadataProbeCodec.ClusterMetadata;
+import dev.sluice.proxy.login.ClientProperties;
 import dev.sluice.proxy.net.HostResolver;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.SocketChannels;
@@ -40,9 +41,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fetches broker addresses and the cluster ID. Without {@link DiscoveryCredentials}, this fails on
- * a SASL listener; addresses are then learned over clients' connections (see {@link
- * BrokerRouteVerifier}).
+ * Fetches broker addresses and the cluster ID. Without discovery credentials, this fails on a SASL
+ * listener; addresses are then learned over clients' connections (see {@link BrokerRouteVerifier}).
  */
 final class BrokerDiscovery {
 
@@ -116,7 +116,7 @@ final class BrokerDiscovery {
       BrokerProber prober,
       BrokerConnector connector,
       ClusterIdentity identity,
-      Optional<DiscoveryCredentials> credentials,
+      Optional<ClientProperties> credentials,
       SharedProbes.Subscription shared) {
     this.shared = shared;
     this.virtualCluster = virtualCluster;

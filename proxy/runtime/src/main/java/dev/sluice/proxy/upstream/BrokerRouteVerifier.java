@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  * ClusterIdentity}), and to the broker that the client requested.
  *
  * <p>A SASL listener returns broker addresses only to authenticated clients. Unless the proxy has
- * {@link DiscoveryCredentials}, the clients of a broker whose address is unknown therefore
- * authenticate with a bootstrap server. The proxy then verifies the route with a Metadata request
- * on that connection, before it forwards any other request.
+ * discovery credentials, the clients of a broker whose address is unknown therefore authenticate
+ * with a bootstrap server. The proxy then verifies the route with a Metadata request on that
+ * connection, before it forwards any other request.
  *
  * <p>Not thread-safe; use only on the channel's event loop.
  */

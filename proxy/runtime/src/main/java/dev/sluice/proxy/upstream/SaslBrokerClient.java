@@ -8,6 +8,7 @@ import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.protocol.MetadataProbeCodec.ClusterMetadata;
+import dev.sluice.proxy.login.ClientProperties;
 import dev.sluice.proxy.net.SocketChannels;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -62,7 +63,7 @@ final class SaslBrokerClient implements AutoCloseable {
   private static final String CONNECTION_ID = "discovery";
   private static final long POLL_TIMEOUT_MS = 100;
 
-  private final DiscoveryCredentials credentials;
+  private final ClientProperties credentials;
   private final Duration timeout;
   private final int maxResponseBytes;
   private volatile boolean closed;
@@ -76,7 +77,7 @@ final class SaslBrokerClient implements AutoCloseable {
    * @param timeout the limit for waiting for earlier requests, connecting, authenticating and
    *     receiving the response
    */
-  SaslBrokerClient(DiscoveryCredentials credentials, Duration timeout, int maxResponseBytes) {
+  SaslBrokerClient(ClientProperties credentials, Duration timeout, int maxResponseBytes) {
     this.maxResponseBytes = maxResponseBytes;
     this.credentials = credentials;
     this.timeout = timeout;

@@ -15,6 +15,7 @@ import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.login.ClientProperties;
 import dev.sluice.proxy.net.HostResolver;
 import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
@@ -60,7 +61,7 @@ public final class UpstreamCluster {
       ClusterIdentity identity,
       List<NodeAddressMapping> gateways,
       TlsContexts tlsContexts,
-      Optional<DiscoveryCredentials> credentials,
+      Optional<ClientProperties> credentials,
       SharedProbes.Subscription shared,
       ProxyContext proxy,
       Consumer<LimitType> onLimitReached) {

@@ -7,6 +7,7 @@ import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.login.ClientProperties;
 import dev.sluice.proxy.tls.SslContextLoader;
 import dev.sluice.proxy.tls.TlsMaterialException;
 import java.io.IOException;
@@ -186,7 +187,7 @@ final class UpstreamPoller implements AutoCloseable {
     return current;
   }
 
-  private DiscoveryCredentials loadCredentials() throws IOException {
+  private ClientProperties loadCredentials() throws IOException {
     try {
       var tls =
           config.upstreamTls().isPresent()
@@ -194,8 +195,8 @@ final class UpstreamPoller implements AutoCloseable {
               : null;
       var file = config.discoveryProperties();
       return file.isPresent()
-          ? DiscoveryCredentials.load(file.get().path(), tls)
-          : DiscoveryCredentials.anonymous(tls);
+          ? ClientProperties.load(file.get().path(), tls)
+          : ClientProperties.anonymous(tls);
     } catch (TlsMaterialException | InitializationException e) {
       throw new IOException(e.getMessage());
     }

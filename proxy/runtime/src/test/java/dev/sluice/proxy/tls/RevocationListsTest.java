@@ -8,8 +8,8 @@ import dev.sluice.localcluster.tls.IssuedCertificate;
 import dev.sluice.localcluster.tls.TestCertificateAuthority;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyTlsFixture;
+import dev.sluice.proxy.login.ClientProperties;
 import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
-import dev.sluice.proxy.upstream.DiscoveryCredentials;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -172,7 +172,7 @@ class RevocationListsTest {
     var context = SslContextLoader.forClient(config(root.root().toPem() + root.crl(), null));
     var file = Files.writeString(dir.resolve("discovery.properties"), "ssl.truststore.location=x");
 
-    assertThatThrownBy(() -> DiscoveryCredentials.load(file, context))
+    assertThatThrownBy(() -> ClientProperties.load(file, context))
         .hasMessageContaining("CRLs of targetCluster.tls.trust cannot be applied");
   }
 

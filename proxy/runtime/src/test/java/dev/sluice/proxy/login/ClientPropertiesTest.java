@@ -1,4 +1,4 @@
-package dev.sluice.proxy.upstream;
+package dev.sluice.proxy.login;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class DiscoveryCredentialsTest {
+class ClientPropertiesTest {
 
   private static final String JAAS =
       "sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required"
@@ -41,7 +41,7 @@ class DiscoveryCredentialsTest {
     var file = write(JAAS + line);
     var tls = SslContextBuilder.forClient().build();
 
-    assertThatThrownBy(() -> DiscoveryCredentials.load(file, tls))
+    assertThatThrownBy(() -> ClientProperties.load(file, tls))
         .isInstanceOf(InitializationException.class)
         .hasMessageContaining(file.toString())
         .hasMessageContaining(problem)
@@ -53,13 +53,13 @@ class DiscoveryCredentialsTest {
   void shouldRejectFileWithoutCredentials() throws Exception {
     var file = write("");
 
-    assertThatThrownBy(() -> DiscoveryCredentials.load(file, null))
+    assertThatThrownBy(() -> ClientProperties.load(file, null))
         .hasMessageContaining("has no valid sasl.jaas.config");
   }
 
   @Test
   void shouldHideSecretsInKafkaErrors() throws Exception {
-    var credentials = DiscoveryCredentials.load(write(JAAS + "ssl.key.password=swordfish"), null);
+    var credentials = ClientProperties.load(write(JAAS + "ssl.key.password=swordfish"), null);
 
     assertThat(
             credentials.describe(

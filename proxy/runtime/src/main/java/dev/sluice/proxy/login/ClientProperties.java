@@ -1,4 +1,4 @@
-package dev.sluice.proxy.upstream;
+package dev.sluice.proxy.login;
 
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.tls.FileReference;
@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Immutable.
  */
-public final class DiscoveryCredentials {
+public final class ClientProperties {
 
   private static final String SSL_CONTEXT_CONFIG = "sluice.ssl.context";
   private static final Pattern OWN_TLS_KEYS =
@@ -61,8 +61,7 @@ public final class DiscoveryCredentials {
   private final Map<String, Object> properties;
   private final List<String> secrets = new ArrayList<>();
 
-  private DiscoveryCredentials(
-      Path file, SecurityProtocol protocol, Map<String, Object> properties) {
+  private ClientProperties(Path file, SecurityProtocol protocol, Map<String, Object> properties) {
     this.file = file;
     this.protocol = protocol;
     this.properties = Map.copyOf(properties);
@@ -75,7 +74,7 @@ public final class DiscoveryCredentials {
    *     unless the file names a keystore or truststore.
    * @throws InitializationException with a message that contains no secret
    */
-  public static DiscoveryCredentials load(Path file, @Nullable SslContext upstreamTls)
+  public static ClientProperties load(Path file, @Nullable SslContext upstreamTls)
       throws InitializationException {
     var properties = read(file);
     var protocol = securityProtocol(file, properties, upstreamTls != null);
@@ -88,17 +87,17 @@ public final class DiscoveryCredentials {
     if (upstreamTls != null && !ownTls) {
       properties.putAll(engineOf(upstreamTls));
     }
-    var credentials = new DiscoveryCredentials(file, protocol, properties);
+    var credentials = new ClientProperties(file, protocol, properties);
     credentials.validate(upstreamTls != null && ownTls);
     return credentials;
   }
 
   /** Returns the settings for a listener without SASL; see {@link #load}. */
-  static DiscoveryCredentials anonymous(@Nullable SslContext upstreamTls) {
+  public static ClientProperties anonymous(@Nullable SslContext upstreamTls) {
     var origin = Path.of("targetCluster.tls");
     return upstreamTls == null
-        ? new DiscoveryCredentials(origin, SecurityProtocol.PLAINTEXT, Map.of())
-        : new DiscoveryCredentials(origin, SecurityProtocol.SSL, engineOf(upstreamTls));
+        ? new ClientProperties(origin, SecurityProtocol.PLAINTEXT, Map.of())
+        : new ClientProperties(origin, SecurityProtocol.SSL, engineOf(upstreamTls));
   }
 
   private static Map<String, Object> engineOf(SslContext tls) {
@@ -142,7 +141,7 @@ public final class DiscoveryCredentials {
     return SecurityProtocol.forName(configured);
   }
 
-  boolean usesSasl() {
+  public boolean usesSasl() {
     return protocol == SecurityProtocol.SASL_SSL || protocol == SecurityProtocol.SASL_PLAINTEXT;
   }
 
@@ -215,12 +214,12 @@ public final class DiscoveryCredentials {
     return new AbstractConfig(definition(), properties, /* doLog= */ false);
   }
 
-  Path file() {
+  public Path file() {
     return file;
   }
 
   /** Logs in, which blocks if it involves a Kerberos KDC or an OAuth token endpoint. */
-  ChannelBuilder newChannelBuilder() {
+  public ChannelBuilder newChannelBuilder() {
     OAuthAllowLists.allow(properties);
     var config = kafkaConfig();
     return ChannelBuilders.clientChannelBuilder(
@@ -234,7 +233,7 @@ public final class DiscoveryCredentials {
   }
 
   /** Returns the message of the root cause without passwords and JAAS option values. */
-  String describe(Throwable failure) {
+  public String describe(Throwable failure) {
     var root = failure;
     while (root.getCause() != null) {
       root = root.getCause();
