@@ -66,12 +66,6 @@
       <artifactId>kafka-clients</artifactId>
     </dependency>
     <dependency>
-      <!-- Kafka's OAuth login needs it, but kafka-clients does not declare it. -->
-      <groupId>org.bitbucket.b_c</groupId>
-      <artifactId>jose4j</artifactId>
-      <scope>runtime</scope>
-    </dependency>
-    <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
     </dependency>

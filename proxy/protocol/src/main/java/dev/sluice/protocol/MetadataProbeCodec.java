@@ -93,7 +93,8 @@ public final class MetadataProbeCodec {
     return encode(new ApiVersionsRequestData(), (short) 0, HEALTH_CLIENT_ID, allocator);
   }
 
-  private static ByteBuf encode(
+  /** Returns a length-prefixed request with correlation ID 0. The caller releases it. */
+  public static ByteBuf encode(
       ApiMessage body, short version, String clientId, ByteBufAllocator allocator) {
     var header =
         new RequestHeaderData()

@@ -8,6 +8,7 @@ import dev.sluice.protocol.rewrite.NodeEndpointsRewriter;
 import dev.sluice.protocol.rewrite.ThrottleSupport;
 import dev.sluice.protocol.rewrite.ThrottleTimeWriter;
 import io.netty.buffer.ByteBuf;
+import java.util.Set;
 import java.util.random.RandomGenerator;
 import org.apache.kafka.common.protocol.ApiKeys;
 
@@ -150,7 +151,7 @@ final class FrameProcessingHarness {
   private ByteBuf rewriteDecoded(short key, short version, ByteBuf body)
       throws MalformedFrameException {
     return key == ApiVersionsRewriter.API_KEY
-        ? ApiVersionsRewriter.rewrite(version, body, _ -> false, false, buffers.allocator)
+        ? ApiVersionsRewriter.rewrite(version, body, _ -> false, Set.of(), false, buffers.allocator)
         : addressRewriter.rewrite(key, version, body, buffers.allocator);
   }
 }

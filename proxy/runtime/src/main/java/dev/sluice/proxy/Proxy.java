@@ -408,13 +408,23 @@ public final class Proxy {
   }
 
   /**
-   * Applies the newer CRLs of all virtual clusters without a reload, and closes the connections
-   * that they revoke. A CRL that is invalid or older is ignored, and fails the next {@link #renew}.
+   * Applies the newer CRLs and users files of all virtual clusters without a reload, and closes the
+   * connections that they revoke. An invalid file or an older CRL is ignored, and fails the next
+   * {@link #renew}.
    */
-  public CompletionStage<Void> reloadCrls() {
+  public CompletionStage<Void> applyRevocations() {
     return CompletableFuture.runAsync(
-        () -> clusterManager.clusters().values().forEach(VirtualCluster::reloadCrls),
+        () -> clusterManager.clusters().values().forEach(VirtualCluster::applyRevocations),
         task -> Thread.ofVirtual().name("crl-loader").start(task));
+  }
+
+  /**
+   * Disconnects and refuses the clients that these configurations no longer list in {@code logins},
+   * and changes nothing else. {@link #reload} starts with this.
+   */
+  public CompletionStage<Void> applyRemovals(List<VirtualClusterConfig> virtualClusters) {
+    return CompletableFuture.runAsync(
+        () -> reloads.applyRemovals(virtualClusters), controlExecutor);
   }
 
   /** Returns what {@link #reload} would do, without making changes. */

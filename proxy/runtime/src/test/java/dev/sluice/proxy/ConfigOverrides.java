@@ -1,9 +1,11 @@
 package dev.sluice.proxy;
 
 import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.config.AuthenticationConfig;
 import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.config.LoginConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.tls.TlsConfig;
 import java.util.List;
@@ -61,6 +63,27 @@ public final class ConfigOverrides {
         config.limits(),
         config.filters(),
         upstreamTls);
+  }
+
+  public static VirtualClusterConfig withLogins(
+      VirtualClusterConfig config,
+      Optional<AuthenticationConfig> authentication,
+      List<LoginConfig> logins) {
+    return new VirtualClusterConfig(
+        config.name(),
+        config.drain(),
+        config.bootstrapServers(),
+        config.gateways(),
+        config.limits(),
+        config.filters(),
+        config.upstreamTls(),
+        config.discoveryProperties(),
+        config.clusterId(),
+        config.source(),
+        config.switchover(),
+        config.map(),
+        authentication,
+        logins);
   }
 
   public static VirtualClusterConfig withClusterId(VirtualClusterConfig config, String clusterId) {

@@ -2,6 +2,7 @@ package dev.sluice.app.proxy.config;
 
 import dev.sluice.app.config.ConfigNode;
 import dev.sluice.proxy.config.SwitchoverTarget;
+import java.util.List;
 import java.util.Optional;
 
 /** The {@code switchover} of a virtual cluster. */
@@ -16,6 +17,7 @@ record SwitchoverSection(ConfigNode to) {
                     section.bootstrapServers(),
                     section.tls(),
                     section.discoveryProperties(),
+                    List.of(),
                     section.clusterId(),
                     BuiltInSwitchoverFilters.INSTANCE,
                     Optional.empty()));

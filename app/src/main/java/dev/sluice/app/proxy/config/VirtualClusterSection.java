@@ -65,6 +65,8 @@ record VirtualClusterSection(
         clusterId.or(() -> map.flatMap(MapFile::move).map(SwitchoverFilters.Move::targetClusterId)),
         ConfigRedactor.redact(this, filterConfigs, shared),
         switchover.flatMap(SwitchoverSection::toConfig),
-        map);
+        map,
+        Optional.empty(),
+        List.of());
   }
 }

@@ -186,7 +186,7 @@ public final class ConfigReloader {
    * @return the result, or empty if there was nothing to load and no error to clear
    */
   CompletionStage<Optional<ReloadResult>> renew(String trigger) {
-    reloadCrls();
+    applyRevocations();
     var requestedAt = clock.instant();
     long startNanos = System.nanoTime();
     Optional<Disposition> managementError;
@@ -224,13 +224,13 @@ public final class ConfigReloader {
   }
 
   /** Comes before anything that can fail or wait, so that nothing delays a revocation. */
-  private void reloadCrls() {
+  private void applyRevocations() {
     tlsReloader.reloadCrls();
-    proxy.reloadCrls().toCompletableFuture().join();
+    proxy.applyRevocations().toCompletableFuture().join();
   }
 
   private Submission submit(String trigger, boolean explicit) {
-    reloadCrls();
+    applyRevocations();
     synchronized (lock) {
       var pending = newPendingReload(lastNumber.incrementAndGet(), trigger, configFile.source());
       history.recordStart(pending.number());
@@ -248,10 +248,13 @@ public final class ConfigReloader {
       return completedFuture(new Disposition.Invalid(((Rejected) loaded).issues()));
     }
     var rejection = validate(next);
+    var unconfirmed = explicit ? List.<String>of() : next.keys().findUnconfirmed(confirmedKeys());
+    if (rejection.isPresent() && unconfirmed.isEmpty()) {
+      proxy.applyRemovals(next.proxy().virtualClusters()).toCompletableFuture().join();
+    }
     if (rejection.isPresent() && rejection.get() instanceof Disposition.RestartRequired) {
       return completedFuture(rejection.get());
     }
-    var unconfirmed = explicit ? List.<String>of() : next.keys().findUnconfirmed(confirmedKeys());
     if (!unconfirmed.isEmpty() && !isRunning(next)) {
       return completedFuture(new Disposition.ConfirmationRequired(unconfirmed));
     }

@@ -6,6 +6,7 @@ import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.protocol.MessageCodec;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import java.util.Set;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
 import org.apache.kafka.common.message.ResponseHeaderData;
@@ -44,6 +45,7 @@ public final class ApiVersionsRewriter {
    *
    * @param version the request version, which must be supported
    * @param body the response without its length prefix; neither modified nor released
+   * @param withheldApis the APIs to remove altogether
    * @param librdkafka whether the client is librdkafka. Many of its releases disable compression
    *     unless Produce version 0 is listed, although they do not use that version. Kafka 4 lists it
    *     for that reason (KAFKA-18659).
@@ -54,12 +56,16 @@ public final class ApiVersionsRewriter {
       short version,
       ByteBuf body,
       DecodedApis decodedApis,
+      Set<ApiKeys> withheldApis,
       boolean librdkafka,
       ByteBufAllocator allocator)
       throws MalformedFrameException {
     var responseVersion = isUnsupportedVersionError(body) ? FALLBACK_VERSION : version;
     var response = new ApiVersionsResponseData();
     var header = MessageCodec.decodeResponse(body, HEADER_VERSION, response, responseVersion);
+    response
+        .apiKeys()
+        .removeIf(range -> withheldApis.stream().anyMatch(api -> api.id == range.apiKey()));
     boolean listsProduceV0 = librdkafka || isKafka4(response);
     response
         .apiKeys()

@@ -7,6 +7,7 @@ import dev.sluice.protocol.BufferLeakTracker;
 import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.protocol.ReferenceCodec;
 import java.util.List;
+import java.util.Set;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
 import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureKey;
@@ -110,7 +111,8 @@ class ApiVersionsRewriterTest {
         for (var value = 0; value < 256; value++) {
           var body = original.copy().setByte(i, value);
           try {
-            ApiVersionsRewriter.rewrite(version, body, _ -> false, false, buffers.allocator)
+            ApiVersionsRewriter.rewrite(
+                    version, body, _ -> false, Set.of(), false, buffers.allocator)
                 .release();
           } catch (MalformedFrameException e) {
             assertThat(e).hasMessageContaining("ApiVersions");
@@ -120,7 +122,7 @@ class ApiVersionsRewriterTest {
         assertThatThrownBy(
                 () ->
                     ApiVersionsRewriter.rewrite(
-                        version, truncated, _ -> false, false, buffers.allocator))
+                        version, truncated, _ -> false, Set.of(), false, buffers.allocator))
             .isInstanceOf(MalformedFrameException.class);
       }
     }
@@ -131,7 +133,8 @@ class ApiVersionsRewriterTest {
       throws MalformedFrameException {
     var body = ReferenceCodec.responseBody(ApiKeys.API_VERSIONS, responseVersion, brokerResponse);
     var frame =
-        ApiVersionsRewriter.rewrite(requestVersion, body, _ -> false, false, buffers.allocator);
+        ApiVersionsRewriter.rewrite(
+            requestVersion, body, _ -> false, Set.of(), false, buffers.allocator);
     try {
       return (ApiVersionsResponseData)
           ReferenceCodec.parse(ApiKeys.API_VERSIONS, responseVersion, frame);

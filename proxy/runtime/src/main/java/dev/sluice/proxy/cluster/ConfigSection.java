@@ -29,6 +29,8 @@ public enum ConfigSection {
   UPSTREAM_ADDRESSES("upstream addresses", SwitchMode.IN_PLACE),
   UPSTREAM_TLS("upstream TLS", SwitchMode.IN_PLACE),
   DISCOVERY("discovery credentials", SwitchMode.IN_PLACE),
+  LOGINS("logins", SwitchMode.IN_PLACE),
+  CLIENT_CREDENTIALS("client credentials", SwitchMode.IN_PLACE),
   SWITCHOVER("switchover", SwitchMode.IN_PLACE),
   /** Everything about the gateways except their keys and whom they trust. */
   GATEWAYS("gateways", SwitchMode.HANDOVER),
@@ -71,6 +73,8 @@ public enum ConfigSection {
       case UPSTREAM_ADDRESSES -> List.of(config.bootstrapServers(), config.clusterId());
       case UPSTREAM_TLS -> config.upstreamTls();
       case DISCOVERY -> config.discoveryProperties();
+      case LOGINS -> config.logins();
+      case CLIENT_CREDENTIALS -> config.authentication();
       case SWITCHOVER -> List.of(config.switchover(), config.map());
       case GATEWAYS ->
           List.of(

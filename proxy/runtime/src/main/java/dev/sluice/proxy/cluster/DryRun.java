@@ -143,7 +143,13 @@ public final class DryRun {
     var gateways = config.gateways().stream().map(NodeAddressMapping::new).toList();
     var factory =
         new GenerationFactory(
-            0, config, gateways, resources, serving, serving.map(Generation::routing), true);
+            0,
+            config,
+            gateways,
+            resources,
+            serving,
+            serving.map(Generation::routing),
+            GenerationFactory.Purpose.DRY_RUN);
     return NettyFutures.then(
         factory.start(),
         control,

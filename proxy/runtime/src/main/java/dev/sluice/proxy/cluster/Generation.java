@@ -7,6 +7,7 @@ import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.connection.TrustPolicy;
 import dev.sluice.proxy.connection.state.SharedConnectionContext;
 import dev.sluice.proxy.listener.GatewayEndpoints;
+import dev.sluice.proxy.login.LoginRegistry;
 import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.upstream.UpstreamCluster;
 import java.util.HashMap;
@@ -44,6 +45,10 @@ public final class Generation {
 
   public ConnectionRegistry connections() {
     return connections;
+  }
+
+  LoginRegistry logins() {
+    return context.logins();
   }
 
   TlsContexts tlsContexts() {
@@ -90,6 +95,7 @@ public final class Generation {
     connections.release();
     context.filters().close();
     context.upstream().close();
+    context.logins().close();
     return listenerKeys;
   }
 }

@@ -23,6 +23,8 @@ import dev.sluice.proxy.listener.ListenerManager;
 import dev.sluice.proxy.listener.ListenerRegistries;
 import dev.sluice.proxy.listener.PortBindException;
 import dev.sluice.proxy.login.ClientProperties;
+import dev.sluice.proxy.login.LoginRegistry;
+import dev.sluice.proxy.login.RequestedClients;
 import dev.sluice.proxy.memory.MemoryBudget;
 import dev.sluice.proxy.memory.MemoryManager;
 import dev.sluice.proxy.metrics.DisconnectCause;
@@ -36,6 +38,7 @@ import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.tls.PeerVerifier;
 import dev.sluice.proxy.upstream.ClusterIdRegistry;
 import dev.sluice.proxy.upstream.ClusterIdentity;
+import dev.sluice.proxy.upstream.LoginTrial;
 import dev.sluice.proxy.upstream.SharedProbes;
 import dev.sluice.proxy.upstream.UpstreamCluster;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -54,7 +57,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Prepares one generation. {@link #prepare} lists the steps, which run in sequence on a virtual
@@ -78,6 +84,20 @@ final class GenerationFactory {
 
   private static final Duration DEPARTURE_TIMEOUT = Duration.ofSeconds(5);
 
+  private static final Logger LOG = LoggerFactory.getLogger(GenerationFactory.class);
+
+  /** Why a generation is prepared. */
+  enum Purpose {
+    /**
+     * The process starts, or must follow a committed switchover. There is nothing to fall back on.
+     */
+    STARTUP,
+    /** Someone waits for a verdict on a reload, start, take-over or switchover. */
+    CHANGE,
+    /** The filters and ports are omitted, so the generation must never serve. */
+    DRY_RUN
+  }
+
   /** The resources that all generations of a virtual cluster share. */
   record ClusterResources(
       ProxyContext proxy,
@@ -88,6 +108,7 @@ final class GenerationFactory {
       RemovedApiVersionLogger removedApiLogger,
       ReconnectBarrier reconnectBarrier,
       ConnectionLimiter connectionLimiter,
+      RequestedClients requestedClients,
       ClusterRegistries registries) {
 
     static ClusterResources create(
@@ -108,6 +129,7 @@ final class GenerationFactory {
           new RemovedApiVersionLogger(System::nanoTime),
           new ReconnectBarrier(),
           new ConnectionLimiter(),
+          new RequestedClients(),
           registries);
     }
 
@@ -137,6 +159,7 @@ final class GenerationFactory {
   private final ClusterResources cluster;
   private final Optional<Generation> serving;
   private final Optional<RoutingSnapshot> previous;
+  private final Purpose purpose;
   private final boolean dryRun;
   private final ProxyContext proxy;
   private final ClusterIdentity identity;
@@ -156,7 +179,6 @@ final class GenerationFactory {
    *
    * @param serving the generation that is serving meanwhile, if any
    * @param previous the routing of that generation, or of a process that is serving meanwhile
-   * @param dryRun whether to omit the filters and ports; the generation must then never serve
    */
   GenerationFactory(
       int number,
@@ -165,14 +187,15 @@ final class GenerationFactory {
       ClusterResources cluster,
       Optional<Generation> serving,
       Optional<RoutingSnapshot> previous,
-      boolean dryRun) {
+      Purpose purpose) {
     this.number = number;
     this.config = config;
     this.gateways = gateways;
     this.cluster = cluster;
     this.serving = serving;
     this.previous = previous;
-    this.dryRun = dryRun;
+    this.purpose = purpose;
+    this.dryRun = purpose == Purpose.DRY_RUN;
     this.proxy = cluster.proxy();
     this.identity = cluster.clusterIds().open(config);
     this.result = proxy.controlExecutor().newPromise();
@@ -208,6 +231,11 @@ final class GenerationFactory {
 
     begin("loading the discovery credentials");
     var credentials = loadCredentials(tls);
+    begin("loading the logins");
+    var logins =
+        new LoginRegistry(
+            config, serving.map(Generation::logins), cluster.requestedClients(), proxy.clock());
+    onFailure(logins::close);
     var upstream = onControlThread(() -> createUpstream(tls, credentials, probes));
 
     var filterNames = config.filters().stream().map(FilterConfig::name).toList();
@@ -216,7 +244,7 @@ final class GenerationFactory {
     var filters =
         dryRun ? FilterChain.empty() : FilterChainFactory.create(number, config, upstream, proxy);
     onFailure(filters::close);
-    var context = createContext(tls, filters, upstream);
+    var context = createContext(tls, filters, upstream, logins);
 
     begin("resolving the bind addresses");
     var endpoints =
@@ -244,10 +272,55 @@ final class GenerationFactory {
       failIfPresent(await(() -> findDeparture(upstream)));
     }
 
-    var _ = tls.reloadCrls(); // A revocation since the files were loaded has not reached this
-    // generation.
+    if (!config.logins().isEmpty()) {
+      begin("trying the logins, which needs every broker and the identity provider");
+      verifyLogins(context);
+    }
+    // A revocation since the files were loaded has not reached this generation.
+    var _ = tls.reloadCrls();
+    var _ = logins.reloadUsers();
     var connections = new ConnectionRegistry(context, cluster.connectionLimiter());
     return new Generation(connections, endpoints, listenerKeys);
+  }
+
+  /** At startup, one revoked login or an outage must not keep all other clients out. */
+  private void verifyLogins(SharedConnectionContext context) throws Exception {
+    if (purpose == Purpose.STARTUP) {
+      findLoginErrors(context)
+          .thenAccept(
+              errors ->
+                  errors.forEach(
+                      error ->
+                          LOG.atWarn()
+                              .addKeyValue("virtualCluster", config.name())
+                              .log("Some clients cannot be served: {}", error)));
+      return;
+    }
+    var errors = await(() -> findLoginErrors(context));
+    if (!errors.isEmpty()) {
+      throw new InitializationException(
+          "login_failed", "Cannot use the logins: " + TruncatedListFormat.format(errors) + ".");
+    }
+  }
+
+  private CompletionStage<List<String>> findLoginErrors(SharedConnectionContext context) {
+    // A login that was revoked while in use must not block an unrelated change.
+    var inUse =
+        serving
+            .map(current -> current.connections().context())
+            .filter(context::hasSameUpstreamSettings)
+            .map(SharedConnectionContext::logins);
+    var untried =
+        config
+            .mappedClients()
+            .filter(client -> inUse.isEmpty() || context.logins().changesLogin(client, inUse.get()))
+            .flatMap(client -> context.logins().loginOf(client).stream())
+            .distinct()
+            .toList();
+    return toStage(LoginTrial.run(context.upstream(), untried, proxy.workerGroup().next()))
+        .thenCombine(
+            context.logins().checkNewIssuer(),
+            (logins, issuer) -> Stream.concat(logins.values().stream(), issuer.stream()).toList());
   }
 
   private void finish(Future<? super Generation> prepared) {
@@ -349,7 +422,7 @@ final class GenerationFactory {
   }
 
   private SharedConnectionContext createContext(
-      TlsContexts tls, FilterChain filters, UpstreamCluster upstream) {
+      TlsContexts tls, FilterChain filters, UpstreamCluster upstream, LoginRegistry logins) {
     return new SharedConnectionContext(
         number,
         config,
@@ -357,6 +430,8 @@ final class GenerationFactory {
         tls,
         filters,
         upstream,
+        logins,
+        cluster.registries().loginScheduler(),
         proxy,
         cluster.metrics(),
         cluster.memory(),

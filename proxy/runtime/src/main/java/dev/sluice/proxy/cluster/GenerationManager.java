@@ -4,6 +4,7 @@ import static dev.sluice.proxy.net.NettyFutures.toStage;
 
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.cluster.GenerationFactory.ClusterResources;
+import dev.sluice.proxy.config.ClientPrincipal;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.VirtualClusterConfig;
@@ -86,12 +87,14 @@ public final class GenerationManager {
    *
    * @param config see {@link SwitchoverController#choose}
    * @param serving the generation that is serving meanwhile, if any
+   * @param atStartup whether this is the configuration that the process has started with
    * @param onResult receives the result, unless the preparation is cancelled
    */
   void prepare(
       int number,
       Future<VirtualClusterConfig> config,
       Optional<Generation> serving,
+      boolean atStartup,
       Consumer<Future<Generation>> onResult) {
     var control = resources.proxy().controlExecutor();
     Runnable proceed =
@@ -99,7 +102,7 @@ public final class GenerationManager {
           if (config.equals(choosing)) {
             choosing = null;
             if (config.isSuccess()) {
-              startFactory(number, config.getNow(), serving, onResult);
+              startFactory(number, config.getNow(), serving, atStartup, onResult);
             } else {
               onResult.accept(control.newFailedFuture(config.cause()));
             }
@@ -118,6 +121,7 @@ public final class GenerationManager {
       int number,
       VirtualClusterConfig config,
       Optional<Generation> serving,
+      boolean atStartup,
       Consumer<Future<Generation>> onResult) {
     var process = Optional.ofNullable(inherited);
     var previous =
@@ -136,8 +140,18 @@ public final class GenerationManager {
       mapping.sniHosts().ifPresent(listenerManager::addKnownHosts);
       gateways.add(mapping);
     }
+    boolean noFallback =
+        (atStartup && previous.isEmpty())
+            || (serving.isPresent() && resources.clusterIds().hasLeft(serving.get().config()));
     var factory =
-        new GenerationFactory(number, config, gateways, resources, serving, previous, false);
+        new GenerationFactory(
+            number,
+            config,
+            gateways,
+            resources,
+            serving,
+            previous,
+            noFallback ? GenerationFactory.Purpose.STARTUP : GenerationFactory.Purpose.CHANGE);
     preparing = factory;
     var result = factory.start();
 
@@ -172,22 +186,52 @@ public final class GenerationManager {
     return resources;
   }
 
-  /** Applies newer CRLs to all generations and their connections. Thread-safe and blocking. */
-  void reloadCrls() {
+  /**
+   * Applies newer CRLs and users to all generations and their connections. Thread-safe and
+   * blocking.
+   */
+  void applyRevocations() {
     boolean changed = false;
     for (var generation : active.values()) {
       if (generation.tlsContexts().reloadCrls()) {
         resources.registries().crls().remember(generation.config(), generation.tlsContexts());
         changed = true;
       }
+      changed |= generation.logins().reloadUsers();
     }
     if (changed) {
-      active
-          .values()
-          .forEach(
-              generation ->
-                  generation.connections().recheckTrust(resources.proxy().controlExecutor()));
+      recheckTrust();
     }
+  }
+
+  /** Disconnects and refuses the clients that a requested configuration has no login for. */
+  public void applyRemovals(VirtualClusterConfig requested) {
+    if (resources.requestedClients().update(requested)) {
+      recheckTrust();
+    }
+  }
+
+  /**
+   * Returns the clients that are refused, although the reload that removes them has not succeeded.
+   */
+  public List<ClientPrincipal> removedClients() {
+    return active.values().stream()
+        .map(Generation::config)
+        .flatMap(
+            config ->
+                config
+                    .mappedClients()
+                    .filter(client -> resources.requestedClients().isRemoved(client, config)))
+        .distinct()
+        .toList();
+  }
+
+  private void recheckTrust() {
+    active
+        .values()
+        .forEach(
+            generation ->
+                generation.connections().recheckTrust(resources.proxy().controlExecutor()));
   }
 
   /** Applies a generation's trust settings to the connections of all generations. */

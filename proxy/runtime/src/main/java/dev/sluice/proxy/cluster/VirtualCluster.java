@@ -33,6 +33,7 @@ import dev.sluice.proxy.drain.DrainOperation;
 import dev.sluice.proxy.drain.DrainReport;
 import dev.sluice.proxy.listener.ListenerManager;
 import dev.sluice.proxy.listener.ListenerRegistries;
+import dev.sluice.proxy.login.BrokerLogin;
 import dev.sluice.proxy.memory.MemoryBudget;
 import dev.sluice.proxy.metrics.BrokerPortMetrics;
 import dev.sluice.proxy.metrics.CertificateMetrics;
@@ -249,6 +250,9 @@ public final class VirtualCluster {
         listenerManager.retiredPorts(),
         healthMonitor.health(),
         generations.discoveryStatus(number),
+        generation
+            .map(it -> it.logins().all().stream().map(BrokerLogin::status).toList())
+            .orElse(List.of()),
         startedLater,
         generation.isPresent() ? OptionalLong.of(current.configHash) : OptionalLong.empty(),
         switchover.progress(current.lifecycle));
@@ -350,9 +354,9 @@ public final class VirtualCluster {
     }
   }
 
-  /** Applies newer CRLs at once, in any state. Thread-safe and blocking. */
-  public void reloadCrls() {
-    generations.reloadCrls();
+  /** Applies newer CRLs and users at once, in any state. Thread-safe and blocking. */
+  public void applyRevocations() {
+    generations.applyRevocations();
     if (state() instanceof VirtualClusterState.Stopped) {
       TlsContextsFactory.rememberCrls(config(), generations.resources().registries().crls());
     }
@@ -595,6 +599,7 @@ public final class VirtualCluster {
         generation,
         config,
         serving,
+        generation == 1 && !startedLater,
         result -> handle(onPrepared(generation, attempt, config, result)));
   }
 

@@ -6,10 +6,12 @@ import dev.sluice.proxy.config.ConfigHash;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.drain.DrainProgress;
 import dev.sluice.proxy.drain.DrainReport;
+import dev.sluice.proxy.login.LoginStatus;
 import dev.sluice.proxy.tls.ServerTlsContext;
 import dev.sluice.proxy.upstream.DiscoveryStatus;
 import dev.sluice.proxy.upstream.UpstreamHealth;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -37,6 +39,7 @@ import java.util.SortedSet;
  *     closing times
  * @param upstream the health of the brokers
  * @param discovery the status of broker discovery
+ * @param logins the logins of the current generation; none if logins pass through
  * @param startedLater whether a reload or a command started the virtual cluster, rather than the
  *     start of the process
  * @param configHash the {@link ConfigHash} of {@code config}, or empty if it is not running
@@ -56,6 +59,7 @@ public record VirtualClusterStatus(
     SortedMap<Integer, Instant> retiredPorts,
     UpstreamHealth upstream,
     DiscoveryStatus discovery,
+    List<LoginStatus> logins,
     boolean startedLater,
     OptionalLong configHash,
     Optional<SwitchoverProgress> switchover) {}

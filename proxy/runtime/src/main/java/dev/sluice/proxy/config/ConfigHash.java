@@ -67,7 +67,23 @@ public final class ConfigHash {
             cluster.upstreamTlsSettings(),
             cluster.upstreamTls().map(ConfigHash::crlSetting).orElse(""),
             cluster.discoveryProperties().isPresent(),
-            cluster.clusterId() + cluster.mapId());
+            cluster.clusterId() + cluster.mapId() + loginSettings(cluster));
+  }
+
+  private static String loginSettings(VirtualClusterConfig cluster) {
+    if (cluster.logins().isEmpty()) {
+      return "";
+    }
+    return "%s %s"
+        .formatted(
+            cluster.logins().stream().map(LoginConfig::clients).toList(),
+            cluster
+                .authentication()
+                .map(
+                    it ->
+                        List.of(
+                            it.usersFile().isPresent(),
+                            it.oauth().map(oauth -> List.of(oauth.issuer(), oauth.audience())))));
   }
 
   private static String crlSetting(TlsConfig tls) {

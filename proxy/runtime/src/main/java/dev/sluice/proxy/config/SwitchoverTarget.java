@@ -17,12 +17,14 @@ public record SwitchoverTarget(
     List<Endpoint> bootstrapServers,
     Optional<TlsConfig> tls,
     Optional<FileReference> discoveryProperties,
+    List<LoginConfig> logins,
     Optional<String> clusterId,
     SwitchoverFilters filters,
     Optional<SwitchoverFilters.Move> move) {
 
   public SwitchoverTarget {
     bootstrapServers = List.copyOf(bootstrapServers);
+    logins = List.copyOf(logins);
   }
 
   SwitchoverTarget withFiles(UnaryOperator<FileReference> replacement) {
@@ -30,6 +32,7 @@ public record SwitchoverTarget(
         bootstrapServers,
         tls.map(config -> config.withFiles(replacement)),
         discoveryProperties.map(replacement),
+        logins.stream().map(login -> login.withFiles(replacement)).toList(),
         clusterId,
         filters,
         move);
@@ -37,7 +40,7 @@ public record SwitchoverTarget(
 
   SwitchoverTarget with(Optional<SwitchoverFilters.Move> served) {
     return new SwitchoverTarget(
-        bootstrapServers, tls, discoveryProperties, clusterId, filters, served);
+        bootstrapServers, tls, discoveryProperties, logins, clusterId, filters, served);
   }
 
   /** Adapts a message that names keys of {@code targetCluster} to the cluster that is moved to. */

@@ -4,6 +4,7 @@ import dev.sluice.lifecycle.switchover.ControlLog;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.tls.TlsConfig;
+import dev.sluice.proxy.tls.TrustConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,6 +32,8 @@ import java.util.stream.Stream;
  *     {@link #onSource} or {@link #onTarget}.
  * @param map the map of the last finished switchover. Without another switchover, a generation has
  *     the configuration {@link #withMap}.
+ * @param authentication how SASL credentials are checked while there are {@code logins}
+ * @param logins the broker credentials for each client, or none to pass logins through
  */
 public record VirtualClusterConfig(
     String name,
@@ -44,15 +47,18 @@ public record VirtualClusterConfig(
     Optional<String> clusterId,
     RedactedSource source,
     Optional<SwitchoverTarget> switchover,
-    Optional<MapFile> map) {
+    Optional<MapFile> map,
+    Optional<AuthenticationConfig> authentication,
+    List<LoginConfig> logins) {
 
   public VirtualClusterConfig {
     bootstrapServers = List.copyOf(bootstrapServers);
     gateways = List.copyOf(gateways);
     filters = List.copyOf(filters);
+    logins = List.copyOf(logins);
   }
 
-  /** Creates a configuration without a switchover. */
+  /** Creates a configuration that passes logins through, and has no switchover. */
   public VirtualClusterConfig(
       String name,
       DrainConfig drain,
@@ -76,7 +82,9 @@ public record VirtualClusterConfig(
         clusterId,
         source,
         Optional.empty(),
-        Optional.empty());
+        Optional.empty(),
+        Optional.empty(),
+        List.of());
   }
 
   /** Returns a copy with the given gateways. */
@@ -93,7 +101,9 @@ public record VirtualClusterConfig(
         clusterId,
         source,
         switchover,
-        map);
+        map,
+        authentication,
+        logins);
   }
 
   /**
@@ -113,7 +123,9 @@ public record VirtualClusterConfig(
         clusterId,
         source,
         switchover.map(target -> target.withFiles(replacement)),
-        map);
+        map,
+        authentication.map(it -> it.withFiles(replacement)),
+        logins.stream().map(login -> login.withFiles(replacement)).toList());
   }
 
   /** Returns the files that {@link #withFiles} replaces. */
@@ -126,6 +138,26 @@ public record VirtualClusterConfig(
               return file;
             });
     return files;
+  }
+
+  /** Returns the clients that have a login. */
+  public Stream<ClientPrincipal> mappedClients() {
+    return logins.stream().flatMap(login -> login.clients().stream());
+  }
+
+  /** Returns what identifies the clients of one of the gateways. */
+  public IdentitySource identitySource(GatewayConfig gateway) {
+    if (logins.isEmpty()) {
+      return IdentitySource.BROKER;
+    }
+    boolean requiresCertificate =
+        gateway.tls().isPresent()
+            && gateway.tls().get().clientAuth() == TrustConfig.ClientAuth.REQUIRED;
+    if (requiresCertificate
+        && mappedClients().anyMatch(client -> client.type() == ClientPrincipal.Type.CERTIFICATE)) {
+      return IdentitySource.CERTIFICATE;
+    }
+    return authentication.isPresent() ? IdentitySource.SASL : IdentitySource.NONE;
   }
 
   /** Returns what the filters put in front of the clients' topic names. */
@@ -169,7 +201,9 @@ public record VirtualClusterConfig(
         clusterId,
         source,
         switchover,
-        map);
+        map,
+        authentication,
+        logins);
   }
 
   /**
@@ -192,7 +226,9 @@ public record VirtualClusterConfig(
         move.map(SwitchoverFilters.Move::targetClusterId).or(to::clusterId),
         source,
         Optional.of(to.with(move)),
-        Optional.empty());
+        Optional.empty(),
+        authentication,
+        to.logins());
   }
 
   /** Returns the map with which this configuration serves the target, if it does. */

@@ -244,6 +244,7 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
   public Optional<String> findDistrust(TrustPolicy policy) {
     return policy
         .checkClient(state.clientChannel(), endpoint)
+        .or(() -> path.clientInfo().verified().flatMap(policy::checkLogin))
         .map(problem -> "the client is not trusted: " + problem)
         .or(() -> findBrokerDistrust(policy));
   }
@@ -301,6 +302,11 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
     if (registry.trustPolicy() != checkedPolicy) {
       closeIfUntrusted();
     }
+  }
+
+  @Override
+  public void onClientVerified() {
+    closeIfUntrusted();
   }
 
   @Override
@@ -375,12 +381,10 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
     @Override
     public void onSwitched() {
       var previous = registry;
-      if (!next.context().hasSameUpstreamSettings(previous.context())) {
-        setup.onUpstreamChanged();
-      }
       registry = next;
       next.onSwitchedIn(ClientConnection.this);
       previous.onSwitchedAway(ClientConnection.this);
+      setup.onSwitchedFrom(previous.context());
       // The switch may have kept a broker connection that the new settings do not allow.
       closeIfUntrusted();
     }

@@ -4,6 +4,7 @@ import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.connection.state.SharedConnectionContext;
 import dev.sluice.proxy.listener.GatewayEndpoint;
 import dev.sluice.proxy.listener.GatewayEndpoints;
+import dev.sluice.proxy.login.VerifiedClient;
 import dev.sluice.proxy.net.ProxyProtocolHeaderReader;
 import dev.sluice.proxy.net.VerifiedSession;
 import io.netty.channel.socket.SocketChannel;
@@ -44,6 +45,16 @@ public record TrustPolicy(SharedConnectionContext context, GatewayEndpoints endp
         ? ProxyProtocolHeaderReader.check(client, gateway.config())
             .or(() -> checkSession(client, gateway))
         : checkSession(client, gateway);
+  }
+
+  /**
+   * Returns why a client that the proxy has authenticated is no longer accepted, if it is not. A
+   * generation that passes logins through drains such clients instead.
+   */
+  Optional<String> checkLogin(VerifiedClient client) {
+    return context.config().logins().isEmpty()
+        ? Optional.empty()
+        : context.logins().findRefusal(client);
   }
 
   private Optional<String> checkSession(SocketChannel client, NodeAddressMapping gateway) {

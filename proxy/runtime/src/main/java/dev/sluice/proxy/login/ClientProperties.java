@@ -12,17 +12,22 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.PrivateKey;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.common.config.AbstractConfig;
@@ -36,13 +41,14 @@ import org.apache.kafka.common.network.ConnectionMode;
 import org.apache.kafka.common.security.JaasContext;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.apache.kafka.common.security.auth.SslEngineFactory;
+import org.apache.kafka.common.security.ssl.DefaultSslEngineFactory;
 import org.apache.kafka.common.security.ssl.SslFactory;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.common.utils.internals.LogContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The validated content of {@code targetCluster.discovery.propertiesFile}.
+ * The validated content of a {@code propertiesFile}, for discovery or for a login.
  *
  * <p>Kafka's exceptions quote the values that they reject, so their messages are either replaced or
  * passed through {@link #describe}, and they are never logged or kept as a cause.
@@ -56,26 +62,30 @@ public final class ClientProperties {
       Pattern.compile("ssl\\.(keystore|truststore|engine)\\..*");
   private static final Pattern SECRET_KEYS = Pattern.compile("(?i).*(password|secret).*");
 
-  private final Path file;
+  /** A file, and how its errors are reported. */
+  private record Origin(Path path, String configKey, String errorCode) {}
+
+  private final Origin file;
   private final SecurityProtocol protocol;
   private final Map<String, Object> properties;
   private final List<String> secrets = new ArrayList<>();
 
-  private ClientProperties(Path file, SecurityProtocol protocol, Map<String, Object> properties) {
+  private ClientProperties(Origin file, SecurityProtocol protocol, Map<String, Object> properties) {
     this.file = file;
     this.protocol = protocol;
     this.properties = Map.copyOf(properties);
   }
 
   /**
-   * Reads and validates a Kafka client properties file without logging in. Blocks on file I/O.
+   * Reads and validates the discovery credentials without logging in. Blocks on file I/O.
    *
    * @param upstreamTls the context of {@code targetCluster.tls}, or null for plaintext. It is used
    *     unless the file names a keystore or truststore.
    * @throws InitializationException with a message that contains no secret
    */
-  public static ClientProperties load(Path file, @Nullable SslContext upstreamTls)
+  public static ClientProperties load(Path path, @Nullable SslContext upstreamTls)
       throws InitializationException {
+    var file = discovery(path);
     var properties = read(file);
     var protocol = securityProtocol(file, properties, upstreamTls != null);
     boolean ownTls = properties.keySet().stream().anyMatch(OWN_TLS_KEYS.asMatchPredicate());
@@ -92,9 +102,73 @@ public final class ClientProperties {
     return credentials;
   }
 
+  private static Origin discovery(Path path) {
+    return new Origin(path, "targetCluster.discovery.propertiesFile", "discovery_unusable");
+  }
+
+  /**
+   * Like {@link #load}, for an element of {@code logins}. Its trust store is ignored, because only
+   * {@code targetCluster.tls} decides which brokers get a client's traffic.
+   */
+  static ClientProperties loadLogin(Path path, boolean tls) throws InitializationException {
+    var file = new Origin(path, "targetCluster.logins", "login_unusable");
+    var properties = read(file);
+    properties.keySet().removeIf(key -> key.startsWith("ssl.truststore."));
+    var login = new ClientProperties(file, securityProtocol(file, properties, tls), properties);
+    // Kafka would fall back on the JVM's JAAS file, or silently ignore the credentials.
+    if (login.usesSasl() != properties.containsKey(SaslConfigs.SASL_JAAS_CONFIG)) {
+      throw invalid(
+          file,
+          login.usesSasl()
+              ? "has no sasl.jaas.config."
+              : "has sasl.jaas.config, but its security.protocol does not use SASL.");
+    }
+    login.validate(false);
+    return login;
+  }
+
+  /** Loads the client certificate of {@code ssl.keystore.*}, if there is one. Blocking. */
+  Optional<KeyStore.PrivateKeyEntry> loadKey() throws InitializationException {
+    var config = kafkaConfig();
+    var password =
+        Stream.of(SslConfigs.SSL_KEY_PASSWORD_CONFIG, SslConfigs.SSL_KEYSTORE_PASSWORD_CONFIG)
+            .map(config::getPassword)
+            .filter(Objects::nonNull)
+            .map(it -> it.value().toCharArray())
+            .findFirst()
+            .orElse(null);
+    try (var factory = new DefaultSslEngineFactory()) {
+      factory.configure(config.values());
+      var store = factory.keystore();
+      if (store == null) {
+        return Optional.empty();
+      }
+      var keys = new ArrayList<KeyStore.PrivateKeyEntry>();
+      for (var alias : Collections.list(store.aliases())) {
+        if (store.getKey(alias, password) instanceof PrivateKey key) {
+          keys.add(new KeyStore.PrivateKeyEntry(key, store.getCertificateChain(alias)));
+        }
+      }
+      if (keys.size() != 1) {
+        throw invalid(
+            "names a key store with %d private keys instead of one.".formatted(keys.size()));
+      }
+      return Optional.of(keys.getFirst());
+    } catch (GeneralSecurityException | RuntimeException e) {
+      throw invalid("has unusable ssl.* settings: " + describe(e));
+    }
+  }
+
+  /** Returns the settings as Kafka passes them to a login module, including unknown keys. */
+  Map<String, Object> values() {
+    var values = new HashMap<>(properties);
+    values.putAll(kafkaConfig().values());
+    return values;
+  }
+
   /** Returns the settings for a listener without SASL; see {@link #load}. */
   public static ClientProperties anonymous(@Nullable SslContext upstreamTls) {
-    var origin = Path.of("targetCluster.tls");
+    var origin = discovery(Path.of("targetCluster.tls"));
     return upstreamTls == null
         ? new ClientProperties(origin, SecurityProtocol.PLAINTEXT, Map.of())
         : new ClientProperties(origin, SecurityProtocol.SSL, engineOf(upstreamTls));
@@ -108,9 +182,9 @@ public final class ClientProperties {
         tls);
   }
 
-  private static Map<String, Object> read(Path file) throws InitializationException {
+  private static Map<String, Object> read(Origin file) throws InitializationException {
     var parsed = new Properties();
-    try (var in = Files.newInputStream(file)) {
+    try (var in = Files.newInputStream(file.path())) {
       parsed.load(new ByteArrayInputStream(in.readNBytes(FileReference.MAX_BYTES)));
     } catch (IOException e) {
       throw invalid(file, e instanceof NoSuchFileException ? "does not exist." : "cannot be read.");
@@ -123,7 +197,7 @@ public final class ClientProperties {
   }
 
   private static SecurityProtocol securityProtocol(
-      Path file, Map<String, Object> properties, boolean tls) throws InitializationException {
+      Origin file, Map<String, Object> properties, boolean tls) throws InitializationException {
     var withSasl = tls ? SecurityProtocol.SASL_SSL : SecurityProtocol.SASL_PLAINTEXT;
     var withoutSasl = tls ? SecurityProtocol.SSL : SecurityProtocol.PLAINTEXT;
     var configured =
@@ -201,9 +275,13 @@ public final class ClientProperties {
     }
   }
 
-  private static InitializationException invalid(Path file, String problem) {
+  InitializationException invalid(String problem) {
+    return invalid(file, problem);
+  }
+
+  private static InitializationException invalid(Origin file, String problem) {
     return new InitializationException(
-        "discovery_unusable", "targetCluster.discovery.propertiesFile: " + file + " " + problem);
+        file.errorCode(), file.configKey() + ": " + file.path() + " " + problem);
   }
 
   private static ConfigDef definition() {
@@ -215,7 +293,7 @@ public final class ClientProperties {
   }
 
   public Path file() {
-    return file;
+    return file.path();
   }
 
   /** Logs in, which blocks if it involves a Kerberos KDC or an OAuth token endpoint. */

@@ -24,7 +24,7 @@ public enum DisconnectCause {
   TLS_FAILED,
   /** The client did not authenticate in time, or sent another request first. */
   UNAUTHENTICATED,
-  /** The broker rejected the client's SASL mechanism or credentials. */
+  /** The broker or the proxy rejected the client's SASL mechanism or credentials. */
   AUTHENTICATION_FAILED,
   /** The current configuration does not trust the client, its load balancer or its broker. */
   UNTRUSTED,

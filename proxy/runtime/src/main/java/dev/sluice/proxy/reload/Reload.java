@@ -13,6 +13,7 @@ import dev.sluice.proxy.cluster.DryRunResult;
 import dev.sluice.proxy.cluster.SwitchDecision;
 import dev.sluice.proxy.cluster.VirtualCluster;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
+import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.quiesce.ConnectionImpact;
 import dev.sluice.proxy.net.ProxyContext;
@@ -259,7 +260,8 @@ final class Reload {
         .awaitOutcome(result)
         .thenApply(
             outcome -> {
-              var failure = findFailure(change, outcome);
+              var failure =
+                  findFailure(change, outcome).map(text -> text + describeRemovals(cluster));
               // Only a commit knows whether clients must reconnect.
               boolean committed = change.kind() == Kind.CHANGED && outcome.drain().isPresent();
               return new ClusterReport(
@@ -270,6 +272,14 @@ final class Reload {
                   outcome.drain(),
                   Optional.empty());
             });
+  }
+
+  private static String describeRemovals(VirtualCluster cluster) {
+    var removed = cluster.generations().removedClients();
+    return removed.isEmpty()
+        ? ""
+        : " The removal of %s has taken effect nevertheless."
+            .formatted(TruncatedListFormat.format(removed));
   }
 
   private static Optional<String> findFailure(ClusterChange change, CommandOutcome outcome) {

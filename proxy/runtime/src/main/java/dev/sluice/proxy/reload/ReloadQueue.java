@@ -50,6 +50,7 @@ public final class ReloadQueue {
 
   /** Queues a reload. The stage completes on the control thread. */
   public CompletionStage<ReloadReport> submit(List<VirtualClusterConfig> configs) {
+    applyRemovals(configs);
     if (waiting != null) {
       waiting.result().complete(ReloadReport.notRun(Outcome.SUPERSEDED));
     }
@@ -57,6 +58,15 @@ public final class ReloadQueue {
     waiting = request;
     startNext();
     return request.result();
+  }
+
+  /** Removes clients from {@code logins} ahead of a reload, which may have to wait, or fail. */
+  public void applyRemovals(List<VirtualClusterConfig> configs) {
+    for (var config : configs) {
+      clusters
+          .cluster(config.name())
+          .ifPresent(cluster -> cluster.generations().applyRemovals(config));
+    }
   }
 
   private void startNext() {
@@ -69,6 +79,7 @@ public final class ReloadQueue {
       request.result().complete(ReloadReport.notRun(Outcome.ABORTED));
       return;
     }
+    applyRemovals(request.configs()); // The previous reload may have added a virtual cluster.
     running = new Reload(clusters, clusters.clusters().values(), request.configs(), proxy);
     var _ =
         running

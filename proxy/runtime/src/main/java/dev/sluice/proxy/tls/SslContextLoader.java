@@ -41,9 +41,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Each context has its own session cache and ticket keys, so a session cannot be resumed with
  * other settings than those that verified it.
  *
- * <p>Only {@link #forGateway} and {@link #forBrokers} use BoringSSL. Such a context frees its
- * native memory when it is garbage-collected, and a connection's engine when its handler is
- * removed.
+ * <p>Only {@link #forGateway}, {@link #forBrokers} and {@link #forLogin} use BoringSSL. Such a
+ * context frees its native memory when it is garbage-collected, and a connection's engine when its
+ * handler is removed.
  */
 public final class SslContextLoader {
 
@@ -90,6 +90,14 @@ public final class SslContextLoader {
   public static SslContext forBrokers(TlsConfig config, Consumer<String> onJdkRequired)
       throws TlsMaterialException {
     return new SslContextLoader(config, onJdkRequired).buildClientContext();
+  }
+
+  /** Like {@link #forBrokers}, with another key than that of the configuration. */
+  public static SslContext forLogin(TlsConfig config, KeyStore.PrivateKeyEntry key)
+      throws TlsMaterialException {
+    var chain = Arrays.stream(key.getCertificateChain()).map(X509Certificate.class::cast).toList();
+    return new SslContextLoader(config, _ -> {})
+        .buildClientContext(new KeyAndChain(key.getPrivateKey(), chain));
   }
 
   /** Returns the context with the same settings and the JDK's engine, which needs no release. */
@@ -156,11 +164,16 @@ public final class SslContextLoader {
   }
 
   private SslContext buildClientContext() throws TlsMaterialException {
+    return buildClientContext(
+        config.key().isPresent() ? loadKeyAndChain(config.key().get()) : null);
+  }
+
+  private SslContext buildClientContext(@Nullable KeyAndChain keyAndChain)
+      throws TlsMaterialException {
     var builder = SslContextBuilder.forClient();
     PrivateKey key = null;
     X500Principal subject = null;
-    if (config.key().isPresent()) {
-      var keyAndChain = loadKeyAndChain(config.key().get());
+    if (keyAndChain != null) {
       subject = keyAndChain.chain().getFirst().getSubjectX500Principal();
       key = keyAndChain.key();
       builder.keyManager(key, keyAndChain.chain());

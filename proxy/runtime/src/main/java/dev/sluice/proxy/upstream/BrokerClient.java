@@ -137,8 +137,17 @@ public final class BrokerClient {
    */
   public static Future<Boolean> exchange(
       Channel channel, Function<ByteBufAllocator, ByteBuf> request) {
+    return exchange(channel, request, _ -> true, PROBE_TIMEOUT);
+  }
+
+  /** Like {@link #exchange(Channel, Function)}, but returns the response. */
+  static <T> Future<T> exchange(
+      Channel channel,
+      Function<ByteBufAllocator, ByteBuf> request,
+      Parser<T> parser,
+      Duration limit) {
     channel.config().setAutoRead(true);
-    return probe(channel, request, _ -> true)
+    return probe(channel, request, parser, limit)
         .addListener(
             response -> {
               channel.config().setAutoRead(false);

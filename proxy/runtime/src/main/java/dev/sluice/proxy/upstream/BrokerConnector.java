@@ -35,7 +35,10 @@ import io.netty.util.concurrent.PromiseNotifier;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.util.Comparator;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -53,25 +56,39 @@ public final class BrokerConnector {
   private final ProxyContext proxy;
   private final Consumer<LimitType> onLimitReached;
   private final TlsContexts tlsContexts;
-  private volatile @Nullable SslContext requiredTrust;
+  private final AtomicReference<@Nullable SslContext> requiredTrust;
 
   /** Whether a broker has presented a key that BoringSSL does not support. */
-  private volatile boolean jdkEngineRequired;
+  private final AtomicBoolean jdkEngineRequired;
 
   public BrokerConnector(
       ProxyContext proxy, TlsContexts tlsContexts, Consumer<LimitType> onLimitReached) {
     this.proxy = proxy;
     this.tlsContexts = tlsContexts;
     this.onLimitReached = onLimitReached;
+    this.requiredTrust = new AtomicReference<>();
+    this.jdkEngineRequired = new AtomicBoolean();
+  }
+
+  /**
+   * Creates a connector that presents another certificate, and trusts no more brokers than the
+   * first.
+   */
+  BrokerConnector(BrokerConnector first, SslContext context) {
+    this.proxy = first.proxy;
+    this.tlsContexts = new TlsContexts(Map.of(), context);
+    this.onLimitReached = first.onLimitReached;
+    this.requiredTrust = first.requiredTrust;
+    this.jdkEngineRequired = first.jdkEngineRequired;
   }
 
   /** See {@link UpstreamCluster#requireTrustOf}. */
   void requireTrustOf(@Nullable SslContext context) {
-    requiredTrust = context;
+    requiredTrust.set(context);
   }
 
   private Optional<String> checkRequiredTrust(Channel channel) {
-    var context = requiredTrust;
+    var context = requiredTrust.get();
     return context == null
         ? Optional.empty()
         : VerifiedSession.of(channel).flatMap(session -> session.checkCertificate(context));
@@ -79,7 +96,7 @@ public final class BrokerConnector {
 
   /** Returns whether a newer generation's trust settings can make a connection fail. */
   boolean isRestricted() {
-    var context = requiredTrust;
+    var context = requiredTrust.get();
     return context != null && !context.equals(tlsContexts.upstreamContext());
   }
 
@@ -155,7 +172,7 @@ public final class BrokerConnector {
 
   /** Connects to one address. The error message does not name it. */
   Future<Channel> open(Endpoint endpoint, InetAddress address, EventLoop eventLoop) {
-    return open(endpoint, address, jdkEngineRequired, eventLoop);
+    return open(endpoint, address, jdkEngineRequired.get(), eventLoop);
   }
 
   private Future<Channel> open(
@@ -232,7 +249,7 @@ public final class BrokerConnector {
               if (handshake.isSuccess()) {
                 if (jdkEngine
                     && SslContextLoader.needsJdkEngine(sslHandler.engine().getSession())) {
-                  jdkEngineRequired = true;
+                  jdkEngineRequired.set(true);
                 }
                 channel.config().setAutoRead(false);
                 channel.pipeline().remove(failureHandler);

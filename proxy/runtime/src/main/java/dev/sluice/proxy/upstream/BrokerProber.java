@@ -89,8 +89,16 @@ final class BrokerProber {
    * @return see {@link BrokerConnector#connect}; the error message lists every server
    */
   Future<Channel> connectToBootstrapServer(EventLoop eventLoop) {
+    return connectToBootstrapServer(connector, eventLoop);
+  }
+
+  /**
+   * Like {@link #connectToBootstrapServer(EventLoop)}, with another connector than that of the
+   * probes.
+   */
+  Future<Channel> connectToBootstrapServer(BrokerConnector via, EventLoop eventLoop) {
     if (bootstrapServers.size() > 1 || !otherBrokers().isEmpty()) {
-      return connectToResponder(eventLoop);
+      return connectToResponder(via, eventLoop);
     }
     var endpoint = bootstrapServers.getFirst().endpoint;
     return handle(
@@ -101,16 +109,16 @@ final class BrokerProber {
             return eventLoop.newFailedFuture(new ConnectException(endpoint + ": no such host"));
           }
           return lookup.getNow().size() == 1
-              ? connector.connect(endpoint, lookup.getNow().getFirst(), eventLoop)
-              : connectToResponder(eventLoop);
+              ? via.connect(endpoint, lookup.getNow().getFirst(), eventLoop)
+              : connectToResponder(via, eventLoop);
         });
   }
 
-  private Future<Channel> connectToResponder(EventLoop eventLoop) {
+  private Future<Channel> connectToResponder(BrokerConnector via, EventLoop eventLoop) {
     return then(
         submit(probeLoop, () -> recover(findResponder(), probeLoop, this::findRefused)),
         eventLoop,
-        responder -> connector.connect(responder.endpoint(), responder.address(), eventLoop));
+        responder -> via.connect(responder.endpoint(), responder.address(), eventLoop));
   }
 
   private Future<Responder> findRefused(Throwable failure) {

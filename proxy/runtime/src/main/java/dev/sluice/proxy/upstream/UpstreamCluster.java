@@ -15,14 +15,19 @@ import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.login.BrokerLogin;
 import dev.sluice.proxy.login.ClientProperties;
 import dev.sluice.proxy.net.HostResolver;
 import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.proxy.net.SocketChannels;
 import dev.sluice.proxy.net.TlsContexts;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
+import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.ssl.SslContext;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
@@ -30,11 +35,13 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +52,10 @@ public final class UpstreamCluster {
   /** How long after a switchover clients are expected on the ports of the source's brokers. */
   private static final Duration STALE_ROUTES_PERIOD = Duration.ofMinutes(1);
 
+  /** Amazon MSK accepts 100 new IAM connections per second on a broker. */
+  private static final Duration LOGIN_INTERVAL = Duration.ofMillis(20);
+
+  private final Map<OptionalInt, Long> replacedLogins = new ConcurrentHashMap<>();
   private final long createdNanos = System.nanoTime();
   private final ProxyContext proxy;
   private final List<Endpoint> bootstrapServers;
@@ -342,27 +353,90 @@ public final class UpstreamCluster {
    * Connects to a broker, or to a bootstrap server if {@code node} is empty. If the broker's
    * address is unknown or stale, this connects to a bootstrap server and marks the channel's {@link
    * BrokerRouteVerifier} as unverified.
+   *
+   * @param login whose certificate to present, if it has one; see also {@link #logIn}
    */
-  public Future<Channel> connect(OptionalInt node, EventLoop eventLoop) {
+  public Future<Channel> connect(
+      OptionalInt node, Optional<BrokerLogin> login, EventLoop eventLoop) {
     return node.isEmpty()
-        ? prober.connectToBootstrapServer(eventLoop)
-        : connect(node::getAsInt, eventLoop);
+        ? prober.connectToBootstrapServer(connectorFor(login), eventLoop)
+        : connect(node::getAsInt, login, eventLoop);
   }
 
   /**
-   * Like {@link #connect(OptionalInt, EventLoop)}, for a broker that discovery may yet identify.
+   * Like {@link #connect(OptionalInt, Optional, EventLoop)}, for a broker that discovery may yet
+   * identify.
    *
    * @param node called now, and again on the event loop after a discovery
    */
-  public Future<Channel> connect(IntSupplier node, EventLoop eventLoop) {
+  public Future<Channel> connect(
+      IntSupplier node, Optional<BrokerLogin> login, EventLoop eventLoop) {
+    var via = connectorFor(login);
     int nodeId = node.getAsInt();
     if (brokers.addresses().containsKey(nodeId) || expectsStaleRoutes()) {
-      return connectToBroker(nodeId, discovery.hasCredentials(), eventLoop);
+      return connectToBroker(via, nodeId, discovery.hasCredentials(), eventLoop);
     }
     return then(
         discovery.refreshOnDemand(),
         eventLoop,
-        _ -> connectToBroker(node.getAsInt(), false, eventLoop));
+        _ -> connectToBroker(via, node.getAsInt(), false, eventLoop));
+  }
+
+  BrokerConnector connectorFor(Optional<BrokerLogin> login) {
+    return login
+        .flatMap(BrokerLogin::tls)
+        .map(tls -> new BrokerConnector(connector, tls))
+        .orElse(connector);
+  }
+
+  /**
+   * Logs in on a new channel that was opened for this login, and that nobody reads yet. Closes it
+   * on failure.
+   */
+  public Future<Channel> logIn(Future<Channel> connection, BrokerLogin login, EventLoop eventLoop) {
+    return then(
+        connection,
+        eventLoop,
+        channel -> {
+          BrokerAuthenticator.RequestSender sender =
+              request ->
+                  NettyFutures.toStage(
+                      BrokerClient.exchange(
+                          channel,
+                          _ -> request,
+                          response -> Unpooled.wrappedBuffer(ByteBufUtil.getBytes(response)),
+                          BrokerAuthenticator.TIMEOUT));
+          return logIn(channel, login, sender)
+              .addListener(
+                  result -> {
+                    if (!result.isSuccess()) {
+                      SocketChannels.reset((SocketChannel) channel);
+                    }
+                  });
+        });
+  }
+
+  /** Logs in on a channel, as described in {@link BrokerAuthenticator}. Call on its event loop. */
+  public Future<Channel> logIn(
+      Channel channel, BrokerLogin login, BrokerAuthenticator.RequestSender sender) {
+    // Another cluster must not get the password. But without discovery credentials, only a login
+    // can show that the address has returned to this one.
+    var refusal = identity.refusal(BrokerRouteVerifier.of(channel).address());
+    if (refusal.isPresent() && discovery.hasCredentials()) {
+      return channel.eventLoop().newFailedFuture(new IOException(refusal.get()));
+    }
+    return new BrokerAuthenticator(channel, login, sender).start();
+  }
+
+  /**
+   * Returns how long the next connection to a node should wait if many replace their logins at
+   * once. Thread-safe.
+   *
+   * @param maxNanos the longest acceptable wait
+   */
+  public long nextLoginDelayNanos(OptionalInt node, long maxNanos) {
+    long earlier = replacedLogins.merge(node, 1L, Long::sum) - 1;
+    return earlier * LOGIN_INTERVAL.toNanos() % Math.max(1, maxNanos);
   }
 
   /** Looking for an unknown broker would then only prolong its clients' pause. */
@@ -381,7 +455,7 @@ public final class UpstreamCluster {
   public <T> Future<T> send(
       int nodeId, ByteBuf request, BrokerClient.Parser<T> parser, EventLoop eventLoop) {
     return then(
-        connect(OptionalInt.of(nodeId), eventLoop),
+        connect(OptionalInt.of(nodeId), Optional.empty(), eventLoop),
         eventLoop,
         channel -> {
           Future<T> response =
@@ -423,41 +497,43 @@ public final class UpstreamCluster {
         });
   }
 
-  private Future<Channel> connectToBroker(int nodeId, boolean retryIfMoved, EventLoop eventLoop) {
+  private Future<Channel> connectToBroker(
+      BrokerConnector via, int nodeId, boolean retryIfMoved, EventLoop eventLoop) {
     var address = brokers.addresses().get(nodeId);
     if (address == null) {
-      return connectUnverified(eventLoop);
+      return connectUnverified(via, eventLoop);
     }
     return recover(
-        connector.connect(address, eventLoop),
+        via.connect(address, eventLoop),
         eventLoop,
         cause -> {
           if (!retryIfMoved) {
-            return onConnectFailed(cause, eventLoop);
+            return onConnectFailed(via, cause, eventLoop);
           }
           return then(
               discovery.refreshOnDemand(),
               eventLoop,
               _ ->
                   address.equals(brokers.addresses().get(nodeId))
-                      ? onConnectFailed(cause, eventLoop)
-                      : connectToBroker(nodeId, false, eventLoop));
+                      ? onConnectFailed(via, cause, eventLoop)
+                      : connectToBroker(via, nodeId, false, eventLoop));
         });
   }
 
-  private Future<Channel> onConnectFailed(Throwable cause, EventLoop eventLoop) {
+  private Future<Channel> onConnectFailed(
+      BrokerConnector via, Throwable cause, EventLoop eventLoop) {
     long nowNanos = System.nanoTime();
     brokers.onConnectFailed(nowNanos);
     discovery.refresh(); // The broker may have moved.
     boolean discoveryWorks = discovery.isConfirmed() && !discovery.credentialsRejected();
     return !discoveryWorks && brokers.mayBeStale(nowNanos)
-        ? connectUnverified(eventLoop)
+        ? connectUnverified(via, eventLoop)
         : eventLoop.newFailedFuture(cause);
   }
 
-  private Future<Channel> connectUnverified(EventLoop eventLoop) {
+  private Future<Channel> connectUnverified(BrokerConnector via, EventLoop eventLoop) {
     return map(
-        prober.connectToBootstrapServer(eventLoop),
+        prober.connectToBootstrapServer(via, eventLoop),
         eventLoop,
         channel -> {
           BrokerRouteVerifier.of(channel).requireVerification();

@@ -304,7 +304,9 @@ class SwitchoverControllerTest {
         Optional.of("new"),
         plain.source(),
         switchover,
-        Optional.of(new MapFile(new FileReference(Path.of(id), id), Optional.of(move), "")));
+        Optional.of(new MapFile(new FileReference(Path.of(id), id), Optional.of(move), "")),
+        Optional.empty(),
+        List.of());
   }
 
   @Test
@@ -538,6 +540,7 @@ class SwitchoverControllerTest {
             List.of(to.endpoint()),
             tls,
             Optional.empty(),
+            List.of(),
             Optional.empty(),
             filters,
             Optional.empty());
@@ -553,7 +556,9 @@ class SwitchoverControllerTest {
         base.clusterId(),
         base.source(),
         Optional.of(switchover),
-        Optional.empty());
+        Optional.empty(),
+        base.authentication(),
+        base.logins());
   }
 
   private VirtualClusterConfig withLimits(VirtualClusterConfig base) {

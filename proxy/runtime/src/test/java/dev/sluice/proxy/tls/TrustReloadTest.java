@@ -195,7 +195,7 @@ class TrustReloadTest {
       var commands = proxy.proxy();
       ProxyOperations.awaitResult(commands.runToCompletion(ProxyFixture.NAME, commands::drain));
       Files.writeString(file, withCrlIssuedAt(now, bob));
-      ProxyOperations.awaitResult(commands.reloadCrls());
+      ProxyOperations.awaitResult(commands.applyRevocations());
       Files.writeString(file, older);
 
       var start =
@@ -552,7 +552,10 @@ class TrustReloadTest {
           proxy, withUpstream(upstream, root.root().toPem() + root.crl(server)), SwitchMode.DRAIN);
 
       var attempt =
-          draining.upstream().connect(OptionalInt.empty(), draining.proxy().workerGroup().next());
+          draining
+              .upstream()
+              .connect(
+                  OptionalInt.empty(), Optional.empty(), draining.proxy().workerGroup().next());
       assertThat(attempt.await().cause()).hasMessageContaining("is revoked");
     }
   }

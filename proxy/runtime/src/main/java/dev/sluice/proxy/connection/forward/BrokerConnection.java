@@ -3,6 +3,7 @@ package dev.sluice.proxy.connection.forward;
 import static java.util.Objects.requireNonNull;
 
 import dev.sluice.lifecycle.DurationFormat;
+import dev.sluice.protocol.MessageCodec;
 import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.connection.forward.ReadController.PauseReason;
@@ -10,6 +11,8 @@ import dev.sluice.proxy.connection.state.ClientInfo;
 import dev.sluice.proxy.connection.state.ClientRoute;
 import dev.sluice.proxy.connection.state.ConnectionState;
 import dev.sluice.proxy.connection.state.InFlightRequests;
+import dev.sluice.proxy.connection.state.SharedConnectionContext;
+import dev.sluice.proxy.login.BrokerLogin;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.net.DiscardHandler;
 import dev.sluice.proxy.net.GracefulChannelCloser;
@@ -21,6 +24,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.util.concurrent.Future;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -179,32 +183,64 @@ public final class BrokerConnection {
     return state.nodeId().getAsInt();
   }
 
-  /** Replaces an idle channel that leads to the wrong broker. */
-  public void reconnect() {
+  /**
+   * Replaces an idle channel that leads to the wrong broker, or cannot have the client's login.
+   *
+   * @return the attempt, whose failure closes the client's connection
+   */
+  public Future<Channel> reconnect() {
     var previous = requireNonNull(upstream);
     upstream = null;
     reads.pause(PauseReason.CONNECTING);
     reads.detachBroker();
-    connect();
+    var attempt = connect();
     closeReplaced(previous);
+    return attempt;
   }
 
-  private void connect() {
-    var cluster = state.context().upstream();
+  private Future<Channel> connect() {
+    var attempt = open(state.context());
+    connectFuture = attempt;
+    return attempt.addListener((Future<Channel> _) -> onConnectComplete(attempt));
+  }
+
+  /** Opens a channel with a generation's settings, and logs in if the client's login is known. */
+  public Future<Channel> open(SharedConnectionContext context) {
+    var cluster = context.upstream();
+    var login = clientInfo.loginIn(context.logins());
     var attempt =
         introduce(
             state.nodeId().isEmpty()
-                ? cluster.connect(state.nodeId(), state.eventLoop())
-                : cluster.connect(this::resolveNodeId, state.eventLoop()));
-    connectFuture = attempt;
-    attempt.addListener((Future<Channel> _) -> onConnectComplete(attempt));
+                ? cluster.connect(state.nodeId(), login, state.eventLoop())
+                : cluster.connect(this::resolveNodeId, login, state.eventLoop()));
+    return login.isPresent() ? cluster.logIn(attempt, login.get(), state.eventLoop()) : attempt;
+  }
+
+  /** Logs in on the current channel. No request of the client may be forwarded meanwhile. */
+  public Future<Channel> logIn(BrokerLogin login) {
+    var current = requireNonNull(upstream);
+    return state
+        .context()
+        .upstream()
+        .logIn(
+            current.channel(),
+            login,
+            request -> {
+              if (!current.equals(upstream) || state.isClosing()) {
+                return CompletableFuture.failedFuture(new IOException("the connection is closed"));
+              }
+              // This route skips the response to a Fetch that the proxy has answered early.
+              var response = new CompletableFuture<ByteBuf>();
+              current.filterRequests().send(request, response);
+              return response.thenApply(MessageCodec::stripLength);
+            });
   }
 
   /**
    * Repeats the client's ApiVersions on a connection that replaces an earlier one. A broker selects
    * metrics subscriptions (KIP-714) by the software that was named on the same connection.
    */
-  public Future<Channel> introduce(Future<Channel> attempt) {
+  private Future<Channel> introduce(Future<Channel> attempt) {
     var software = clientInfo.identity();
     if (software.softwareName().isEmpty()) {
       return attempt;

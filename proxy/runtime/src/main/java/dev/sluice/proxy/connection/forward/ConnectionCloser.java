@@ -232,11 +232,7 @@ public final class ConnectionCloser implements CloseController {
     try {
       var loginError = state.loginError();
       if (loginError != null) {
-        maybeLogClose(
-            DisconnectCause.AUTHENTICATION_FAILED,
-            "the broker rejected the login with %s. Check the client's SASL mechanism and credentials."
-                .formatted(loginError.name()),
-            failure);
+        maybeLogClose(DisconnectCause.AUTHENTICATION_FAILED, loginError, failure);
       } else if (reason != null) {
         maybeLogClose(cause, reason, failure);
       }

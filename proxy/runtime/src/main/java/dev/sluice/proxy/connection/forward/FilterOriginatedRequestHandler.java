@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends requests of filters on a client's upstream connection, which is authenticated as that
- * client, and removes their responses from the stream before {@link ResponseHandler} sees it.
+ * client, and removes their responses from the stream before {@link ResponseHandler} sees it. The
+ * proxy's own SASL requests take the same route.
  *
  * <p>Not thread-safe; use only on the connection's event loop.
  */

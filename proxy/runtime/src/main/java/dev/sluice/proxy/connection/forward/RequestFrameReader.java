@@ -340,6 +340,12 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
 
   @Override
   public void onForward(ByteBuf request, long attachmentBytes) {
+    if (state
+        .setup()
+        .answers(request.getShort(request.readerIndex() + FrameValidator.LENGTH_BYTES))) {
+      answerLocally(request);
+      return;
+    }
     if (!state.setup().onRequest(request)) {
       request.release();
       return;
@@ -349,6 +355,22 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
             request.readableBytes(), inFlight.nextPosition() - 1, attachmentBytes);
     broker.forward(request, acksZero ? 1 : 0);
     broker.afterWrites(onWritten);
+  }
+
+  private void answerLocally(ByteBuf request) {
+    long position = inFlight.nextPosition() - 1;
+    memory.holdUntilResponded(position, request.readableBytes());
+    inFlight.markLocalResponse(position);
+    try {
+      state
+          .setup()
+          .answer(
+              request,
+              (response, afterwards) ->
+                  responseWriter.respondAsBroker(position, response, afterwards));
+    } finally {
+      request.release();
+    }
   }
 
   @Override

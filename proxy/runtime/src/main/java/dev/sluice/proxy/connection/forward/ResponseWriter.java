@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /**
  * Writes broker responses and local responses to a client in request order. Takes ownership of all
@@ -138,11 +139,20 @@ final class ResponseWriter {
             state.interceptor().onResponse(position),
             inFlight.sessionId(position),
             clientChannel.alloc());
+    respondAsBroker(position, response, () -> {});
+  }
+
+  /** Passes the next response through the filters, although it does not come from the broker. */
+  void respondAsBroker(long position, ByteBuf response, Runnable afterwards) {
+    Consumer<ByteBuf> enqueue =
+        frame -> {
+          enqueueLocalResponse(position, maybeTranslateSasl(position, frame));
+          afterwards.run();
+        };
     if (filters.interceptsResponse(position)) {
-      filters.submitResponse(
-          position, response, filtered -> enqueueLocalResponse(position, filtered));
+      filters.submitResponse(position, response, enqueue);
     } else {
-      enqueueLocalResponse(position, response);
+      enqueue.accept(response);
     }
   }
 

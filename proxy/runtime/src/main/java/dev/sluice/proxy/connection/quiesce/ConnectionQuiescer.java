@@ -172,8 +172,7 @@ public abstract sealed class ConnectionQuiescer implements TrafficInterceptor
     }
     return connection.isClosing()
         || SocketChannels.isHandshaking(connection.clientChannel())
-        || !(path.clientInfo().hasSentRegularRequest()
-            || connection.context().upstream().allowsAnonymousClients());
+        || (!path.clientInfo().hasSentRegularRequest() && connection.requiresSasl());
   }
 
   /** A Fetch whose fields arrived in pieces has no known session, and is left to the broker. */

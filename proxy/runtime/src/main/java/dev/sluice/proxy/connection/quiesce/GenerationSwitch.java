@@ -6,9 +6,11 @@ import dev.sluice.lifecycle.quiesce.Step;
 import dev.sluice.lifecycle.quiesce.SwitchState;
 import dev.sluice.proxy.connection.forward.BrokerConnection;
 import dev.sluice.proxy.connection.forward.ForwardingPath;
+import dev.sluice.proxy.net.NettyFutures;
 import io.netty.channel.Channel;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.util.concurrent.Future;
+import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +47,10 @@ public final class GenerationSwitch extends ConnectionQuiescer {
 
   private final Successor.InPlace successor;
   private final Listener listener;
+
+  /** False for a client that logs in during the switch, whose first request replaces the login. */
+  private final boolean replacesLogin;
+
   private SwitchState state = new SwitchState.Connecting();
 
   /** The attempt to replace the broker connection, if there is one. */
@@ -55,16 +61,34 @@ public final class GenerationSwitch extends ConnectionQuiescer {
     super(path, deadline);
     this.successor = successor;
     this.listener = listener;
+    this.replacesLogin = path.broker().isConnected() && successor.changesLogin(path);
     if (wantsNewBroker()) {
-      newBroker =
-          path.broker()
-              .introduce(
-                  successor
-                      .context()
-                      .upstream()
-                      .connect(connection.nodeId(), connection.eventLoop()));
+      newBroker = connect(deadline);
       newBroker.addListener(this::onConnectComplete);
     }
+  }
+
+  private Future<Channel> connect(DrainDeadline deadline) {
+    var next = successor.context();
+    if (path.clientInfo().verified().isEmpty()) {
+      return path.broker().open(next);
+    }
+    var eventLoop = connection.eventLoop();
+    long delayNanos =
+        next.upstream()
+            .nextLoginDelayNanos(
+                connection.nodeId(), (deadline.graceEnd() - System.nanoTime()) / 2);
+    return NettyFutures.then(
+        eventLoop.schedule(() -> true, delayNanos, TimeUnit.NANOSECONDS),
+        eventLoop,
+        _ ->
+            newBroker == null
+                ? eventLoop.newFailedFuture(new IOException("the switch was abandoned"))
+                : path.broker().open(next));
+  }
+
+  private boolean needsNewBroker() {
+    return replacesLogin || successor.needsNewBroker(path);
   }
 
   private boolean wantsNewBroker() {
@@ -76,7 +100,7 @@ public final class GenerationSwitch extends ConnectionQuiescer {
             .anyMatch(position -> inFlight.maxWaitMs(position) > MAX_BLOCKING_FETCH_WAIT_MS);
     return path.broker().isConnected()
         && !path.clientInfo().hasBrokerSession()
-        && (successor.needsNewBroker(path) || successor.renewsBrokerConnections() || hasLongFetch);
+        && (needsNewBroker() || successor.renewsBrokerConnections() || hasLongFetch);
   }
 
   private void onConnectComplete(Future<?> attempt) {
@@ -103,7 +127,7 @@ public final class GenerationSwitch extends ConnectionQuiescer {
     var channel = usableNewBroker();
     // Decided again each time, because the client may have logged in since the switch began.
     if (!successor.decide(path).keepsConnection()
-        || (!connecting && channel == null && successor.needsNewBroker(path))) {
+        || (!connecting && channel == null && needsNewBroker())) {
       stop();
       listener.onSwitchFailed(deadline());
       return step;

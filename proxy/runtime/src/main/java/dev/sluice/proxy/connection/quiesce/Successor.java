@@ -31,6 +31,15 @@ public sealed interface Successor {
       return path.broker().isConnected()
           && !context.hasSameUpstreamSettings(path.state().context());
     }
+
+    /** Returns whether the proxy has logged in for the client with credentials that change. */
+    boolean changesLogin(ForwardingPath path) {
+      var client = path.clientInfo().verified();
+      return client.isPresent()
+          && context
+              .logins()
+              .changesLogin(client.get().principal(), path.state().context().logins());
+    }
   }
 
   /**
@@ -46,13 +55,16 @@ public sealed interface Successor {
     if (next.context().matchingGateway(state.gateway()) == null) {
       return ConnectionImpact.reconnect(state.gateway() + " is removed");
     }
+    if (!next.context().identifiesClientsBy(state.identitySource(), state.gateway())) {
+      return ConnectionImpact.reconnect("clients authenticate in another way");
+    }
     if (client.hasSentSasl() && next.context().hasNewLoginFilter(state.context())) {
       return ConnectionImpact.reconnect("a new filter has not seen the SASL login");
     }
-    if (client.hasBrokerSession() && next.needsNewBroker(path)) {
+    if (client.hasBrokerSession() && (next.needsNewBroker(path) || next.changesLogin(path))) {
       return ConnectionImpact.reconnect(
           "the %s session cannot move to a new broker connection"
-              .formatted(client.hasSentSasl() ? "SASL" : "share"));
+              .formatted(client.hasForwardedSasl() ? "SASL" : "share"));
     }
     return ConnectionImpact.KEPT;
   }

@@ -80,6 +80,11 @@ final class AuthenticationGate {
       verify(apiKey);
       return false;
     }
+    return checkSize(state, apiKey, frameBytes);
+  }
+
+  /** Closes the connection, and returns false, if a request is too large for a login. */
+  static boolean checkSize(ConnectionState state, short apiKey, int frameBytes) {
     if (frameBytes > ClientAuthentication.MAX_REQUEST_BYTES) {
       state.close(
           DisconnectCause.BAD_REQUEST,

@@ -63,6 +63,16 @@ final class ClientAuthentication {
 
   /** Called before a request of an unauthenticated client. May close the connection. */
   void beforeRequest() {
+    boolean first = start();
+    if (!failed && !state.requiresSasl()) {
+      admit();
+    } else if (first && !state.isClosing()) {
+      permit.chargePort();
+    }
+  }
+
+  /** Records the client's address and TLS session, and returns false if that was done before. */
+  boolean start() {
     boolean first = !started;
     if (first) {
       started = true;
@@ -75,11 +85,7 @@ final class ClientAuthentication {
             identity().withTls(peerChain(session), verified.get().sniHostName()));
       }
     }
-    if (!failed && state.context().upstream().allowsAnonymousClients()) {
-      admit();
-    } else if (first && !state.isClosing()) {
-      permit.chargePort();
-    }
+    return first;
   }
 
   private static List<X509Certificate> peerChain(SSLSession session) {
@@ -157,15 +163,21 @@ final class ClientAuthentication {
       exchange = new SaslExchange(requestedMechanism);
     } else if (body instanceof SaslHandshakeResponseData response
         && response.errorCode() == Errors.UNSUPPORTED_SASL_MECHANISM.code()) {
-      state.setLoginError(Errors.UNSUPPORTED_SASL_MECHANISM);
+      setLoginError(Errors.UNSUPPORTED_SASL_MECHANISM);
     } else if (body instanceof SaslAuthenticateResponseData response && current != null) {
       if (response.errorCode() != Errors.NONE.code()) {
-        state.setLoginError(Errors.forCode(response.errorCode()));
+        setLoginError(Errors.forCode(response.errorCode()));
         onFailed();
       } else if (current.isCompletedBy(response.authBytes(), response.sessionLifetimeMs())) {
         onLogin(current.login());
       }
     }
+  }
+
+  private void setLoginError(Errors error) {
+    state.setLoginError(
+        "the broker rejected the login with %s. Check the client's SASL mechanism and credentials."
+            .formatted(error.name()));
   }
 
   /** Called when the broker has served a request that needs authentication on this connection. */
@@ -179,7 +191,7 @@ final class ClientAuthentication {
 
   /** Called when the connection has moved to a listener that may have other requirements. */
   void onUpstreamChanged() {
-    if (identity().sasl().isEmpty() && !state.context().upstream().allowsAnonymousClients()) {
+    if (identity().sasl().isEmpty() && state.requiresSasl()) {
       state.setAuthenticated(false);
     }
   }
@@ -197,7 +209,7 @@ final class ClientAuthentication {
     state.setAuthenticated(false);
   }
 
-  private void admit() {
+  void admit() {
     state.setAuthenticated(true);
     permit.onAuthenticated();
   }

@@ -107,7 +107,7 @@ final class ConnectionPermit {
 
   private boolean requiresAuthentication() {
     var tls = state.gateway().config().tls();
-    return !state.context().upstream().allowsAnonymousClients()
+    return state.requiresSasl()
         || (tls.isPresent() && tls.get().clientAuth() == ClientAuth.REQUIRED);
   }
 

@@ -1,15 +1,21 @@
 package dev.sluice.proxy.connection.setup;
 
+import static java.util.Objects.requireNonNull;
+
+import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.protocol.RequestHeaderParser;
+import dev.sluice.proxy.config.IdentitySource;
 import dev.sluice.proxy.connection.forward.ForwardingPath;
 import dev.sluice.proxy.connection.state.ConnectionState;
 import dev.sluice.proxy.connection.state.SetupStages;
+import dev.sluice.proxy.connection.state.SharedConnectionContext;
 import dev.sluice.proxy.listener.GatewayEndpoint;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.net.ProxyProtocolHeaderReader;
 import dev.sluice.proxy.net.SocketChannels;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Takes a connection from accept to the point where its requests are simply forwarded.
@@ -17,7 +23,8 @@ import java.util.List;
  * <ol>
  *   <li>The PROXY protocol header and the TLS handshake, each in a Netty handler.
  *   <li>{@link AuthenticationGate} holds back all but the login, which {@link ClientAuthentication}
- *       observes.
+ *       observes. If the target has {@code logins}, {@link ClientLoginGate} and {@link
+ *       BrokerLoginGate} take its place.
  *   <li>{@link RouteVerification} checks the broker's cluster ID and node ID.
  * </ol>
  *
@@ -34,6 +41,9 @@ public final class ConnectionSetup implements SetupStages {
   private final RouteVerification route;
   private final AuthenticationGate gate;
 
+  /** Null if logins pass through. */
+  private final @Nullable ClientLoginGate loginGate;
+
   public ConnectionSetup(ForwardingPath path, ConnectionLimiter limiter) {
     this.path = path;
     state = path.state();
@@ -41,6 +51,10 @@ public final class ConnectionSetup implements SetupStages {
     authentication = new ClientAuthentication(state, path.clientInfo(), permit);
     route = new RouteVerification(path);
     gate = new AuthenticationGate(path, authentication, route);
+    loginGate =
+        state.identitySource() == IdentitySource.BROKER
+            ? null
+            : new ClientLoginGate(path, authentication, permit, route);
   }
 
   /**
@@ -99,13 +113,20 @@ public final class ConnectionSetup implements SetupStages {
     permit.onClosed();
   }
 
-  /** Called when the connection has moved to a listener that may have other requirements. */
-  public void onUpstreamChanged() {
-    authentication.onUpstreamChanged();
+  /** Called when the connection has left a generation. May close the connection. */
+  public void onSwitchedFrom(SharedConnectionContext previous) {
+    if (loginGate != null) {
+      loginGate.onGenerationChanged();
+    } else if (!state.context().hasSameUpstreamSettings(previous)) {
+      authentication.onUpstreamChanged();
+    }
   }
 
   @Override
   public boolean tryPass(RequestHeaderParser header, boolean needsBroker) {
+    if (loginGate != null) {
+      return loginGate.tryPass(header, needsBroker);
+    }
     return gate.tryPass(header.apiKey(), header.frameBytes())
         && (!needsBroker || route.tryPass(header.apiKey(), header.apiVersion()));
   }
@@ -118,6 +139,16 @@ public final class ConnectionSetup implements SetupStages {
   @Override
   public boolean onRequest(ByteBuf frame) {
     return authentication.onRequest(frame);
+  }
+
+  @Override
+  public boolean answers(short apiKey) {
+    return loginGate != null && ApiRegistry.isAuthentication(apiKey);
+  }
+
+  @Override
+  public void answer(ByteBuf frame, Responder responder) {
+    requireNonNull(loginGate).answer(frame, responder);
   }
 
   @Override

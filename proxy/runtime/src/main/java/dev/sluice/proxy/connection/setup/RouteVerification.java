@@ -68,7 +68,10 @@ final class RouteVerification {
     if (state.nodeId().isPresent()) {
       route.checkAddresses(state.nodeId().getAsInt(), cluster.brokers().addresses());
     }
-    boolean metadataAllowed = clientInfo.hasSentSasl() || cluster.allowsAnonymousMetadata();
+    boolean metadataAllowed =
+        clientInfo.hasSentSasl()
+            || cluster.allowsAnonymousMetadata()
+            || clientInfo.verified().isPresent();
     var action = route.actionFor(apiKey, apiVersion, metadataAllowed, cluster.identity());
     if (action == BrokerRouteVerifier.Action.REJECT && mayStandIn(apiKey)) {
       action = BrokerRouteVerifier.Action.FORWARD;
@@ -125,7 +128,7 @@ final class RouteVerification {
     requestMetadata(
         lookup -> {
           closeIfFailed(lookup);
-          if (route.isMisrouted()) {
+          if (route.isMisrouted() && clientInfo.hasForwardedSasl()) {
             closeMisrouted("It has sent no records, but may log an authentication error");
           } else if (!state.isClosing()) {
             completeLogin.run();
@@ -235,7 +238,7 @@ final class RouteVerification {
   }
 
   private void reconnect() {
-    if (clientInfo.hasSentSasl()) {
+    if (clientInfo.hasForwardedSasl()) {
       closeMisrouted(
           "Any records that it sent on this connection with acks=0 or retries=0 are lost");
     } else {

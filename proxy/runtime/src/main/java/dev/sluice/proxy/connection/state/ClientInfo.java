@@ -6,9 +6,13 @@ import dev.sluice.lifecycle.quiesce.ClientTraits.ThrottleBehavior;
 import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.protocol.RemovedApiVersion;
 import dev.sluice.protocol.RequestHeaderParser;
+import dev.sluice.proxy.login.BrokerLogin;
+import dev.sluice.proxy.login.LoginRegistry;
+import dev.sluice.proxy.login.VerifiedClient;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.SocketChannel;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -38,6 +42,8 @@ public final class ClientInfo {
   private ThrottleBehavior throttleSupport = ThrottleBehavior.UNKNOWN;
   private volatile boolean shareConsumer;
   private volatile boolean sentSasl;
+  private volatile boolean saslTerminated;
+  private volatile Optional<VerifiedClient> verified = Optional.empty();
   private boolean sentRegularRequest;
   private boolean librdkafka;
   private boolean needsReroutingBeforeLogin;
@@ -153,8 +159,8 @@ public final class ClientInfo {
   }
 
   /**
-   * Returns whether the client has sent a SASL request, which ties it to its upstream connection.
-   * The broker may not have accepted it; see {@link #identity}.
+   * Returns whether the client has sent a SASL request. It may not have been accepted; see {@link
+   * #identity}.
    */
   public boolean hasSentSasl() {
     return sentSasl;
@@ -164,7 +170,33 @@ public final class ClientInfo {
    * Returns whether the broker holds a login or acquired records for its connection. Thread-safe.
    */
   public boolean hasBrokerSession() {
-    return sentSasl || shareConsumer;
+    return hasForwardedSasl() || shareConsumer;
+  }
+
+  /**
+   * Returns whether the broker has got a SASL request, which ties the client to that connection.
+   */
+  public boolean hasForwardedSasl() {
+    return sentSasl && !saslTerminated;
+  }
+
+  /** Records that the proxy answers this client's SASL requests. */
+  public void markSaslTerminated() {
+    saslTerminated = true;
+  }
+
+  /** Returns who the client has proved to be, if the proxy logs in for it. Thread-safe. */
+  public Optional<VerifiedClient> verified() {
+    return verified;
+  }
+
+  public void setVerified(VerifiedClient client) {
+    verified = Optional.of(client);
+  }
+
+  /** Returns the broker login that a generation has for the {@link #verified} client. */
+  public Optional<BrokerLogin> loginIn(LoginRegistry logins) {
+    return verified.flatMap(client -> logins.loginOf(client.principal()));
   }
 
   public ClientTraits traits(long roundTripNanos, boolean behindLoadBalancer) {

@@ -8,6 +8,9 @@ public interface ConnectionOwner {
   /** Called before bytes from the client are handled. May close the connection. */
   void onClientRead();
 
+  /** Called when the proxy has authenticated the client. May close the connection. */
+  void onClientVerified();
+
   /** Called before a new broker connection carries requests. May close the connection. */
   void onBrokerConnected();
 

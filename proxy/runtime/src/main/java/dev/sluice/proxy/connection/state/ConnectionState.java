@@ -1,5 +1,6 @@
 package dev.sluice.proxy.connection.state;
 
+import dev.sluice.proxy.config.IdentitySource;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.listener.GatewayEndpoint;
@@ -11,7 +12,6 @@ import io.netty.channel.socket.SocketChannel;
 import java.net.InetSocketAddress;
 import java.util.Objects;
 import java.util.OptionalInt;
-import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +23,7 @@ public final class ConnectionState {
 
   private final SocketChannel clientChannel;
   private final int localPort;
+  private final IdentitySource identitySource;
   private final ConnectionOwner owner;
   private @Nullable CloseController closer;
   private @Nullable SetupStages setup;
@@ -34,7 +35,7 @@ public final class ConnectionState {
   private volatile boolean served;
   private volatile boolean authenticated;
   private volatile boolean clientInputClosed;
-  private @Nullable Errors loginError;
+  private @Nullable String loginError;
   private boolean everAuthenticated;
   private boolean closing;
   private boolean deregistered;
@@ -48,6 +49,7 @@ public final class ConnectionState {
       AcceptedConnection accepted,
       ConnectionOwner owner) {
     this.owner = owner;
+    this.identitySource = context.config().identitySource(endpoint.gateway().config());
     this.clientChannel = accepted.channel();
     this.localPort = endpoint.localAddress().getPort();
     this.nodeId = endpoint.nodeIdFor(accepted);
@@ -110,12 +112,24 @@ public final class ConnectionState {
     return context;
   }
 
-  /** Returns the error with which the broker rejected a login, after which it disconnects. */
-  public @Nullable Errors loginError() {
+  /** Never changes, because a reload that changes it closes the connection. */
+  public IdentitySource identitySource() {
+    return identitySource;
+  }
+
+  /** Returns whether the client is served only after a SASL login, as far as the proxy knows. */
+  public boolean requiresSasl() {
+    return identitySource == IdentitySource.BROKER
+        ? !context.upstream().allowsAnonymousClients()
+        : identitySource == IdentitySource.SASL;
+  }
+
+  /** Returns why the client's login was rejected, after which the connection closes. */
+  public @Nullable String loginError() {
     return loginError;
   }
 
-  public void setLoginError(Errors error) {
+  public void setLoginError(String error) {
     loginError = error;
   }
 
@@ -165,7 +179,7 @@ public final class ConnectionState {
     }
   }
 
-  /** Returns whether the broker has accepted the client's login, or needs none. */
+  /** Returns whether the client's login was accepted, or it needs none. */
   public boolean isAuthenticated() {
     return authenticated;
   }

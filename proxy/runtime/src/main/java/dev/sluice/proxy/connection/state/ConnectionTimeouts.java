@@ -89,7 +89,7 @@ public final class ConnectionTimeouts {
   public boolean isAuthenticationOverdue(long nowNanos, NetworkConfig networkConfig) {
     return !state.isAuthenticated()
         && nowNanos - authenticationStartNanos > networkConfig.authenticationTimeout().toNanos()
-        && !state.context().upstream().allowsAnonymousClients();
+        && state.requiresSasl();
   }
 
   public boolean isInactiveFor(long nowNanos, Duration timeout) {

@@ -28,6 +28,26 @@ public interface SetupStages {
    */
   boolean onRequest(ByteBuf frame);
 
+  /** Returns whether a request goes to {@link #answer} instead of the broker, after the filters. */
+  boolean answers(short apiKey);
+
+  /**
+   * Answers a request in place of the broker, now or later, or closes the connection.
+   *
+   * @param frame the complete frame with its length prefix; neither modified nor released
+   */
+  void answer(ByteBuf frame, Responder responder);
+
+  /** Takes the response to one request, as if the broker had sent it. */
+  interface Responder {
+    /**
+     * Takes ownership of a length-prefixed frame.
+     *
+     * @param afterwards runs when the frame has passed the filters and is queued for the client
+     */
+    void respond(ByteBuf frame, Runnable afterwards);
+  }
+
   /**
    * Observes the broker's response to a SASL request.
    *

@@ -5,10 +5,13 @@ import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.protocol.rewrite.ApiVersionsRewriter;
 import dev.sluice.protocol.rewrite.BrokerAddressRewriter;
 import dev.sluice.protocol.rewrite.NodeEndpointsRewriter;
+import dev.sluice.proxy.config.IdentitySource;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.filter.FilterChain;
+import dev.sluice.proxy.login.LoginRegistry;
+import dev.sluice.proxy.login.LoginScheduler;
 import dev.sluice.proxy.memory.MemoryBudget;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.metrics.LogRateLimiter;
@@ -41,6 +44,8 @@ public record SharedConnectionContext(
     TlsContexts tlsContexts,
     FilterChain filters,
     UpstreamCluster upstream,
+    LoginRegistry logins,
+    LoginScheduler loginScheduler,
     ProxyContext proxy,
     VirtualClusterMetrics metrics,
     MemoryBudget memory,
@@ -89,7 +94,25 @@ public record SharedConnectionContext(
     return !keptFilters.toList().equals(config.filters())
         || !hasSameUpstreamSettings(earlier)
         || limits().maxFrameSize() < earlier.limits().maxFrameSize()
-        || earlier.gateways.stream().anyMatch(gateway -> matchingGateway(gateway) == null);
+        || earlier
+            .config
+            .mappedClients()
+            .anyMatch(
+                client ->
+                    logins.loginOf(client).isPresent()
+                        && logins.changesLogin(client, earlier.logins))
+        || earlier.gateways.stream()
+            .anyMatch(
+                gateway ->
+                    !identifiesClientsBy(earlier.config.identitySource(gateway.config()), gateway));
+  }
+
+  /**
+   * Returns whether this generation has a gateway of the same name, with this source of identity.
+   */
+  public boolean identifiesClientsBy(IdentitySource source, NodeAddressMapping other) {
+    var gateway = matchingGateway(other);
+    return gateway != null && config.identitySource(gateway.config()) == source;
   }
 
   public NodeEndpointsRewriter newEndpointsRewriter(
@@ -121,6 +144,7 @@ public record SharedConnectionContext(
             version,
             body,
             key -> filters.filterRequiringDecoding(key).isPresent(),
+            logins.withheldApis(),
             client.isLibrdkafka(),
             frame.alloc())
         : newAddressRewriter(gateway, decodeMemory).rewrite(apiKey, version, body, frame.alloc());

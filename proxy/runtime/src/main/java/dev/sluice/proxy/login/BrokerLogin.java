@@ -1,0 +1,144 @@
+package dev.sluice.proxy.login;
+
+import dev.sluice.proxy.config.ClientPrincipal;
+import dev.sluice.proxy.config.InitializationException;
+import dev.sluice.proxy.config.LoginConfig;
+import dev.sluice.proxy.tls.FileReference;
+import dev.sluice.proxy.tls.SslContextLoader;
+import dev.sluice.proxy.tls.TlsConfig;
+import dev.sluice.proxy.tls.TlsMaterialException;
+import io.netty.handler.ssl.SslContext;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.util.List;
+import java.util.Optional;
+import javax.security.auth.x500.X500Principal;
+
+/** The loaded credentials of one element of {@code logins}. Thread-safe. */
+public final class BrokerLogin {
+
+  /**
+   * What later generations reuse while the files are unchanged.
+   *
+   * @param files the files as they were when they were loaded
+   * @param tls whether the target uses TLS, with which {@code security.protocol} must agree
+   */
+  private record Credentials(
+      List<FileReference> files,
+      boolean tls,
+      ClientProperties properties,
+      Optional<JaasLogin> sasl,
+      Optional<KeyStore.PrivateKeyEntry> key) {}
+
+  private final List<ClientPrincipal> clients;
+  private final Credentials credentials;
+  private final Optional<SslContext> tls;
+  private volatile Optional<String> error = Optional.empty();
+
+  private BrokerLogin(
+      List<ClientPrincipal> clients, Credentials credentials, Optional<SslContext> tls) {
+    this.clients = clients;
+    this.credentials = credentials;
+    this.tls = tls;
+  }
+
+  /**
+   * Loads a login without using it. Blocks on file I/O.
+   *
+   * @param serving the logins of the generation that is serving
+   */
+  static BrokerLogin load(
+      LoginConfig config, Optional<TlsConfig> upstreamTls, List<BrokerLogin> serving)
+      throws InitializationException {
+    boolean tls = upstreamTls.isPresent();
+    var unchanged =
+        serving.stream()
+            .filter(
+                it -> it.credentials.files().equals(config.files()) && it.credentials.tls() == tls)
+            .findFirst();
+    var credentials = unchanged.isPresent() ? unchanged.get().credentials : read(config, tls);
+    var login =
+        new BrokerLogin(
+            config.clients(),
+            credentials,
+            tls ? loadTls(credentials, upstreamTls.get()) : Optional.empty());
+    login.error = unchanged.flatMap(it -> it.error);
+    return login;
+  }
+
+  private static Credentials read(LoginConfig config, boolean tls) throws InitializationException {
+    var path = config.propertiesFile().path();
+    var files = LoginConfig.read(config.clients(), path).files();
+    var properties = ClientProperties.loadLogin(path, tls);
+    return new Credentials(
+        files,
+        tls,
+        properties,
+        properties.usesSasl() ? Optional.of(new JaasLogin(properties)) : Optional.empty(),
+        tls ? properties.loadKey() : Optional.empty());
+  }
+
+  private static Optional<SslContext> loadTls(Credentials credentials, TlsConfig upstream)
+      throws InitializationException {
+    if (credentials.key().isEmpty()) {
+      if (credentials.sasl().isEmpty() && upstream.key().isPresent()) {
+        throw credentials
+            .properties()
+            .invalid(
+                "has neither sasl.jaas.config nor ssl.keystore.*, so its clients would get the proxy's own certificate.");
+      }
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(SslContextLoader.forLogin(upstream, credentials.key().get()));
+    } catch (TlsMaterialException e) {
+      throw credentials.properties().invalid("cannot be used with targetCluster." + e.message());
+    }
+  }
+
+  /** Returns the SASL credentials, unless the login is a certificate alone or nothing. */
+  public Optional<JaasLogin> sasl() {
+    return credentials.sasl();
+  }
+
+  /** Returns the context for broker connections if the login has its own certificate. */
+  public Optional<SslContext> tls() {
+    return tls;
+  }
+
+  public Path file() {
+    return credentials.properties().file();
+  }
+
+  /** Returns the {@link LoginStatus#principal}, or else the path of the file. */
+  public String name() {
+    return principal().orElseGet(file()::toString);
+  }
+
+  private Optional<String> principal() {
+    return sasl().isPresent()
+        ? sasl().get().userName()
+        : tls.flatMap(SslContextLoader::clientSubjectOf).map(X500Principal::getName);
+  }
+
+  /** Returns whether a broker connection that was opened with one login may serve the other. */
+  public boolean hasSameCredentials(BrokerLogin other) {
+    return credentials.files().equals(other.credentials.files());
+  }
+
+  /** See {@link ClientProperties#describe}. */
+  public String describe(Throwable failure) {
+    return credentials.properties().describe(failure);
+  }
+
+  /** Records the result of an attempt to log in. The text must contain no secret. */
+  public void setError(Optional<String> latest) {
+    error = latest;
+  }
+
+  public LoginStatus status() {
+    var mechanism =
+        sasl().map(JaasLogin::mechanism).orElse(credentials.tls() ? "SSL" : "PLAINTEXT");
+    return new LoginStatus(clients, file(), principal(), mechanism, error);
+  }
+}

@@ -1,0 +1,221 @@
+package dev.sluice.proxy.login;
+
+import dev.sluice.proxy.config.AuthenticationConfig;
+import dev.sluice.proxy.config.ClientPrincipal;
+import dev.sluice.proxy.config.InitializationException;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.tls.FileReference;
+import java.io.IOException;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
+import org.apache.kafka.common.security.plain.internals.PlainSaslServer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides which clients one generation accepts, and which broker login each of them gets. It is
+ * empty if logins pass through. Thread-safe.
+ */
+public final class LoginRegistry implements AutoCloseable {
+
+  /** With these, a client could obtain a broker credential that outlives its removal. */
+  private static final Set<ApiKeys> CREDENTIAL_APIS =
+      Collections.unmodifiableSet(
+          EnumSet.of(
+              ApiKeys.CREATE_DELEGATION_TOKEN,
+              ApiKeys.RENEW_DELEGATION_TOKEN,
+              ApiKeys.EXPIRE_DELEGATION_TOKEN,
+              ApiKeys.DESCRIBE_DELEGATION_TOKEN,
+              ApiKeys.ALTER_USER_SCRAM_CREDENTIALS));
+
+  private static final Logger LOG = LoggerFactory.getLogger(LoginRegistry.class);
+
+  private final VirtualClusterConfig config;
+  private final RequestedClients requested;
+  private final List<BrokerLogin> logins = new ArrayList<>();
+  private final Map<ClientPrincipal, BrokerLogin> byClient = new HashMap<>();
+  private final Optional<FileReference> usersFile;
+  private final Optional<OAuthServerExchange> oauth;
+  private final boolean newIssuer;
+  private volatile Optional<UsersFile> users = Optional.empty();
+
+  /**
+   * Loads the files without contacting anyone. Blocks on file I/O.
+   *
+   * @param serving the registry of the generation that is serving, whose unchanged parts are reused
+   * @throws InitializationException with a message that contains no secret
+   */
+  public LoginRegistry(
+      VirtualClusterConfig config,
+      Optional<LoginRegistry> serving,
+      RequestedClients requested,
+      Clock clock)
+      throws InitializationException {
+    this.config = config;
+    this.requested = requested;
+    var authentication =
+        config.logins().isEmpty()
+            ? Optional.<AuthenticationConfig>empty()
+            : config.authentication();
+    usersFile = authentication.flatMap(AuthenticationConfig::usersFile);
+    if (serving.isPresent() && serving.get().usersFile.equals(usersFile)) {
+      users = serving.get().users; // A damaged file must not block the renewal of a certificate.
+    } else if (usersFile.isPresent()) {
+      users = Optional.of(readUsers(usersFile.get()));
+    }
+    var issuer = authentication.flatMap(AuthenticationConfig::oauth);
+    var unchanged =
+        serving.flatMap(it -> it.oauth).filter(it -> issuer.equals(Optional.of(it.config())));
+    newIssuer = issuer.isPresent() && unchanged.isEmpty();
+    oauth =
+        unchanged.or(
+            () ->
+                issuer.map(
+                    it ->
+                        new OAuthServerExchange(it, new SigningKeys(it.jwksUrl(), clock), clock)));
+    var reusable = serving.map(LoginRegistry::all).orElse(List.of());
+    for (var entry : config.logins()) {
+      var login = BrokerLogin.load(entry, config.upstreamTls(), reusable);
+      logins.add(login);
+      entry.clients().forEach(client -> byClient.put(client, login));
+    }
+    logins.forEach(login -> login.sasl().ifPresent(JaasLogin::retain));
+  }
+
+  private static UsersFile readUsers(FileReference file) throws InitializationException {
+    try {
+      return UsersFile.read(file.path());
+    } catch (IOException e) {
+      throw new InitializationException(
+          "users_unusable", "authentication.usersFile: " + e.getMessage());
+    }
+  }
+
+  /**
+   * Adopts the current content of the users file, if it is valid. Nothing else is loaded, so
+   * nothing else can keep a removal from taking effect. Blocking.
+   *
+   * @return whether open connections must be checked again
+   */
+  public synchronized boolean reloadUsers() {
+    if (usersFile.isEmpty()) {
+      return false;
+    }
+    try {
+      var previous = users.orElseThrow();
+      var current = UsersFile.read(usersFile.get().path());
+      users = Optional.of(current);
+      boolean changed = !current.users().equals(previous.users());
+      if (changed) {
+        LOG.atInfo()
+            .addKeyValue("virtualCluster", config.name())
+            .addKeyValue("users", current.users().size())
+            .log("Applied the users in {}", usersFile.get().path());
+      }
+      return changed;
+    } catch (IOException _) {
+      return false; // The reload that follows reads the same file, and reports the problem.
+    }
+  }
+
+  /** Returns the users whose passwords are accepted now, if any passwords are. */
+  public Optional<UsersFile> users() {
+    return users;
+  }
+
+  /**
+   * Fetches the signing keys unless the serving generation has them, and returns the error if any.
+   */
+  public CompletionStage<Optional<String>> checkNewIssuer() {
+    return newIssuer
+        ? oauth.orElseThrow().keys().refresh(0).thenApply(SigningKeys.Fetched::error)
+        : CompletableFuture.completedFuture(Optional.empty());
+  }
+
+  /** Returns the logins in the order of the configuration. */
+  public List<BrokerLogin> all() {
+    return Collections.unmodifiableList(logins);
+  }
+
+  public Optional<BrokerLogin> loginOf(ClientPrincipal client) {
+    return Optional.ofNullable(byClient.get(client));
+  }
+
+  /**
+   * Returns whether a client of an earlier generation has other broker credentials here, or none.
+   */
+  public boolean changesLogin(ClientPrincipal client, LoginRegistry earlier) {
+    var before = earlier.byClient.get(client);
+    var after = byClient.get(client);
+    return before == null || after == null || !after.hasSameCredentials(before);
+  }
+
+  /** Returns why a client is not accepted, or no longer, if that is so. */
+  public Optional<String> findRefusal(VerifiedClient client) {
+    var principal = client.principal();
+    if (!byClient.containsKey(principal) || requested.isRemoved(principal, config)) {
+      return Optional.of(principal + " is not listed in logins");
+    }
+    return switch (client) {
+      case VerifiedClient.ByPassword(_, var verifier) ->
+          users.filter(it -> it.verifiersOf(principal.name()).contains(verifier)).isPresent()
+              ? Optional.empty()
+              : Optional.of(principal + " was removed or has another password");
+      case VerifiedClient.ByToken(_, var issuer, _) ->
+          oauth.filter(it -> it.config().equals(issuer)).isPresent()
+              ? Optional.empty()
+              : Optional.of("authentication.oauth has changed since " + principal + " logged in");
+      case VerifiedClient.ByGateway _ -> Optional.empty();
+    };
+  }
+
+  /**
+   * Returns the SASL mechanisms that clients may use.
+   *
+   * @param tls whether the gateway encrypts, without which PLAIN would reveal the password
+   */
+  public List<String> mechanisms(boolean tls) {
+    var names = new ArrayList<String>();
+    if (usersFile.isPresent()) {
+      names.addAll(ScramVerifier.MECHANISMS);
+      if (tls) {
+        names.add(PlainSaslServer.PLAIN_MECHANISM);
+      }
+    }
+    if (oauth.isPresent()) {
+      names.add(OAuthBearerLoginModule.OAUTHBEARER_MECHANISM);
+    }
+    return names;
+  }
+
+  /** Starts an exchange in one of the {@link #mechanisms}. */
+  public SaslServerExchange newExchange(String mechanism) {
+    return switch (mechanism) {
+      case OAuthBearerLoginModule.OAUTHBEARER_MECHANISM -> oauth.orElseThrow();
+      case PlainSaslServer.PLAIN_MECHANISM -> new PlainServerExchange(users.orElseThrow());
+      default -> new ScramServerExchange(mechanism, users.orElseThrow());
+    };
+  }
+
+  /** Returns the APIs that clients must not use. */
+  public Set<ApiKeys> withheldApis() {
+    return logins.isEmpty() ? Set.of() : CREDENTIAL_APIS;
+  }
+
+  /** Releases the logins. Call once; does not block. */
+  @Override
+  public void close() {
+    logins.forEach(login -> login.sasl().ifPresent(JaasLogin::release));
+  }
+}
