@@ -307,7 +307,7 @@ public final class ConfigReloader {
     var pending = newPendingReload(0, trigger, REQUEST_BODY);
     var loaded = configFile.loadPosted(text);
     if (loaded instanceof Accepted(var posted, _)) {
-      var errors = PostedDiscoveryValidator.validate(posted, watchedConfig);
+      var errors = PostedCredentialsValidator.validate(posted, watchedConfig);
       loaded = errors.isEmpty() ? loaded : new Rejected(errors);
     }
     return new Submission(0, plan(loaded).thenApply(pending::toResult));

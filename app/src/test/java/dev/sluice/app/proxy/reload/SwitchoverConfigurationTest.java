@@ -144,9 +144,9 @@ class SwitchoverConfigurationTest {
 
   @Test
   void shouldNotSendCredentialsOfTargetToPostedServers() {
-    assertThat(PostedDiscoveryValidator.validate(load(CONFIG), load(CONFIG))).isEmpty();
+    assertThat(PostedCredentialsValidator.validate(load(CONFIG), load(CONFIG))).isEmpty();
     assertThat(
-            PostedDiscoveryValidator.validate(
+            PostedCredentialsValidator.validate(
                 load(CONFIG.replace("target:9092", "evil:9092")), load(CONFIG)))
         .hasSize(1);
   }

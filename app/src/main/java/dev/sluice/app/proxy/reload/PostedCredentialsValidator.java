@@ -16,9 +16,9 @@ import java.util.Optional;
  * properties file can name classes and other files, and its password is sent to the bootstrap
  * servers, so an API caller may choose neither the file nor the servers.
  */
-final class PostedDiscoveryValidator {
+final class PostedCredentialsValidator {
 
-  private PostedDiscoveryValidator() {}
+  private PostedCredentialsValidator() {}
 
   /** Returns an error for each virtual cluster that uses credentials as {@code own} does not. */
   static List<ConfigIssue> validate(ProxyServerConfig posted, ProxyServerConfig own) {
@@ -49,8 +49,8 @@ final class PostedDiscoveryValidator {
     return propertiesFile(own).equals(propertiesFile(posted))
         && own.bootstrapServers().containsAll(posted.bootstrapServers())
         && own.upstreamTls()
-            .map(PostedDiscoveryValidator::trust)
-            .equals(posted.upstreamTls().map(PostedDiscoveryValidator::trust));
+            .map(PostedCredentialsValidator::trust)
+            .equals(posted.upstreamTls().map(PostedCredentialsValidator::trust));
   }
 
   private static Optional<Path> propertiesFile(VirtualClusterConfig config) {
