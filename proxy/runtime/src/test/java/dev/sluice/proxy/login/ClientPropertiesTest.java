@@ -3,11 +3,16 @@ package dev.sluice.proxy.login;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.sluice.proxy.ProxyTlsFixture;
 import dev.sluice.proxy.config.InitializationException;
+import dev.sluice.proxy.config.LoginConfig;
 import io.netty.handler.ssl.SslContextBuilder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -55,6 +60,42 @@ class ClientPropertiesTest {
 
     assertThatThrownBy(() -> ClientProperties.load(file, null))
         .hasMessageContaining("has no valid sasl.jaas.config");
+  }
+
+  @Test
+  void shouldRejectLoginThatWouldNotUseItsOwnCredentials() throws Exception {
+    var fixture = new ProxyTlsFixture(directory);
+    var tls = Optional.of(fixture.serverConfig(fixture.issue("proxy")));
+    var problems =
+        Map.of(
+            "sasl.mechanism=PLAIN",
+            "has no sasl.jaas.config",
+            "security.protocol=SSL",
+            "the proxy's own certificate",
+            JAAS + "security.protocol=SSL",
+            "does not use SASL");
+    for (var problem : problems.entrySet()) {
+      var config = LoginConfig.read(List.of(), write(problem.getKey()));
+      assertThatThrownBy(() -> BrokerLogin.load(config, tls, List.of()))
+          .hasMessageContaining(problem.getValue());
+    }
+  }
+
+  @Test
+  void shouldNoticeRenewedKeyStoreOfLogin() throws Exception {
+    var fixture = new ProxyTlsFixture(directory);
+    var tls = Optional.of(fixture.clientConfig());
+    var store = fixture.issue("old").writeKeyStore(directory.resolve("store"), "PKCS12", "hunter2");
+    var file =
+        write(
+            "security.protocol=SSL\nssl.keystore.password=hunter2\nssl.keystore.location=" + store);
+    var old = BrokerLogin.load(LoginConfig.read(List.of(), file), tls, List.of());
+
+    fixture.issue("new").writeKeyStore(store, "PKCS12", "hunter2");
+    var renewed = BrokerLogin.load(LoginConfig.read(List.of(), file), tls, List.of(old));
+
+    assertThat(renewed.name()).isEqualTo("CN=new");
+    assertThat(renewed.hasSameCredentials(old)).isFalse();
   }
 
   @Test
