@@ -11,7 +11,7 @@ final class ConfigKeyPaths {
    */
   private static final Pattern SECRET =
       Pattern.compile(
-          "(?i).*(password|passphrase|secret|token|credential).*"
+          "(?i).*(password|passphrase|secret|token(?!Subjects)|credential).*"
               + "|.*(key|sasl|\\.url|\\.canaries)|.*properties([.\\[].*)?");
 
   private ConfigKeyPaths() {}

@@ -64,6 +64,13 @@ public record ProtectedKeys(
         add(itemPath, item);
       }
       values.put(path + ORDER, String.join(" ", names));
+    } else if (node.items().stream().anyMatch(item -> item.value().isContainerNode())) {
+      var items = node.items();
+      for (int i = 0; i < items.size(); i++) {
+        var itemPath = path + "[" + i + "]";
+        values.put(itemPath, "");
+        add(itemPath, items.get(i));
+      }
     } else {
       values.put(path, textOf(node));
       var expanded = expandedValues(node).toList();

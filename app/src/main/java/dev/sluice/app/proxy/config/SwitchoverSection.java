@@ -2,7 +2,6 @@ package dev.sluice.app.proxy.config;
 
 import dev.sluice.app.config.ConfigNode;
 import dev.sluice.proxy.config.SwitchoverTarget;
-import java.util.List;
 import java.util.Optional;
 
 /** The {@code switchover} of a virtual cluster. */
@@ -17,7 +16,7 @@ record SwitchoverSection(ConfigNode to) {
                     section.bootstrapServers(),
                     section.tls(),
                     section.discoveryProperties(),
-                    List.of(),
+                    section.readLogins(),
                     section.clusterId(),
                     BuiltInSwitchoverFilters.INSTANCE,
                     Optional.empty()));

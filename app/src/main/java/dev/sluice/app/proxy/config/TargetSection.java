@@ -3,6 +3,7 @@ package dev.sluice.app.proxy.config;
 import dev.sluice.app.config.ConfigNode;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.ConfigKey;
+import dev.sluice.proxy.config.LoginConfig;
 import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.tls.TlsConfig;
 import java.util.List;
@@ -11,9 +12,11 @@ import java.util.regex.Pattern;
 
 /** A {@code targetCluster}, or an element of {@code clusterDefinitions}. */
 record TargetSection(
+    ConfigNode node,
     List<Endpoint> bootstrapServers,
     Optional<TlsConfig> tls,
     @ConfigKey("discovery.propertiesFile") Optional<FileReference> discoveryProperties,
+    List<LoginSection> logins,
     Optional<String> clusterId,
     Optional<FileReference> map) {
 
@@ -29,6 +32,12 @@ record TargetSection(
     if (trust.has("trustOptions")) {
       trust.error("trustOptions", "applies only to gateways and the management API");
     }
+    section.ifPresent(it -> LoginSection.check(it.logins, it.discoveryProperties));
     return section;
+  }
+
+  /** Blocks on file I/O. */
+  List<LoginConfig> readLogins() {
+    return logins.stream().map(LoginSection::toConfig).toList();
   }
 }

@@ -3,15 +3,17 @@ package dev.sluice.app.proxy.config;
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.login.ClientProperties;
+import dev.sluice.proxy.login.LoginRegistry;
+import dev.sluice.proxy.login.RequestedClients;
 import dev.sluice.proxy.tls.SslContextLoader;
 import dev.sluice.proxy.tls.TlsMaterialException;
+import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * Verifies that all keys, certificates, discovery credentials and maps in a configuration can be
- * loaded.
+ * Verifies that all keys, certificates, credentials and maps in a configuration can be loaded.
  *
  * <p>This is separate from loading the configuration, because at run time an unusable key fails
  * only the virtual cluster that uses it.
@@ -66,6 +68,7 @@ public final class TlsConfigValidator {
     if (cluster.discoveryProperties().isPresent()) {
       var _ = ClientProperties.load(cluster.discoveryProperties().get().path(), context);
     }
+    new LoginRegistry(cluster, Optional.empty(), new RequestedClients(), Clock.systemUTC()).close();
   }
 
   private void check(String location, Loader loader) {

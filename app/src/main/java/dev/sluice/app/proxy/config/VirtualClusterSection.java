@@ -26,6 +26,7 @@ record VirtualClusterSection(
     @ConfigKey("target.cluster") ConfigNode targetName,
     ConfigNode targetCluster,
     Optional<SwitchoverSection> switchover,
+    Optional<AuthenticationSection> authentication,
     List<GatewaySection> gateways,
     Optional<ConfigNode> filters,
     LimitsConfig limits) {
@@ -51,22 +52,26 @@ record VirtualClusterSection(
                 file ->
                     BuiltInSwitchoverFilters.load(
                         file, clusterId, VirtualClusterConfig.prefixOf(filterConfigs)));
-    return new VirtualClusterConfig(
-        clusterName,
-        new DrainConfig(drainTimeout, reconnectWait),
-        target.map(TargetSection::bootstrapServers).orElse(List.of()),
-        gateways.stream()
-            .flatMap(gateway -> gateway.toConfig(clusterName, shared).stream())
-            .toList(),
-        limits,
-        filterConfigs,
-        target.flatMap(TargetSection::tls),
-        target.flatMap(TargetSection::discoveryProperties),
-        clusterId.or(() -> map.flatMap(MapFile::move).map(SwitchoverFilters.Move::targetClusterId)),
-        ConfigRedactor.redact(this, filterConfigs, shared),
-        switchover.flatMap(SwitchoverSection::toConfig),
-        map,
-        Optional.empty(),
-        List.of());
+    var config =
+        new VirtualClusterConfig(
+            clusterName,
+            new DrainConfig(drainTimeout, reconnectWait),
+            target.map(TargetSection::bootstrapServers).orElse(List.of()),
+            gateways.stream()
+                .flatMap(gateway -> gateway.toConfig(clusterName, shared).stream())
+                .toList(),
+            limits,
+            filterConfigs,
+            target.flatMap(TargetSection::tls),
+            target.flatMap(TargetSection::discoveryProperties),
+            clusterId.or(
+                () -> map.flatMap(MapFile::move).map(SwitchoverFilters.Move::targetClusterId)),
+            ConfigRedactor.redact(this, filterConfigs, shared),
+            switchover.flatMap(SwitchoverSection::toConfig),
+            map,
+            authentication.map(AuthenticationSection::toConfig),
+            target.map(TargetSection::readLogins).orElse(List.of()));
+    target.ifPresent(section -> LoginChecker.check(node, section.node(), config));
+    return config;
   }
 }

@@ -3,18 +3,21 @@ package dev.sluice.app.proxy.reload;
 import dev.sluice.app.config.ConfigIssue;
 import dev.sluice.app.config.ConfigIssue.Severity;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
+import dev.sluice.proxy.config.AuthenticationConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.tls.TlsConfig;
 import dev.sluice.proxy.tls.TrustConfig;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * Restricts a posted configuration to the discovery credentials of the proxy's own configuration. A
+ * Restricts a posted configuration to the credentials of the proxy's own configuration. A
  * properties file can name classes and other files, and its password is sent to the bootstrap
- * servers, so an API caller may choose neither the file nor the servers.
+ * servers, so an API caller may choose neither the file nor the servers. A dry run also parses the
+ * users file and fetches the signing keys.
  */
 final class PostedCredentialsValidator {
 
@@ -24,37 +27,57 @@ final class PostedCredentialsValidator {
   static List<ConfigIssue> validate(ProxyServerConfig posted, ProxyServerConfig own) {
     var errors = new ArrayList<ConfigIssue>();
     var clusters = posted.proxy().virtualClusters();
+    var permitted =
+        own.proxy().virtualClusters().stream()
+            .flatMap(PostedCredentialsValidator::usesOf)
+            .collect(Collectors.toSet());
     for (int i = 0; i < clusters.size(); i++) {
-      if (!clusters.get(i).upstreams().allMatch(cluster -> permits(own, cluster))) {
-        errors.add(
-            new ConfigIssue(
-                Severity.ERROR,
-                "virtualClusters[" + i + "]",
-                1,
-                1,
-                "a posted configuration may use discovery.propertiesFile only with the file, bootstrap servers and tls.trust of the proxy's own configuration; edit that file and run 'sluice reload --dry-run' without -c"));
-      }
+      var path = "virtualClusters[" + i + "]";
+      usesOf(clusters.get(i))
+          .filter(use -> !permitted.contains(use))
+          .map(
+              use ->
+                  "a posted configuration may use %s of the proxy's own configuration; edit that file and run 'sluice reload --dry-run' without -c"
+                      .formatted(use.rule()))
+          .distinct()
+          .forEach(message -> errors.add(new ConfigIssue(Severity.ERROR, path, 1, 1, message)));
     }
     return errors;
   }
 
-  private static boolean permits(ProxyServerConfig own, VirtualClusterConfig posted) {
-    return posted.discoveryProperties().isEmpty()
-        || own.proxy().virtualClusters().stream()
-            .flatMap(VirtualClusterConfig::upstreams)
-            .anyMatch(other -> permits(other, posted));
+  /** Something that a dry run reads or contacts, with the settings that must match. */
+  private record Use(String rule, Object settings) {}
+
+  private static Stream<Use> usesOf(VirtualClusterConfig cluster) {
+    var usersFile =
+        cluster
+            .authentication()
+            .flatMap(AuthenticationConfig::usersFile)
+            .map(file -> new Use("only an authentication.usersFile", file.path().toAbsolutePath()));
+    var jwksUrl =
+        cluster
+            .authentication()
+            .flatMap(AuthenticationConfig::oauth)
+            .map(oauth -> new Use("only an authentication.oauth.jwksUrl", oauth.jwksUrl()));
+    return Stream.concat(
+        Stream.concat(usersFile.stream(), jwksUrl.stream()),
+        cluster.upstreams().flatMap(PostedCredentialsValidator::usesOfTarget));
   }
 
-  private static boolean permits(VirtualClusterConfig own, VirtualClusterConfig posted) {
-    return propertiesFile(own).equals(propertiesFile(posted))
-        && own.bootstrapServers().containsAll(posted.bootstrapServers())
-        && own.upstreamTls()
-            .map(PostedCredentialsValidator::trust)
-            .equals(posted.upstreamTls().map(PostedCredentialsValidator::trust));
+  private static Stream<Use> usesOfTarget(VirtualClusterConfig target) {
+    return Stream.concat(
+        target.discoveryProperties().stream()
+            .flatMap(file -> usesOfFile("discovery.propertiesFile", file, target)),
+        target.logins().stream()
+            .flatMap(login -> usesOfFile("logins", login.propertiesFile(), target)));
   }
 
-  private static Optional<Path> propertiesFile(VirtualClusterConfig config) {
-    return config.discoveryProperties().map(file -> file.path().toAbsolutePath());
+  private static Stream<Use> usesOfFile(
+      String key, FileReference file, VirtualClusterConfig target) {
+    var rule = key + " only with the file, bootstrap servers and tls.trust";
+    var trust = target.upstreamTls().map(PostedCredentialsValidator::trust);
+    return target.bootstrapServers().stream()
+        .map(server -> new Use(rule, List.of(file.path().toAbsolutePath(), server, trust)));
   }
 
   /**

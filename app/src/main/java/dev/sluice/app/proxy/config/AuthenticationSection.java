@@ -1,0 +1,48 @@
+package dev.sluice.app.proxy.config;
+
+import dev.sluice.app.config.ConfigNode;
+import dev.sluice.proxy.config.AuthenticationConfig;
+import dev.sluice.proxy.config.LocalAddresses;
+import dev.sluice.proxy.tls.FileReference;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.Optional;
+
+/** The {@code authentication} of a virtual cluster. */
+record AuthenticationSection(Optional<FileReference> usersFile, Optional<OAuth> oauth) {
+
+  AuthenticationConfig toConfig() {
+    return new AuthenticationConfig(usersFile, oauth.flatMap(OAuth::toConfig));
+  }
+
+  /** The URL is bound as text, because the binder's message would repeat a password in it. */
+  record OAuth(ConfigNode node, String jwksUrl, String issuer, String audience) {
+
+    /** Returns empty after reporting an error. */
+    Optional<AuthenticationConfig.OAuth> toConfig() {
+      var url = parseUrl();
+      if (url.isEmpty()) {
+        node.error("jwksUrl", "must be an http or https URL without a user name or password");
+      } else if (jwksUrl.startsWith("http:")
+          && !LocalAddresses.isLoopback(url.get().getHost().replaceAll("[\\[\\]]", ""))) {
+        node.warning(
+            "jwksUrl", "anyone who can intercept this request can forge tokens; use https");
+      }
+      return url.map(it -> new AuthenticationConfig.OAuth(it, issuer, audience));
+    }
+
+    private Optional<URI> parseUrl() {
+      try {
+        var url = new URI(jwksUrl);
+        return jwksUrl.matches("https?://.*")
+                && url.getHost() != null
+                && url.getPort() <= 65535
+                && url.getUserInfo() == null
+            ? Optional.of(url)
+            : Optional.empty();
+      } catch (URISyntaxException _) {
+        return Optional.empty();
+      }
+    }
+  }
+}

@@ -1,0 +1,104 @@
+package dev.sluice.app.proxy.config;
+
+import dev.sluice.app.config.ConfigNode;
+import dev.sluice.proxy.config.ClientPrincipal;
+import dev.sluice.proxy.config.GatewayConfig;
+import dev.sluice.proxy.config.IdentitySource;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.tls.TrustConfig;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** Checks that a virtual cluster's gateways, {@code authentication} and logins fit together. */
+final class LoginChecker {
+
+  private LoginChecker() {}
+
+  /**
+   * Reports the problems of one virtual cluster.
+   *
+   * @param source its {@code targetCluster} or cluster definition
+   */
+  static void check(ConfigNode cluster, ConfigNode source, VirtualClusterConfig config) {
+    var to = cluster.child("switchover").child("to");
+    boolean moves = config.switchover().isPresent();
+    if (moves && source.has("logins") && !to.has("logins")) {
+      to.error(
+          "needs logins, because the source has them and its clients have no broker credentials");
+    } else if (cluster.has("authentication") && !(moves ? to : source).has("logins")) {
+      cluster.error(
+          "authentication",
+          "requires logins in %s; without them, the proxy checks no credentials"
+              .formatted(moves ? "switchover.to" : "the target cluster"));
+    } else if (cluster.has("authentication") && !source.has("logins")) {
+      cluster.warning(
+          "authentication",
+          "applies only after the switchover; until then, logins pass through to the source");
+    }
+    checkTarget(cluster, source.child("logins"), config);
+    if (moves) {
+      checkTarget(cluster, to.child("logins"), config.onTarget(Optional.empty()));
+    }
+  }
+
+  private static void checkTarget(
+      ConfigNode cluster, ConfigNode logins, VirtualClusterConfig config) {
+    var types = config.mappedClients().map(ClientPrincipal::type).collect(Collectors.toSet());
+    if (types.isEmpty()) {
+      return;
+    }
+    boolean users = types.contains(ClientPrincipal.Type.USER);
+    boolean tokens = types.contains(ClientPrincipal.Type.TOKEN_SUBJECT);
+    boolean anonymous = types.contains(ClientPrincipal.Type.ANONYMOUS);
+    var sources = config.gateways().stream().map(config::identitySource).toList();
+    // Several virtual clusters can share a cluster definition.
+    var where = " in virtual cluster " + config.name();
+    if (users && !cluster.child("authentication").has("usersFile")) {
+      logins.error("users requires authentication.usersFile" + where);
+    }
+    if (tokens && !cluster.child("authentication").has("oauth")) {
+      logins.error("tokenSubjects requires authentication.oauth" + where);
+    }
+    if (types.contains(ClientPrincipal.Type.CERTIFICATE)
+        && !sources.contains(IdentitySource.CERTIFICATE)) {
+      logins.error(
+          "certificates requires a gateway with tls.trust and clientAuth REQUIRED" + where);
+    }
+    if (anonymous && cluster.has("authentication")) {
+      logins.error("anonymous cannot be combined with authentication" + where);
+    }
+    if (cluster.has("authentication")
+        && sources.contains(IdentitySource.CERTIFICATE)
+        && !sources.contains(IdentitySource.SASL)) {
+      logins.warning(
+          "authentication is not used"
+              + where
+              + ", because every gateway identifies clients by their certificates");
+    }
+    for (var gateway : config.gateways()) {
+      var name = "gateway " + gateway.name() + where;
+      var source = config.identitySource(gateway);
+      if (source == IdentitySource.SASL && !users && !tokens) {
+        // An error would keep the removal of the last user from being applied.
+        logins.warning(
+            name + " refuses every client, because no users or tokenSubjects are listed");
+      } else if (source == IdentitySource.NONE && !anonymous) {
+        logins.error(
+            name
+                + " cannot identify its clients; set authentication, or require and list client certificates");
+      } else if (source == IdentitySource.NONE && isOpen(gateway)) {
+        logins.warning(
+            name
+                + " gives the anonymous login to everyone who can reach it; listen on loopback, or require client certificates");
+      }
+    }
+  }
+
+  private static boolean isOpen(GatewayConfig gateway) {
+    return !gateway.isLoopbackOnly()
+        && gateway
+            .tls()
+            .filter(tls -> tls.clientAuth() == TrustConfig.ClientAuth.REQUIRED)
+            .isEmpty();
+  }
+}
