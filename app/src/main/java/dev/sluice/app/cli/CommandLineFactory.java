@@ -12,6 +12,7 @@ import dev.sluice.app.cli.proxy.StopCommand;
 import dev.sluice.app.cli.proxy.ValidateCommand;
 import dev.sluice.app.cli.roller.RollCommand;
 import dev.sluice.app.cli.switchover.SwitchoverCommand;
+import dev.sluice.app.cli.users.UsersCommand;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
@@ -55,6 +56,7 @@ public final class CommandLineFactory {
         .addSubcommand(new StartCommand(terminal))
         .addSubcommand(new RestartCommand(terminal))
         .addSubcommand(new StopCommand(terminal))
+        .addSubcommand(UsersCommand.create(terminal))
         .addSubcommand(SwitchoverCommand.create(terminal))
         .addSubcommand(RollCommand.create(terminal))
         .addSubcommand(new CompletionCommand(terminal));
