@@ -18,7 +18,7 @@ const column = (name, title, render, numeric = false) => ({ name, title, sort: n
 
 const COLUMNS = [
   column("clientId", "Client ID", (connection) => [clientText(connection.clientId, "no client ID"), renderRemovedVersions(connection)]),
-  column("principal", "Principal", ({ principal }) => clientText(principal)),
+  column("principal", "Principal", ({ principal, brokerLogin }) => [clientText(principal), brokerLogin && muted(clientText(`as ${brokerLogin}`))]),
   column("address", "Address", ({ address, gateway }) => element("code", { title: `${address} through gateway ${gateway}` }, address)),
   column("software", "Software", ({ softwareName, softwareVersion }) => clientText([softwareName, softwareVersion].filter(Boolean).join(" "))),
   column("nodeId", "Broker", ({ nodeId }) => (nodeId === undefined ? muted("bootstrap") : String(nodeId))),
@@ -114,7 +114,7 @@ function renderCloseButton(connection) {
 }
 
 async function confirmAndClose(connectionsPath, connection) {
-  const { id, clientId, principal, address } = connection;
+  const { id, clientId, principal, brokerLogin, address } = connection;
   const byPrincipal = principal && new URLSearchParams({ principal });
   const count = byPrincipal ? (await get(`${connectionsPath}?${byPrincipal}&limit=1`)).matched : 0;
   const radio = (value, checked) => element("input", { type: "radio", name: "scope", value, checked });
@@ -123,7 +123,7 @@ async function confirmAndClose(connectionsPath, connection) {
   const confirmed = await confirm(
     `Close the connection from ${address}?`,
     "Close gracefully",
-    element("dl", { class: "facts" }, fact("Client ID", clientText(clientId)), fact("Principal", clientText(principal))),
+    element("dl", { class: "facts" }, fact("Client ID", clientText(clientId)), fact("Principal", clientText(principal)), brokerLogin && fact("Broker login", clientText(brokerLogin))),
     count > 1 &&
       element(
         "div",

@@ -21,6 +21,7 @@ final class ConnectionTable {
           "ID",
           "ADDRESS",
           "PRINCIPAL",
+          "BROKER LOGIN",
           "CLIENT ID",
           "SOFTWARE",
           "BROKER",
@@ -39,6 +40,9 @@ final class ConnectionTable {
     if (!page.connections().isEmpty()) {
       var rows = new ArrayList<>(List.of(HEADER));
       page.connections().forEach(connection -> rows.add(row(connection)));
+      if (page.connections().stream().allMatch(connection -> connection.brokerLogin() == null)) {
+        rows.replaceAll(ConnectionTable::withoutBrokerLogin);
+      }
       lines.addAll(TableFormatter.format(rows));
     }
     lines.add(summary(page));
@@ -48,6 +52,12 @@ final class ConnectionTable {
               .formatted(Plurals.count(page.usingRemovedApiVersions(), "connection")));
     }
     return lines;
+  }
+
+  private static List<String> withoutBrokerLogin(List<String> row) {
+    var cells = new ArrayList<>(row);
+    cells.remove(HEADER.indexOf("BROKER LOGIN"));
+    return cells;
   }
 
   private static String summary(ConnectionJson.Page page) {
@@ -81,6 +91,7 @@ final class ConnectionTable {
         Long.toString(connection.id()),
         connection.address(),
         untrusted(connection.principal()),
+        untrusted(connection.brokerLogin()),
         untrusted(connection.clientId()),
         untrusted(software.strip()),
         Objects.toString(connection.nodeId(), "bootstrap"),

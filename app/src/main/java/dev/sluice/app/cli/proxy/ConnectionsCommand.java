@@ -53,7 +53,7 @@ public final class ConnectionsCommand implements Callable<Integer> {
       names = "--search",
       paramLabel = "TEXT",
       description =
-          "List connections whose address, principal, client ID or software contains the text, ignoring case.")
+          "List connections whose address, principal, broker login, client ID or software contains the text, ignoring case.")
   private @Nullable String search;
 
   @Option(

@@ -103,6 +103,7 @@ public final class StatusCommand implements Callable<Integer> {
       if (cluster.configHash() != null) {
         details.add("Configuration hash: " + cluster.configHash());
       }
+      details.addAll(StatusDetails.logins(cluster));
       // Every probe changes the table, which would flood a log that --watch appends to.
       if (!watch || terminal.interactive()) {
         details.addAll(StatusDetails.brokers(cluster));

@@ -1,6 +1,7 @@
 package dev.sluice.app.cli.proxy;
 
 import dev.sluice.app.console.TableFormatter;
+import dev.sluice.app.logging.LogEscaper;
 import dev.sluice.app.proxy.api.GatewayJson;
 import dev.sluice.app.proxy.api.UpstreamJson;
 import dev.sluice.app.proxy.api.VirtualClusterJson;
@@ -9,7 +10,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.StringJoiner;
 
-/** Formats the gateways, brokers and switchover that {@code sluice status} shows. */
+/** Formats the gateways, logins, brokers and switchover that {@code sluice status} shows. */
 final class StatusDetails {
   private static final List<String> BROKER_HEADERS =
       List.of("BROKER", "ADDRESS", "REACHABLE", "LAST RESPONSE", "LAST ERROR");
@@ -33,6 +34,25 @@ final class StatusDetails {
         lines.add(cluster.name() + ", gateway " + gateway.name() + ": " + formatTls(gateway.tls()));
       }
     }
+    return lines;
+  }
+
+  /** Returns an empty line and a table of the logins, or nothing if logins pass through. */
+  static List<String> logins(VirtualClusterJson cluster) {
+    if (cluster.logins().isEmpty()) {
+      return List.of();
+    }
+    var rows = new ArrayList<>(List.of(List.of("BROKER LOGIN", "MECHANISM", "FILE", "CLIENTS")));
+    for (var login : cluster.logins()) {
+      rows.add(
+          List.of(
+              TableFormatter.untrusted(login.principal()),
+              login.mechanism(),
+              login.propertiesFile(),
+              LogEscaper.escape(String.join(", ", login.clients()))));
+    }
+    var lines = new ArrayList<>(List.of(""));
+    lines.addAll(TableFormatter.format(rows));
     return lines;
   }
 

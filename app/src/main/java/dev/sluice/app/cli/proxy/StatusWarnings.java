@@ -1,5 +1,6 @@
 package dev.sluice.app.cli.proxy;
 
+import dev.sluice.app.logging.LogEscaper;
 import dev.sluice.app.proxy.api.UpstreamJson;
 import dev.sluice.app.proxy.api.VirtualClusterJson;
 import dev.sluice.app.proxy.api.VirtualClusterJson.RetiredPort;
@@ -28,6 +29,14 @@ final class StatusWarnings {
       upstream.brokers().stream()
           .filter(broker -> Boolean.FALSE.equals(broker.reachable()))
           .forEach(broker -> lines.add(name + ": " + unreachable(broker)));
+    }
+    for (var login : cluster.logins()) {
+      if (login.error() != null) {
+        lines.add(
+            LogEscaper.escape(
+                "%s: the last broker login with %s failed: %s"
+                    .formatted(name, login.propertiesFile(), login.error())));
+      }
     }
     if (!cluster.retiredPorts().isEmpty()) {
       lines.add(name + ": " + retiredPorts(cluster.retiredPorts()));

@@ -124,6 +124,7 @@ record ConnectionQuery(
     var identity = connection.identity();
     return contains(connection.clientId(), lowerCaseText)
         || contains(principal(connection), lowerCaseText)
+        || contains(identity.brokerLogin().orElse(""), lowerCaseText)
         || contains(
             identity.softwareName().orElse("") + " " + identity.softwareVersion().orElse(""),
             lowerCaseText)

@@ -17,6 +17,7 @@ import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.MapFile;
 import dev.sluice.proxy.drain.DrainReport;
+import dev.sluice.proxy.login.LoginStatus;
 import dev.sluice.proxy.upstream.DiscoveryStatus;
 import java.time.Instant;
 import java.util.Collections;
@@ -40,6 +41,7 @@ public record VirtualClusterJson(
     boolean targetTls,
     @Nullable String targetMap,
     @Nullable UpstreamJson upstream,
+    @JsonInclude(Include.NON_EMPTY) List<Login> logins,
     @Nullable SwitchoverJson switchover,
     long connections,
     long requestsInFlight,
@@ -85,6 +87,23 @@ public record VirtualClusterJson(
   public record Filter(String name, String type) {
     static Filter of(FilterConfig filter) {
       return new Filter(filter.name(), filter.factory().type());
+    }
+  }
+
+  /** An element of {@code logins}. See {@link LoginStatus} for the fields. */
+  public record Login(
+      List<String> clients,
+      String propertiesFile,
+      @Nullable String principal,
+      String mechanism,
+      @Nullable String error) {
+    static Login of(LoginStatus login) {
+      return new Login(
+          login.clients().stream().map(Object::toString).toList(),
+          login.propertiesFile().toString(),
+          login.principal().orElse(null),
+          login.mechanism(),
+          login.error().orElse(null));
     }
   }
 
@@ -195,6 +214,7 @@ public record VirtualClusterJson(
         config.upstreamTls().isPresent(),
         status.config().map().map(MapFile::id).orElse(null),
         UpstreamJson.of(status.upstream(), status.discovery()),
+        status.logins().stream().map(Login::of).toList(),
         status.switchover().map(SwitchoverJson::of).orElse(null),
         status.connections(),
         status.requestsInFlight(),

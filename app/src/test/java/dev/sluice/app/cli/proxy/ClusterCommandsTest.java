@@ -124,6 +124,20 @@ class ClusterCommandsTest {
   }
 
   @Test
+  void shouldListBothIdentitiesOfConnection() {
+    responses.add(
+        """
+        {"total": 1, "matched": 1, "connections": [
+          {"id": 7, "address": "10.0.0.7:5000", "clientId": "c", "principal": "alice", "brokerLogin": "shop"}]}
+        """);
+
+    assertThat(run("connections")).isEqualTo(ExitStatus.SUCCESS);
+
+    assertThat(out.toString())
+        .contains("PRINCIPAL  BROKER LOGIN  CLIENT ID", "alice      shop          c");
+  }
+
+  @Test
   void shouldListConnectionsWithoutLettingClientsControlTerminal() {
     var hostile = "\\u001b[2J\\nFORGED\\u202e\\u009b";
     var page =

@@ -151,4 +151,24 @@ class StatusTableTest {
   private static VirtualClusterJson parse(String cluster) throws Exception {
     return Json.fromTree(new ObjectMapper().readTree(cluster), VirtualClusterJson.class);
   }
+
+  @Test
+  void shouldListLoginsAndWarnAboutFailingOne() throws Exception {
+    var cluster =
+        """
+        {"name":"orders","state":"serving","since":"2026-01-01T00:00:00Z",
+         "reason":{"message":"Accepting connections."},"logins":[
+           {"clients":["user a","user b"],"propertiesFile":"a.txt","principal":"shop","mechanism":"PLAIN"},
+           {"clients":["user c"],"propertiesFile":"c.txt","mechanism":"GSSAPI","error":"no\\nticket"}]}""";
+
+    assertThat(format(cluster))
+        .hasSize(3)
+        .endsWith("orders: the last broker login with c.txt failed: no\\nticket");
+    assertThat(StatusDetails.logins(parse(cluster)))
+        .containsExactly(
+            "",
+            "BROKER LOGIN  MECHANISM  FILE   CLIENTS",
+            "shop          PLAIN      a.txt  user a, user b",
+            "-             GSSAPI     c.txt  user c");
+  }
 }

@@ -39,6 +39,7 @@ class ConnectionQueryTest {
     "search=0.9:5, 2",
     "search=sarama 1.0, 1",
     "search=alice2, 3",
+    "search=key-2, 2",
     "principal=alice, 1 2",
     "principal=alice&clientId=audit, 2",
     "clientId=aud, ''",
@@ -93,6 +94,7 @@ class ConnectionQueryTest {
     assertThat(page.usingRemovedApiVersions()).isEqualTo(1);
     assertThat(page.connections().getFirst().address()).isEqualTo("[2001:db8:0:0:0:0:0:1]:5000");
     assertThat(page.connections().getFirst().ageMs()).isEqualTo(7_000);
+    assertThat(page.connections().getFirst().brokerLogin()).isEqualTo("key-3");
     assertThat(apply("nodeId=2").matched()).isEqualTo(1);
   }
 
@@ -138,6 +140,7 @@ class ConnectionQueryTest {
         new InetSocketAddress(InetAddress.ofLiteral(ip), 5000),
         ClientIdentity.ANONYMOUS
             .withSasl(Optional.of(login))
+            .withBrokerLogin("key-" + id)
             .withSoftware(Optional.of(software), Optional.of("1.0")),
         clientId,
         "plain",

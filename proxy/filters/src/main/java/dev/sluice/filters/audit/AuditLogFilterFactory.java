@@ -127,6 +127,7 @@ public final class AuditLogFilterFactory implements FilterFactory {
     event = addIfPresent(event, "mechanism", identity.sasl().map(SaslLogin::mechanism));
     event = addIfPresent(event, "tokenId", identity.sasl().flatMap(SaslLogin::delegationTokenId));
     event = addIfPresent(event, "certificate", identity.certificateSubject());
+    event = addIfPresent(event, "brokerLogin", identity.brokerLogin());
     var clientId = header.clientId();
     return event
         .addKeyValue("client", context.clientAddress())
