@@ -4,6 +4,8 @@ import static dev.sluice.bench.process.ProxyVariant.BASELINE_TLS;
 import static dev.sluice.bench.process.ProxyVariant.HAPROXY;
 import static dev.sluice.bench.process.ProxyVariant.MAPPED;
 import static dev.sluice.bench.process.ProxyVariant.SLUICE;
+import static dev.sluice.bench.process.ProxyVariant.SLUICE_LOGINS;
+import static dev.sluice.bench.process.ProxyVariant.SLUICE_SASL;
 import static dev.sluice.bench.process.ProxyVariant.SLUICE_TLS;
 import static dev.sluice.bench.process.ProxyVariant.TENANT;
 
@@ -26,6 +28,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,14 +45,15 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "Measure the proxy, and print the tables of the performance page. Takes about twelve minutes.",
+      "Measure the proxy, and print the tables of the performance page. Takes about fourteen minutes.",
       "Requires Linux, two CPUs and 10 GB of memory. Some figures also need HAProxy, or perf and root. Exits with status 0 only if every target is met or level."
     })
 final class BenchCommand implements Callable<Integer> {
 
   /** The variants for 1,000-byte records. */
   private static final List<ProxyVariant> THROUGHPUT =
-      List.of(SLUICE, TENANT, MAPPED, HAPROXY, SLUICE_TLS, BASELINE_TLS);
+      List.of(
+          SLUICE, TENANT, MAPPED, HAPROXY, SLUICE_TLS, BASELINE_TLS, SLUICE_SASL, SLUICE_LOGINS);
 
   private static final List<ProxyVariant> SMALL_RECORDS = List.of(SLUICE, HAPROXY);
   private static final List<ProxyVariant> LARGE_RESPONSES = List.of(SLUICE, TENANT, MAPPED);
@@ -72,6 +76,13 @@ final class BenchCommand implements Callable<Integer> {
       description = "Run one tiny round of everything, to test the benchmark.")
   private boolean quick;
 
+  @Option(
+      names = "--variants",
+      paramLabel = "NAME",
+      split = ",",
+      description = "Measure only the cost per gigabyte of these variants, such as sluice,haproxy.")
+  private List<String> variantNames = new ArrayList<>();
+
   /** Set by the launcher script. */
   @Option(names = "--sluice", hidden = true, required = true)
   private Path sluice = Path.of("");
@@ -90,21 +101,38 @@ final class BenchCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
+    boolean all = variantNames.isEmpty();
+    var variants =
+        THROUGHPUT.stream().filter(it -> all || variantNames.contains(it.name())).toList();
+    var goals =
+        PerformanceGoal.ALL.stream()
+            .filter(goal -> all || goal.workload() != Workload.LARGE_RESPONSES)
+            .filter(goal -> variants.containsAll(List.of(goal.variant(), goal.reference())))
+            .toList();
+    if (goals.isEmpty() || variants.size() < variantNames.size()) {
+      out.println(
+          "--variants must include both variants of a target, out of "
+              + THROUGHPUT.stream().map(ProxyVariant::name).toList());
+      return CommandLine.ExitCode.USAGE;
+    }
     var programs = findPrograms();
     var schedule = quick ? Schedule.QUICK : Schedule.FULL;
     var samples = new SampleLog(samplesFile);
     try (var cluster = BenchCluster.start()) {
       var launcher = new ProxyLauncher(cluster, programs);
-      measure(
-          "large responses",
-          () ->
-              new LargeResponseScenario(cluster, launcher, schedule, samples).run(LARGE_RESPONSES));
-      measure("growth", () -> new GrowthScenario(launcher, schedule, samples).run());
+      if (all) {
+        measure(
+            "large responses",
+            () ->
+                new LargeResponseScenario(cluster, launcher, schedule, samples)
+                    .run(LARGE_RESPONSES));
+        measure("growth", () -> new GrowthScenario(launcher, schedule, samples).run());
+      }
       measure(
           "throughput",
           () -> {
             try (var scenario = new ThroughputScenario(cluster, launcher, schedule, samples)) {
-              scenario.run(THROUGHPUT, SMALL_RECORDS);
+              scenario.run(variants, SMALL_RECORDS);
             }
           });
     }
@@ -117,9 +145,7 @@ final class BenchCommand implements Callable<Integer> {
         out.printf("%n%s", report.medians(workload));
       }
     }
-    return !failed && PerformanceGoal.ALL.stream().allMatch(goal -> goal.isReached(samples))
-        ? 0
-        : 1;
+    return !failed && goals.stream().allMatch(goal -> goal.isReached(samples)) ? 0 : 1;
   }
 
   private Map<ProxyVariant.Program, Path> findPrograms() throws IOException {

@@ -37,7 +37,12 @@ class BenchCommandIT {
 
     assertThat(output.toString(StandardCharsets.UTF_8))
         .doesNotContain("FAILED")
-        .contains("| baseline-tls |", "| 100-byte records |", "| 48 MB responses |", "| 500 |");
+        .contains(
+            "| baseline-tls |",
+            "| sluice-logins |",
+            "| 100-byte records |",
+            "| 48 MB responses |",
+            "| 500 |");
     assertThat(samples).content().doesNotContain("NaN", "Infinity");
     assertThat(status).as("one round verifies no target").isOne();
     assertThat(ProcessHandle.current().children().filter(ProcessHandle::isAlive)).isEmpty();

@@ -16,15 +16,17 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.SslConfigs;
+import org.apache.kafka.common.security.scram.ScramLoginModule;
 
 /**
- * A single broker with two further listeners. One has TLS. The other advertises the port of
- * HAProxy, which cannot rewrite addresses.
+ * A single broker with three further listeners. One has TLS, and one SASL. The third advertises the
+ * port of HAProxy, which cannot rewrite addresses.
  */
 public final class BenchCluster implements AutoCloseable {
 
   private static final int HEAP_MEGABYTES = 1024;
   private static final String TLS_LISTENER = "SECURE";
+  private static final String SASL_LISTENER = "SCRAM";
   private static final String HAPROXY_LISTENER = "RELAYED";
 
   /** Fixed, because TLS libraries prefer different ones. */
@@ -73,7 +75,8 @@ public final class BenchCluster implements AutoCloseable {
             BenchCertificates.PASSWORD));
     broker.restart();
     cluster.awaitReady(LocalCluster.START_TIMEOUT);
-    this.admin = Admin.create(clientConfig(bootstrapServers(), false));
+    this.admin = Admin.create(clientConfig(bootstrapServers(), ProxyVariant.Security.NONE));
+    BenchLogin.create(admin, dir());
   }
 
   /** Starts the broker, whose data is in the temporary directory. */
@@ -82,6 +85,11 @@ public final class BenchCluster implements AutoCloseable {
         LocalCluster.start(
             LocalClusterConfig.combined(1)
                 .withHeapMegabytes(HEAP_MEGABYTES)
+                .withListener(SASL_LISTENER, "SASL_PLAINTEXT")
+                .withProperty("sasl.enabled.mechanisms", BenchLogin.MECHANISM)
+                .withProperty(
+                    "listener.name.scram.scram-sha-512.sasl.jaas.config",
+                    ScramLoginModule.class.getName() + " required;")
                 .withProperty("auto.create.topics.enable", "false")
                 .withProperty("log.retention.bytes", Integer.toString(RETENTION_BYTES))
                 .withProperty("log.segment.bytes", Integer.toString(RETENTION_BYTES))
@@ -96,16 +104,18 @@ public final class BenchCluster implements AutoCloseable {
   }
 
   /** Returns the properties with which a Kafka client connects to the broker or to a proxy. */
-  public Map<String, Object> clientConfig(String bootstrapServers, boolean tls) {
+  public Map<String, Object> clientConfig(String bootstrapServers, ProxyVariant.Security security) {
     var config = new HashMap<String, Object>();
     config.put(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG, bootstrapServers);
     config.put(CommonClientConfigs.ENABLE_METRICS_PUSH_CONFIG, false);
-    if (tls) {
+    if (security == ProxyVariant.Security.TLS) {
       config.put(CommonClientConfigs.SECURITY_PROTOCOL_CONFIG, "SSL");
       config.put(SslConfigs.SSL_CIPHER_SUITES_CONFIG, CIPHER_SUITE);
       config.put(SslConfigs.SSL_TRUSTSTORE_TYPE_CONFIG, "PEM");
       config.put(
           SslConfigs.SSL_TRUSTSTORE_LOCATION_CONFIG, certificates.caCertificate().toString());
+    } else if (security != ProxyVariant.Security.NONE) {
+      config.putAll(BenchLogin.CLIENT_CONFIG);
     }
     return config;
   }
@@ -126,7 +136,8 @@ public final class BenchCluster implements AutoCloseable {
   /** Returns a topic's ID as the clients of a plaintext proxy see it. */
   public Uuid topicId(RunningProxy proxy, String name)
       throws ExecutionException, InterruptedException {
-    try (var client = Admin.create(clientConfig(proxy.bootstrapServers(), false))) {
+    try (var client =
+        Admin.create(clientConfig(proxy.bootstrapServers(), ProxyVariant.Security.NONE))) {
       return topicId(client, name);
     }
   }
@@ -151,8 +162,12 @@ public final class BenchCluster implements AutoCloseable {
     return cluster.dir().resolve("bench");
   }
 
-  String tlsBootstrapServers() {
-    return tlsBootstrapServers;
+  String listener(ProxyVariant.Security security) {
+    return switch (security) {
+      case NONE -> bootstrapServers();
+      case TLS -> tlsBootstrapServers;
+      case SASL, LOGINS -> cluster.bootstrapServers(SASL_LISTENER);
+    };
   }
 
   String haproxyUpstream() {

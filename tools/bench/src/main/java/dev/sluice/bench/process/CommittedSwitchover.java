@@ -39,7 +39,7 @@ final class CommittedSwitchover {
             new ProducerTable.Entry(0, 0, List.of()));
     var topic = ControlLog.topicFor("", "");
     cluster.createTopics(List.of(topic), 1);
-    var config = cluster.clientConfig(cluster.bootstrapServers(), false);
+    var config = cluster.clientConfig(cluster.bootstrapServers(), ProxyVariant.Security.NONE);
     try (var producer =
         new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
       for (var record :

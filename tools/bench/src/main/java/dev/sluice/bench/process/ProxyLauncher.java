@@ -53,7 +53,7 @@ public final class ProxyLauncher {
     int port = FreePorts.allocateRange(2);
     var keys = Objects.requireNonNull(extraKeys.get(variant.name()));
     return startSluice(
-        variant, variant.name(), port, virtualCluster("bench", port, variant.tls(), keys));
+        variant, variant.name(), port, virtualCluster("bench", port, variant.security(), keys));
   }
 
   /**
@@ -84,7 +84,7 @@ public final class ProxyLauncher {
             %s"""
                 .formatted(managementPort, filters, virtualClusters));
     // The baseline may have no AOT cache, so the build that it is compared with gets none either.
-    var cache = "SLUICE_CACHE=" + (variant.tls() ? "none" : "");
+    var cache = "SLUICE_CACHE=" + (variant.security() == ProxyVariant.Security.TLS ? "none" : "");
     return RunningProxy.start(
         pinned("env", cache, executable(variant.program()), "proxy", "-c", config.toString()),
         config,
@@ -98,9 +98,16 @@ public final class ProxyLauncher {
    * @param port the first of its two ports
    * @param keys further keys, as YAML without indentation
    */
-  public String virtualCluster(String name, int port, boolean tls, String keys) {
+  public String virtualCluster(String name, int port, ProxyVariant.Security security, String keys) {
     var files = cluster.certificates();
-    var upstreamTls = "tls: { trust: { storeFile: %s } }".formatted(files.caCertificate());
+    var targetKey =
+        switch (security) {
+          case NONE, SASL -> "";
+          case TLS -> "tls: { trust: { storeFile: %s } }".formatted(files.caCertificate());
+          case LOGINS ->
+              "logins: [ { users: [ %s ], propertiesFile: %s } ]"
+                  .formatted(BenchLogin.USER, BenchLogin.PROPERTIES_FILE);
+        };
     var gatewayTls =
         "tls: { key: { certificateFile: %s, privateKeyFile: %s } }"
             .formatted(files.certificateChain(), files.privateKey());
@@ -118,10 +125,10 @@ public final class ProxyLauncher {
         %s"""
         .formatted(
             name,
-            tls ? cluster.tlsBootstrapServers() : cluster.bootstrapServers(),
-            tls ? upstreamTls : "",
+            cluster.listener(security),
+            targetKey,
             port,
-            tls ? gatewayTls : "",
+            security == ProxyVariant.Security.TLS ? gatewayTls : "",
             keys.indent(2));
   }
 

@@ -7,12 +7,11 @@ import java.util.stream.Stream;
 /**
  * A proxy and its configuration.
  *
- * @param tls whether it uses TLS to its clients and to the broker
  * @param topicPrefix what it adds to topic names. If set, the filter {@code tenant} is defined with
  *     it.
  */
 public record ProxyVariant(
-    String name, Program program, boolean tls, String topicPrefix, Setup setup) {
+    String name, Program program, Security security, String topicPrefix, Setup setup) {
 
   /** What a variant runs. */
   public enum Program {
@@ -20,6 +19,16 @@ public record ProxyVariant(
     /** Another build of Sluice. */
     BASELINE,
     HAPROXY
+  }
+
+  /** How its connections to clients and to the broker are secured. */
+  public enum Security {
+    NONE,
+    TLS,
+    /** The clients' SCRAM login passes through. */
+    SASL,
+    /** The proxy checks that login, and then logs in to the broker with the same credentials. */
+    LOGINS
   }
 
   /** Prepares the broker and the files for a variant of Sluice. */
@@ -35,18 +44,31 @@ public record ProxyVariant(
   }
 
   public static final ProxyVariant SLUICE =
-      new ProxyVariant("sluice", Program.SLUICE, false, "", Setup.NONE);
+      new ProxyVariant("sluice", Program.SLUICE, Security.NONE, "", Setup.NONE);
   public static final ProxyVariant TENANT =
       new ProxyVariant(
-          "sluice-prefix", Program.SLUICE, false, "tenant.", (_, _) -> "filters: [ tenant ]");
+          "sluice-prefix",
+          Program.SLUICE,
+          Security.NONE,
+          "tenant.",
+          (_, _) -> "filters: [ tenant ]");
   public static final ProxyVariant MAPPED =
-      new ProxyVariant("sluice-map", Program.SLUICE, false, "", CommittedSwitchover::setUp);
+      new ProxyVariant("sluice-map", Program.SLUICE, Security.NONE, "", CommittedSwitchover::setUp);
   public static final ProxyVariant HAPROXY =
-      new ProxyVariant("haproxy", Program.HAPROXY, false, "", Setup.NONE);
+      new ProxyVariant("haproxy", Program.HAPROXY, Security.NONE, "", Setup.NONE);
   public static final ProxyVariant SLUICE_TLS =
-      new ProxyVariant("sluice-tls", Program.SLUICE, true, "", Setup.NONE);
+      new ProxyVariant("sluice-tls", Program.SLUICE, Security.TLS, "", Setup.NONE);
   public static final ProxyVariant BASELINE_TLS =
-      new ProxyVariant("baseline-tls", Program.BASELINE, true, "", Setup.NONE);
+      new ProxyVariant("baseline-tls", Program.BASELINE, Security.TLS, "", Setup.NONE);
+  public static final ProxyVariant SLUICE_SASL =
+      new ProxyVariant("sluice-sasl", Program.SLUICE, Security.SASL, "", Setup.NONE);
+  public static final ProxyVariant SLUICE_LOGINS =
+      new ProxyVariant(
+          "sluice-logins",
+          Program.SLUICE,
+          Security.LOGINS,
+          "",
+          (_, _) -> "authentication: { usersFile: %s }".formatted(BenchLogin.USERS_FILE));
 
   /** Returns the name that clients use for this variant's topic. It has one partition. */
   public String topic(Workload workload) {

@@ -4,6 +4,8 @@ import static dev.sluice.bench.process.ProxyVariant.BASELINE_TLS;
 import static dev.sluice.bench.process.ProxyVariant.HAPROXY;
 import static dev.sluice.bench.process.ProxyVariant.MAPPED;
 import static dev.sluice.bench.process.ProxyVariant.SLUICE;
+import static dev.sluice.bench.process.ProxyVariant.SLUICE_LOGINS;
+import static dev.sluice.bench.process.ProxyVariant.SLUICE_SASL;
 import static dev.sluice.bench.process.ProxyVariant.SLUICE_TLS;
 import static dev.sluice.bench.process.ProxyVariant.TENANT;
 
@@ -79,7 +81,14 @@ public record PerformanceGoal(
               BenchMetric.CPU,
               MAPPED,
               SLUICE,
-              1.3));
+              1.3),
+          new PerformanceGoal(
+              "CPU per GB with mapped logins",
+              Workload.RECORDS_1000,
+              BenchMetric.CPU,
+              SLUICE_LOGINS,
+              SLUICE_SASL,
+              1));
 
   /** How the confidence interval of the ratio relates to the limit. */
   enum Verdict {

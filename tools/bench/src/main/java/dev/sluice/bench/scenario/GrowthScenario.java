@@ -36,7 +36,10 @@ public record GrowthScenario(ProxyLauncher launcher, Schedule schedule, SampleLo
                 .mapToObj(
                     i ->
                         launcher.virtualCluster(
-                            "c" + i, port + 2 * i, false, i == 0 ? LIMIT.formatted(1) : ""))
+                            "c" + i,
+                            port + 2 * i,
+                            ProxyVariant.Security.NONE,
+                            i == 0 ? LIMIT.formatted(1) : ""))
                 .collect(Collectors.joining());
         for (int round = 1; round <= schedule.shortRounds(); round++) {
           Optional.ofNullable(proxies.remove(size)).ifPresent(RunningProxy::close);

@@ -79,7 +79,7 @@ public record LargeResponseScenario(
 
   private TopicLoad connect(String bootstrapServers, String topic) {
     return new TopicLoad(
-        cluster.clientConfig(bootstrapServers, false),
+        cluster.clientConfig(bootstrapServers, ProxyVariant.Security.NONE),
         topic,
         RECORD_BYTES,
         RECORD_BYTES,

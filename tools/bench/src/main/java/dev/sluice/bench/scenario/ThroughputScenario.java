@@ -97,7 +97,7 @@ public final class ThroughputScenario implements AutoCloseable {
   private void addTarget(
       ProxyVariant variant, Workload workload, int recordBytes, int batchBytes, int roundBytes) {
     var proxy = Objects.requireNonNull(proxies.get(variant));
-    var connection = cluster.clientConfig(proxy.bootstrapServers(), variant.tls());
+    var connection = cluster.clientConfig(proxy.bootstrapServers(), variant.security());
     var load =
         new TopicLoad(connection, variant.topic(workload), recordBytes, batchBytes, FETCH_BYTES);
     targets.add(new Target(variant, proxy, workload, load, roundBytes));
@@ -110,7 +110,7 @@ public final class ThroughputScenario implements AutoCloseable {
   private void warmUp(ProxyVariant variant, RunningProxy proxy) {
     System.err.println("Warming up " + variant.name() + " ...");
     long end = System.nanoTime() + schedule.warmUp().toNanos();
-    var connection = cluster.clientConfig(proxy.bootstrapServers(), variant.tls());
+    var connection = cluster.clientConfig(proxy.bootstrapServers(), variant.security());
     int bytes = schedule.roundBytes() / 200; // One request and one fetch for each 100 bytes.
     do {
       targets.stream().filter(target -> target.variant().equals(variant)).forEach(Target::transfer);
