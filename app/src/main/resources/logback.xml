@@ -24,6 +24,10 @@
   <logger name="org.apache.kafka.clients.admin.internals.AdminMetadataManager" level="ERROR"/>
   <!-- Logs unredacted login and keystore errors, which Sluice reports itself. -->
   <logger name="org.apache.kafka.common.security" level="OFF"/>
+  <!-- At debug level, the AWS login module and its HTTP client log session tokens. -->
+  <logger name="software.amazon" level="WARN"/>
+  <logger name="org.apache.http" level="WARN"/>
+  <logger name="org.apache.hc" level="WARN"/>
   <root level="${SLUICE_LOG_LEVEL:-INFO}">
     <appender-ref ref="console"/>
   </root>
