@@ -316,6 +316,25 @@
         <plugins>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <!-- Not a dependency: a test installs this JAR in the distribution. -->
+                <id>copy-aws-login-module</id>
+                <goals>
+                  <goal>copy</goal>
+                </goals>
+                <phase>package</phase>
+                <configuration>
+                  <artifact>software.amazon.msk:aws-msk-iam-auth:2.4.0:jar:all</artifact>
+                  <outputDirectory>${project.build.directory}/aws-login-module</outputDirectory>
+                  <stripVersion>true</stripVersion>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-failsafe-plugin</artifactId>
             <executions>
               <execution>
@@ -444,7 +463,7 @@
         </property>
       </activation>
       <properties>
-        <shard.packages>security|filter|tenant</shard.packages>
+        <shard.packages>security|login|filter|tenant</shard.packages>
       </properties>
     </profile>
     <profile>

@@ -9,7 +9,7 @@ import java.util.Locale;
 import java.util.Optional;
 
 /** The clients of the matrix. The old releases are about three years older than the others. */
-enum ClientLibrary {
+public enum ClientLibrary {
   JAVA("Java"),
   JAVA_OLD("Java"),
   CONFLUENT_KAFKA("librdkafka"),
@@ -33,12 +33,12 @@ enum ClientLibrary {
   }
 
   /** Returns the name used in {@code -Dmatrix.clients} and by {@code tools/audit/clients/setup}. */
-  String id() {
+  public String id() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
   /** Returns the command that starts the client, or empty if it is not installed. */
-  Optional<List<String>> command() {
+  public Optional<List<String>> command() {
     return switch (this) {
       case JAVA -> Optional.of(javaCommand(KafkaVersion.V4_4));
       case JAVA_OLD -> Optional.of(javaCommand(KafkaVersion.V3_6));

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * A client that speaks the protocol in {@code tools/audit/clients/README.md}. Its output is kept in
  * files for diagnosis. Closing kills the process. Not thread-safe.
  */
-final class ClientProcess implements AutoCloseable {
+public final class ClientProcess implements AutoCloseable {
 
   private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -36,7 +36,7 @@ final class ClientProcess implements AutoCloseable {
    *
    * @param output the path of the output files, without their extension
    */
-  ClientProcess(List<String> command, Map<String, Object> startCommand, String output)
+  public ClientProcess(List<String> command, Map<String, Object> startCommand, String output)
       throws IOException {
     stdout = Path.of(output + ".jsonl");
     stderr = Path.of(output + ".log");
@@ -67,7 +67,7 @@ final class ClientProcess implements AutoCloseable {
   }
 
   /** Returns the events of one type so far. */
-  Stream<JsonNode> events(String type) {
+  public Stream<JsonNode> events(String type) {
     try {
       var text = Files.readString(stdout);
       var completeLines = text.substring(0, text.lastIndexOf('\n') + 1).lines();
@@ -81,7 +81,7 @@ final class ClientProcess implements AutoCloseable {
   }
 
   /** Returns the error that ended the process, or else the last one that the client reported. */
-  Optional<String> lastError() {
+  public Optional<String> lastError() {
     List<String> errorLines;
     try {
       errorLines = Files.readAllLines(stderr);
