@@ -221,6 +221,10 @@ class BadChangeIT {
     if (scenario.mode() != Mode.WITHOUT_CANARY) {
       options.add(cluster.canaryOption());
     }
+    if (scenario.mode() == Mode.DYNAMIC) {
+      // The probe always opens a new connection, so it would hide a canary that does not.
+      options.add("--ignore-listener=CLIENT");
+    }
     if (scenario.mode() == Mode.UPGRADE) {
       options.addAll(List.of("--reason=upgrade", "--expect-version=4.4", "--node=1,2,3"));
     }
