@@ -10,10 +10,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.NodeApiVersions;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.ProducerState;
 import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
@@ -23,6 +25,8 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.kafka.common.errors.SecurityDisabledException;
 import org.apache.kafka.common.errors.TransactionalIdNotFoundException;
 
@@ -31,6 +35,7 @@ import org.apache.kafka.common.errors.TransactionalIdNotFoundException;
  *
  * @param unavailable the partitions that are offline, under-replicated or being reassigned
  * @param logs those of the other partitions, and so is {@code producers}
+ * @param acls absent if the cluster withholds them, as are {@code scramUsers}
  * @param scramUsers each user's mechanisms
  * @param producerIds the next ID of each broker
  */
@@ -41,24 +46,25 @@ record ClusterFacts(
     Map<TopicPartition, LogRange> logs,
     Map<TopicPartition, List<ProducerState>> producers,
     Map<String, Group> groups,
-    Set<AclBinding> acls,
-    Map<String, Set<ScramMechanism>> scramUsers,
+    Optional<Set<AclBinding>> acls,
+    Optional<Map<String, Set<ScramMechanism>>> scramUsers,
     List<NodeApiVersions> apiVersions,
     LongSummaryStatistics producerIds) {
-
-  private static final String DESCRIBE_CLUSTER = "Describe on Cluster";
 
   /** Reads the facts about the topics of a topology. */
   static ClusterFacts read(KafkaCluster cluster, Topology topology, String prefix)
       throws IOException, InterruptedException {
     var partitions = topology.partitions();
-    // This also proves that Kafka lists every group.
-    var unavailable =
-        new HashSet<>(
-            cluster.call(
-                "list the reassignments",
-                DESCRIBE_CLUSTER,
-                admin -> admin.listPartitionReassignments().reassignments().get().keySet()));
+    var reassigning =
+        cluster.callIfOffered(
+            "list the reassignments",
+            admin -> admin.listPartitionReassignments().reassignments().get().keySet());
+    // Either call proves that Kafka lists every group, and that no ACL would make it offer more.
+    if (reassigning.isEmpty()) {
+      cluster.call("list all groups", "Describe on Cluster", ClusterFacts::requireDescribe);
+    }
+    // Without the list, a reassignment still shows as a replica that is not in sync.
+    var unavailable = new HashSet<>(reassigning.orElse(Set.of()));
     unavailable.retainAll(Set.copyOf(partitions));
     partitions.stream()
         .filter(
@@ -73,10 +79,20 @@ record ClusterFacts(
         new KafkaLogReader(cluster).ranges(readable),
         cluster.producers(readable),
         GroupOffsets.read(cluster, prefix, topology.topics().keySet()),
-        cluster.call("read the ACLs", DESCRIBE_CLUSTER, ClusterFacts::readAcls),
-        cluster.call("read the SCRAM users", DESCRIBE_CLUSTER, ClusterFacts::readScramUsers),
+        cluster.callIfOffered("read the ACLs", ClusterFacts::readAcls),
+        cluster.callIfOffered("read the SCRAM users", ClusterFacts::readScramUsers),
         cluster.apiVersions(),
         cluster.takeProducerIds(1));
+  }
+
+  private static boolean requireDescribe(Admin admin)
+      throws ExecutionException, InterruptedException {
+    var options = new DescribeClusterOptions().includeAuthorizedOperations(true);
+    var allowed = admin.describeCluster(options).authorizedOperations().get();
+    if (allowed == null || !allowed.contains(AclOperation.DESCRIBE)) {
+      throw new ClusterAuthorizationException("Describe is not allowed");
+    }
+    return true;
   }
 
   private static Set<AclBinding> readAcls(Admin admin)
@@ -97,19 +113,23 @@ record ClusterFacts(
                         .collect(toSet())));
   }
 
-  /** Returns the bytes of each partition's largest replica. Topic ACLs do not hide these. */
-  static Map<TopicPartition, Long> readSizes(KafkaCluster cluster, Topology topology)
+  /**
+   * Returns the bytes of each partition's largest replica, unless the cluster withholds them. Topic
+   * ACLs do not hide these.
+   */
+  static Optional<Map<TopicPartition, Long>> readSizes(KafkaCluster cluster, Topology topology)
       throws IOException, InterruptedException {
     var brokers = topology.brokers().stream().map(Node::id).toList();
-    return cluster.call(
-        "list the log directories",
-        DESCRIBE_CLUSTER,
-        admin ->
-            admin.describeLogDirs(brokers).allDescriptions().get().values().stream()
-                .flatMap(directories -> directories.values().stream())
-                .flatMap(directory -> directory.replicaInfos().entrySet().stream())
-                .collect(
-                    toMap(Map.Entry::getKey, replica -> replica.getValue().size(), Math::max)));
+    return cluster
+        .callIfOffered(
+            "list the log directories",
+            admin ->
+                admin.describeLogDirs(brokers).allDescriptions().get().values().stream()
+                    .flatMap(directories -> directories.values().stream())
+                    .flatMap(directory -> directory.replicaInfos().entrySet().stream())
+                    .collect(
+                        toMap(Map.Entry::getKey, replica -> replica.getValue().size(), Math::max)))
+        .filter(sizes -> !sizes.isEmpty() || topology.topics().isEmpty());
   }
 
   /** Describes the transactional IDs with the prefix. */

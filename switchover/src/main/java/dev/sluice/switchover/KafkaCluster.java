@@ -42,11 +42,13 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.kafka.common.errors.NetworkException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.errors.UnknownTopicIdException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
@@ -126,6 +128,20 @@ public final class KafkaCluster implements AutoCloseable {
         }
         Thread.sleep(BACKOFF);
       }
+    }
+  }
+
+  /** Like {@link #call}, but returns empty if the cluster lacks or denies the API. */
+  <T> Optional<T> callIfOffered(String action, Operation<T> operation)
+      throws IOException, InterruptedException {
+    try {
+      return Optional.of(call(action, "Describe on Cluster", operation));
+    } catch (IOException e) {
+      if (e.getCause() instanceof UnsupportedVersionException
+          || e.getCause() instanceof ClusterAuthorizationException) {
+        return Optional.empty();
+      }
+      throw e;
     }
   }
 

@@ -96,7 +96,11 @@ final class Preflight {
     var after = reader.read();
     var refusals = new LinkedHashSet<>(Refusals.ofCopy(after));
     refusals.addAll(Refusals.ofMove(after, options));
+    var access = AccessCheck.run(parties, after);
+    refusals.addAll(access.refusals());
     refusals.addAll(ofLogs);
+    var warnings = new ArrayList<>(access.warnings());
+    warnings.addAll(MoveWarnings.of(after, logs.cursors()));
     var source = after.source().topology();
     boolean replaced = forgetReplaced(after);
     int uncompared =
@@ -114,13 +118,16 @@ final class Preflight {
             source.topics().size(),
             source.partitions().size(),
             after.source().groups().size(),
-            source.partitions().stream().mapToLong(it -> sizes.getOrDefault(it, 0L)).sum(),
+            sizes.isEmpty()
+                ? -1
+                : source.partitions().stream()
+                    .mapToLong(it -> sizes.get().getOrDefault(it, 0L))
+                    .sum(),
             logs.cursors().values().stream().mapToLong(LogCursor::matched).sum(),
             uncompared,
             surplus);
     return new Result(
-        new Verdict(
-            List.copyOf(refusals), MoveWarnings.of(after, logs.cursors()), Optional.of(summary)),
+        new Verdict(List.copyOf(refusals), warnings, access.logins(), Optional.of(summary)),
         unprepared,
         refusals.isEmpty() && unprepared.isEmpty() ? Optional.of(after) : Optional.empty());
   }

@@ -1,6 +1,7 @@
 package dev.sluice.switchover;
 
 import dev.sluice.lifecycle.switchover.CopyProgress;
+import dev.sluice.lifecycle.switchover.LoginReport;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +28,9 @@ public interface ProxyInstance {
 
   Description describe() throws IOException, InterruptedException;
 
+  /** Makes the instance try the target's logins, and check its clients against them. */
+  LoginReport checkLogins(LoginReport.Request request) throws IOException, InterruptedException;
+
   /** Makes the instance read the logs and act on them. */
   SwitchoverStatus sync() throws IOException, InterruptedException;
 
@@ -51,7 +55,12 @@ public interface ProxyInstance {
       Optional<String> clusterId,
       Optional<SwitchoverStatus> switchover,
       Set<String> users,
-      Map<String, String> neighbors) {}
+      Map<String, String> neighbors) {
+
+    boolean mapsLogins() {
+      return switchover.filter(SwitchoverStatus::mapsLogins).isPresent();
+    }
+  }
 
   /**
    * The state of an instance that has a {@code switchover}, as its management API reports it.
@@ -64,6 +73,7 @@ public interface ProxyInstance {
       @Nullable String attempt,
       int unansweredRequests,
       List<ApiInUse> apisInUse,
+      boolean mapsLogins,
       @Nullable String error) {
 
     boolean hasMoved() {

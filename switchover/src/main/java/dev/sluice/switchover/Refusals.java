@@ -1,7 +1,6 @@
 package dev.sluice.switchover;
 
 import static java.util.Objects.requireNonNull;
-import static java.util.stream.Collectors.toCollection;
 
 import dev.sluice.filters.switchover.ProducerTable;
 import dev.sluice.filters.switchover.SwitchoverFilterFactory;
@@ -19,7 +18,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.NodeApiVersions;
@@ -27,9 +25,7 @@ import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.resource.PatternType;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.helpers.MessageFormatter;
 
@@ -74,7 +70,9 @@ final class Refusals {
     situation.mirror().flatMap(ConnectMirror.Status::failure).ifPresent(refusals.found::add);
     refusals.checkPartitions(situation);
     refusals.checkProducers(situation, options);
-    refusals.checkAccess(situation);
+    refusals.refuseIf(
+        situation.hiddenTopics().isEmpty() && !options.acceptHiddenTopics(),
+        "The source does not offer DescribeLogDirs, so a topic that is hidden from the command's principal would stay behind unnoticed. Make sure that it may describe every topic that moves, and set acceptHiddenTopics: true.");
     refusals.checkApis(situation);
     refusals.found.addAll(ofGroups(situation.source().groups(), situation.target().groups()));
     return List.copyOf(refusals.found);
@@ -239,7 +237,7 @@ final class Refusals {
     var source = situation.source().topology();
     var scope = situation.scope();
     var copies = situation.topics().preparation().copies();
-    for (var topic : situation.hiddenTopics()) {
+    for (var topic : situation.hiddenTopics().orElse(Set.of())) {
       refuse(
           "Topic {} is hidden on the source. Grant the command's principal Describe, DescribeConfigs, AlterConfigs and Read on it.",
           topic);
@@ -338,59 +336,16 @@ final class Refusals {
                 .formatted(entries, ProducerTable.MAX_ENTRIES));
   }
 
-  private void checkAccess(Situation situation) {
-    var users =
-        situation.instances().stream()
-            .flatMap(instance -> instance.users().stream())
-            .collect(toCollection(TreeSet::new));
-    for (var user : users) {
-      for (var mechanism : situation.source().scramUsers().getOrDefault(user, Set.of())) {
-        refuseIf(
-            !situation.target().scramUsers().getOrDefault(user, Set.of()).contains(mechanism),
-            "User {} is connected, but has no {} credential on the target. Create it with the same password.",
-            user,
-            mechanism.mechanismName());
-      }
-    }
-    situation.source().acls().stream()
-        .filter(
-            acl ->
-                applies(acl, situation.scope(), users) && !situation.target().acls().contains(acl))
-        .sorted(Comparator.comparing(AclBinding::toString))
-        .forEach(
-            acl ->
-                refuse(
-                    "The target lacks the ACL {} {} for {} from host {} on {} {} {}. Create it there.",
-                    acl.entry().permissionType(),
-                    acl.entry().operation(),
-                    acl.entry().principal(),
-                    acl.entry().host(),
-                    acl.pattern().patternType(),
-                    acl.pattern().resourceType(),
-                    acl.pattern().name()));
-  }
-
-  /** The ACLs of the cluster itself are also those of its brokers and operators. */
-  private static boolean applies(AclBinding acl, MoveScope scope, Set<String> users) {
-    var name = acl.pattern().name();
-    return switch (acl.pattern().resourceType()) {
-      case TOPIC, GROUP, TRANSACTIONAL_ID ->
-          scope.covers(name)
-              || (acl.pattern().patternType() == PatternType.PREFIXED
-                  ? scope.prefix().startsWith(name)
-                  : name.equals("*"));
-      default ->
-          users.contains(acl.entry().principal().replaceFirst("^User:", ""))
-              || acl.entry().principal().equals("User:*");
-    };
-  }
-
   private void checkApis(Situation situation) {
     var brokers = situation.target().apiVersions();
     for (var instance : situation.instances()) {
       for (var use : instance.switchover().map(SwitchoverStatus::apisInUse).orElse(List.of())) {
-        // Every broker answers ApiVersions, whatever its version.
-        if (use.apiKey() != ApiKeys.API_VERSIONS.id) {
+        boolean sasl =
+            use.apiKey() == ApiKeys.SASL_HANDSHAKE.id
+                || use.apiKey() == ApiKeys.SASL_AUTHENTICATE.id;
+        // Every broker answers ApiVersions, whatever its version. With logins, the proxy answers
+        // SASL.
+        if (use.apiKey() != ApiKeys.API_VERSIONS.id && !(sasl && instance.mapsLogins())) {
           var api = Optional.of(use.apiKey()).filter(ApiKeys::hasId).map(ApiKeys::forId);
           boolean translated =
               api.filter(key -> SwitchoverFilterFactory.translates(key, use.version())).isPresent();

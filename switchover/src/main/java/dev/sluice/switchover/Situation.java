@@ -14,7 +14,8 @@ import org.apache.kafka.common.TopicPartition;
  *
  * @param source about the topics that move
  * @param target about their copies
- * @param hiddenTopics the source's topics that would move, but that the principal cannot see
+ * @param hiddenTopics the source's topics that would move, but that the principal cannot see;
+ *     absent if the source withholds its log directories
  * @param changedLeftovers those that accept writes again, or have grown
  * @param transactions those of the source, by transactional ID
  * @param openOnTarget those of these IDs that have an open transaction on the target
@@ -28,7 +29,7 @@ record Situation(
     TopicInventory topics,
     ClusterFacts source,
     ClusterFacts target,
-    Set<String> hiddenTopics,
+    Optional<Set<String>> hiddenTopics,
     Set<String> changedLeftovers,
     Map<String, TransactionDescription> transactions,
     Set<String> openOnTarget,

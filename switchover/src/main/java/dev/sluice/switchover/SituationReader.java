@@ -87,8 +87,9 @@ final class SituationReader {
             () -> ClusterFacts.read(parties.source(), moving, prefix),
             () -> ClusterFacts.read(parties.target(), topics.copies(), prefix));
 
+    var sizes = ClusterFacts.readSizes(parties.source(), moving);
     var stored =
-        ClusterFacts.readSizes(parties.source(), moving).keySet().stream()
+        sizes.orElse(Map.of()).keySet().stream()
             .map(TopicPartition::topic)
             .collect(Collectors.toSet());
     var hidden = new TreeSet<>(stored);
@@ -103,7 +104,7 @@ final class SituationReader {
     }
     // Looking for a transaction coordinator would create its topic.
     var transactions =
-        stored.contains(Topic.TRANSACTION_STATE_TOPIC_NAME)
+        sizes.isEmpty() || stored.contains(Topic.TRANSACTION_STATE_TOPIC_NAME)
             ? ClusterFacts.readTransactions(parties.source(), prefix)
             : Map.<String, TransactionDescription>of();
 
@@ -132,7 +133,7 @@ final class SituationReader {
             topics,
             facts.getFirst().withEmptyPartitionsCommitted(),
             facts.getLast(),
-            hidden,
+            sizes.isPresent() ? Optional.of(hidden) : Optional.empty(),
             changed,
             transactions,
             ClusterFacts.findOpenTransactions(parties.target(), transactions.keySet()),

@@ -5,6 +5,7 @@ import dev.sluice.lifecycle.switchover.CutoverState.Phase;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -93,7 +94,7 @@ public final class Switchover {
    */
   public List<String> prepare(Set<String> again) throws IOException, InterruptedException {
     try {
-      operator.warnOfRefusals(Refusals.ofMove(prepareTarget(again), options));
+      warnOfRefusals(prepareTarget(again));
       return List.of();
     } catch (RefusedException e) {
       return e.refusals;
@@ -127,6 +128,11 @@ public final class Switchover {
     }
   }
 
+  private void warnOfRefusals(Situation situation) throws IOException, InterruptedException {
+    operator.warnOfRefusals(Refusals.ofMove(situation, options));
+    operator.warnOfRefusals(AccessCheck.run(parties, situation).refusals());
+  }
+
   private Cutover cutover() {
     return new Cutover(parties, scope, options, operator, reader, preflight);
   }
@@ -150,7 +156,7 @@ public final class Switchover {
   private void copy() throws IOException, InterruptedException, RefusedException {
     var situation = prepareTarget(Set.of());
     if (situation.findUnprepared().isPresent()) {
-      operator.warnOfRefusals(Refusals.ofMove(situation, options));
+      warnOfRefusals(situation);
     }
     for (int preparations = 1; ; ) {
       var ends =
@@ -246,7 +252,7 @@ public final class Switchover {
         if (!running) {
           throw new IOException("The mirror is not running.");
         }
-        report(sample(tracker, Duration.ofNanos(now - start), situation.source().topology()));
+        sample(tracker, Duration.ofNanos(now - start), situation.source().topology());
         lastSuccess = now;
       } catch (IOException e) {
         if (now - lastSuccess > MAX_OUTAGE.toNanos()) {
@@ -286,14 +292,23 @@ public final class Switchover {
     return status.filter(ConnectMirror.Status::running).isPresent();
   }
 
-  private CopyProgress sample(CopyTracker tracker, Duration time, Topology prepared)
+  private void sample(CopyTracker tracker, Duration time, Topology prepared)
       throws IOException, InterruptedException {
     var source = parties.source().topology();
     var partitions = prepared.only(source.topics().keySet()::contains).partitions();
-    return tracker.add(
-        time,
-        preflight.logs().estimateLag(partitions),
-        ClusterFacts.readSizes(parties.source(), source));
+    var lags = preflight.logs().estimateLag(partitions);
+    var sizes = ClusterFacts.readSizes(parties.source(), source);
+    if (sizes.isPresent()) {
+      report(tracker.add(time, lags, sizes.get()));
+      return;
+    }
+    var offsets = new HashMap<TopicPartition, Long>();
+    lags.forEach((partition, lag) -> offsets.put(partition, lag.offsets()));
+    var records = tracker.add(time, lags, offsets);
+    parties
+        .progress()
+        .accept(
+            "Copying: %,d of %,d records".formatted(records.copiedBytes(), records.totalBytes()));
   }
 
   private void report(CopyProgress progress) throws IOException, InterruptedException {

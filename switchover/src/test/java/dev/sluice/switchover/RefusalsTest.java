@@ -6,6 +6,7 @@ import dev.sluice.filters.switchover.ProducerTable;
 import dev.sluice.filters.switchover.SwitchoverMap;
 import dev.sluice.lifecycle.switchover.ControlLog;
 import dev.sluice.lifecycle.switchover.FenceLog;
+import dev.sluice.lifecycle.switchover.LoginReport;
 import dev.sluice.switchover.GroupOffsets.Group;
 import dev.sluice.switchover.LogCursor.Hint;
 import dev.sluice.switchover.ProxyInstance.SwitchoverStatus;
@@ -70,6 +71,7 @@ class RefusalsTest {
     final LongSummaryStatistics producerIds = new LongSummaryStatistics();
     NodeApiVersions versions = NodeApiVersions.create();
     LogRange log = new LogRange(0, 4);
+    boolean listsAccess = true;
 
     Side(String id, long producerId) {
       this.id = id;
@@ -99,8 +101,8 @@ class RefusalsTest {
           Map.of(PARTITION, log),
           Map.of(PARTITION, producers),
           groups,
-          acls,
-          users,
+          listsAccess ? Optional.of(acls) : Optional.empty(),
+          listsAccess ? Optional.of(users) : Optional.empty(),
           List.of(versions),
           producerIds);
     }
@@ -139,6 +141,10 @@ class RefusalsTest {
   private String servedCluster = "source";
 
   private boolean allowGaps;
+  private boolean listsLogDirs = true;
+  private boolean acceptHiddenTopics;
+  private boolean mapsLogins;
+  private final Map<String, LoginReport> reports = new HashMap<>();
 
   RefusalsTest() {
     target.overridden.addAll(TopicSettings.COPYING.keySet());
@@ -204,6 +210,30 @@ class RefusalsTest {
             test -> {
               test.transaction(TransactionState.EMPTY);
               test.openOnTarget.add("payments");
+            }),
+        new Case("set acceptHiddenTopics", test -> test.listsLogDirs = false),
+        new Case(
+            "Topic known is hidden",
+            test -> {
+              test.acceptHiddenTopics = true;
+              test.hidden.add("known");
+            }),
+        new Case("proxy-1: rejected", test -> test.report(LoginReport.refused("rejected"))),
+        new Case(
+            "has tried no logins",
+            test -> test.report(new LoginReport(List.of(), List.of(), List.of(), 0))),
+        new Case("Login key may do nothing", test -> test.mapAliceTo("key", Map.of())),
+        new Case(
+            "READ for User:alice",
+            test -> {
+              test.mapAliceTo("alice", Map.of("READ", 1));
+              test.source.acls.add(acl(ResourceType.GROUP, "g", "alice"));
+            }),
+        new Case(
+            "does not list its SCRAM users",
+            test -> {
+              test.source.users.put("alice", Set.of(ScramMechanism.SCRAM_SHA_512));
+              test.target.listsAccess = false;
             }),
         new Case("Topic .dot cannot move", test -> test.addTopic(".dot")),
         new Case(
@@ -314,6 +344,22 @@ class RefusalsTest {
             test -> {
               test.transaction(TransactionState.COMPLETE_COMMIT);
               test.stoppedIds.add("pay");
+            }),
+        new Case(
+            "acknowledged source without log directories",
+            test -> {
+              test.listsLogDirs = false;
+              test.acceptHiddenTopics = true;
+            }),
+        new Case(
+            "ACLs, credentials and SASL versions of a user with another login",
+            test -> {
+              test.mapAliceTo("key", Map.of("READ", 1));
+              test.source.acls.add(acl(ResourceType.TOPIC, TOPIC, "alice"));
+              test.source.users.put("alice", Set.of(ScramMechanism.SCRAM_SHA_512));
+              test.use(ApiKeys.SASL_HANDSHAKE, 0);
+              test.target.versions =
+                  NodeApiVersions.create(ApiKeys.SASL_HANDSHAKE.id, (short) 1, (short) 1);
             }),
         new Case("allowed gaps", test -> test.planWithGap(true)),
         new Case(
@@ -503,12 +549,45 @@ class RefusalsTest {
         .isEqualTo("java.lang.IllegalArgumentException");
   }
 
+  @Test
+  void shouldSayWhatIsNotVerified() {
+    target.listsAccess = false;
+    assertThat(String.join("\n", new AccessCheck(situation(), reports).warnings()))
+        .contains("ACLs, which the target does not list", "passwords", "PLAIN and OAuth", "quotas");
+
+    var logins =
+        List.of(
+            new LoginReport.Login("idle", false, false, Map.of()),
+            new LoginReport.Login("iam", false, true, Map.of("UNKNOWN", 1)),
+            new LoginReport.Login("key", false, true, Map.of("READ", 1)));
+    report(new LoginReport(List.of(), List.of(), logins, 9_000));
+    var access = new AccessCheck(situation(), reports);
+
+    assertThat(access.refusals()).isEmpty();
+    assertThat(String.join("\n", access.warnings()))
+        .contains("idle may do nothing", "what login iam may do", "took 9000 ms", "quotas");
+    assertThat(access.logins()).singleElement().asString().startsWith("key may READ 1, WRITE 0 of");
+  }
+
+  private void mapAliceTo(String name, Map<String, Integer> operations) {
+    var login = new LoginReport.Login(name, name.equals("alice"), true, operations);
+    report(new LoginReport(List.of(), List.of(), List.of(login), 0));
+  }
+
+  private void report(LoginReport report) {
+    mapsLogins = true;
+    status = status("ready", "target", null);
+    reports.put("proxy-1", report);
+  }
+
   private List<String> refusals() {
     var situation = situation();
     var gaps = new TopicPatterns(allowGaps ? List.of("ord*") : List.of("other"));
     return Stream.of(
             Refusals.ofCopy(situation),
-            Refusals.ofMove(situation, new MoveOptions(Optional.empty(), gaps, stoppedIds)),
+            Refusals.ofMove(
+                situation, new MoveOptions(Optional.empty(), gaps, stoppedIds, acceptHiddenTopics)),
+            new AccessCheck(situation, reports).refusals(),
             Refusals.ofLogs(logs, gaps),
             Refusals.ofTopology(situation.source().topology(), situation.target().topology(), map))
         .flatMap(List::stream)
@@ -538,7 +617,7 @@ class RefusalsTest {
         topics,
         source.facts(topics.moving()).withEmptyPartitionsCommitted(),
         target.facts(topics.copies()),
-        hidden,
+        listsLogDirs ? Optional.of(hidden) : Optional.empty(),
         unfenced,
         transactions,
         openOnTarget,
@@ -591,7 +670,7 @@ class RefusalsTest {
   }
 
   private Optional<SwitchoverStatus> status(String phase, String targetId, @Nullable String error) {
-    return Optional.of(new SwitchoverStatus(phase, targetId, null, 0, apis, error));
+    return Optional.of(new SwitchoverStatus(phase, targetId, null, 0, apis, mapsLogins, error));
   }
 
   private static ProducerState producer(long id) {

@@ -9,6 +9,7 @@ import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Setup;
 import dev.sluice.lifecycle.quiesce.DrainCounts;
 import dev.sluice.lifecycle.switchover.CopyProgress;
+import dev.sluice.lifecycle.switchover.LoginReport;
 import dev.sluice.proxy.cluster.ClusterRegistries;
 import dev.sluice.proxy.cluster.CommandOutcome;
 import dev.sluice.proxy.cluster.CommandRejections;
@@ -250,6 +251,17 @@ public final class Proxy {
     return clusterManager
         .cluster(name)
         .map(cluster -> controlExecutor.compose(cluster::syncSwitchover));
+  }
+
+  /** See {@link DryRun#checkTargetLogins}. Returns empty if the cluster does not exist. */
+  public Optional<CompletionStage<LoginReport>> checkTargetLogins(
+      String name, LoginReport.Request request) {
+    return clusterManager
+        .cluster(name)
+        .map(
+            cluster ->
+                controlExecutor.compose(
+                    () -> new DryRun(cluster, context).checkTargetLogins(request)));
   }
 
   /**

@@ -97,7 +97,12 @@ public final class ManagementClient implements AutoCloseable {
   }
 
   public JsonNode post(String path, String json) throws InterruptedException {
-    return parseResponse(send(newRequest(path).POST(BodyPublishers.ofString(json)).build()));
+    return post(path, json, REQUEST_TIMEOUT);
+  }
+
+  public JsonNode post(String path, String json, Duration timeout) throws InterruptedException {
+    return parseResponse(
+        send(newRequest(path).timeout(timeout).POST(BodyPublishers.ofString(json)).build()));
   }
 
   /**

@@ -8,9 +8,11 @@ import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.api.UpstreamJson;
 import dev.sluice.lifecycle.switchover.CopyProgress;
+import dev.sluice.lifecycle.switchover.LoginReport;
 import dev.sluice.switchover.CommittedMap;
 import dev.sluice.switchover.ProxyInstance;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
@@ -25,6 +27,7 @@ record InstanceClient(String name, ManagementClient client, String virtualCluste
     implements ProxyInstance {
 
   private static final int PAGE_SIZE = 1000;
+  private static final Duration LOGIN_CHECK_TIMEOUT = Duration.ofMinutes(5);
 
   /** The part of a virtual cluster's status that matters to a switchover. */
   private record ClusterJson(
@@ -115,6 +118,15 @@ record InstanceClient(String name, ManagementClient client, String virtualCluste
                 client.post(
                     ApiPaths.cluster(virtualCluster) + "/switchover/copy",
                     Json.serialize(progress)));
+  }
+
+  @Override
+  public LoginReport checkLogins(LoginReport.Request request)
+      throws IOException, InterruptedException {
+    var path = ApiPaths.cluster(virtualCluster) + "/switchover/logins";
+    return Json.fromTree(
+        send(() -> client.post(path, Json.serialize(request), LOGIN_CHECK_TIMEOUT)),
+        LoginReport.class);
   }
 
   private Set<String> readUsers() throws IOException, InterruptedException {

@@ -1,8 +1,12 @@
 package dev.sluice.app.cli.switchover;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
+import dev.sluice.proxy.config.ClientPrincipal;
 import dev.sluice.switchover.MoveCompletion;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,6 +15,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -26,7 +31,8 @@ final class SwitchoverFinishCommand implements Callable<Integer> {
 
   @Mixin private final SwitchoverOptions options = new SwitchoverOptions();
 
-  private record TargetClusterJson(String bootstrapServers, String clusterId, String map) {}
+  private record TargetClusterJson(
+      String bootstrapServers, String clusterId, String map, @Nullable JsonNode logins) {}
 
   SwitchoverFinishCommand(Terminal terminal) {
     this.terminal = terminal;
@@ -41,11 +47,13 @@ final class SwitchoverFinishCommand implements Callable<Integer> {
       var name = "%s-map-%s.json".formatted(file.virtualCluster(), committed.clientMap().id());
       var path = file.node().directory().resolve(name).toAbsolutePath().normalize();
       write(path, committed.format());
+      var logins = toConfig(session.instances().getFirst().status().path("logins"));
       var target =
           new TargetClusterJson(
               String.join(",", session.instances().getFirst().bootstrapServers()),
               committed.clientMap().map().targetClusterId(),
-              path.toString());
+              path.toString(),
+              logins.isEmpty() ? null : logins);
       options
           .output()
           .print(
@@ -56,8 +64,12 @@ final class SwitchoverFinishCommand implements Callable<Integer> {
                   "In virtual cluster %s, replace targetCluster and switchover with this, plus any tls and discovery of switchover.to. Then reload."
                       .formatted(file.virtualCluster()),
                   "",
-                  "    targetCluster: { bootstrapServers: \"%s\", clusterId: \"%s\", map: %s }"
-                      .formatted(target.bootstrapServers(), target.clusterId(), name),
+                  "    targetCluster: { bootstrapServers: \"%s\", clusterId: \"%s\", map: %s%s }"
+                      .formatted(
+                          target.bootstrapServers(),
+                          target.clusterId(),
+                          name,
+                          logins.isEmpty() ? "" : ", logins: " + logins),
                   ""));
       terminal.out().flush();
       boolean deleted = MoveCompletion.deleteMirror(session.parties(), committed.clientMap());
@@ -67,6 +79,34 @@ final class SwitchoverFinishCommand implements Callable<Integer> {
               (deleted ? "Deleted connector %s." : "This move has no connector %s to delete.")
                   .formatted(file.connector()));
       return ExitStatus.SUCCESS;
+    }
+  }
+
+  /** Turns the logins of a status into those of a configuration. JSON is also valid YAML. */
+  static JsonNode toConfig(JsonNode status) {
+    var logins = JsonNodeFactory.instance.arrayNode();
+    for (var login : status) {
+      var entry = logins.addObject();
+      for (var client : login.path("clients")) {
+        addClient(entry, client.asText());
+      }
+      entry.set("propertiesFile", login.path("propertiesFile"));
+    }
+    return logins;
+  }
+
+  private static void addClient(ObjectNode entry, String description) {
+    for (var type : ClientPrincipal.Type.values()) {
+      var prefix = new ClientPrincipal(type, "").toString();
+      if (description.startsWith(prefix)) {
+        var name = description.substring(prefix.length());
+        switch (type) {
+          case USER -> entry.withArrayProperty("users").add(name);
+          case TOKEN_SUBJECT -> entry.withArrayProperty("tokenSubjects").add(name);
+          case CERTIFICATE -> entry.withArrayProperty("certificates").add(name);
+          case ANONYMOUS -> entry.put("anonymous", true);
+        }
+      }
     }
   }
 

@@ -35,7 +35,10 @@ final class SwitchoverPlanCommand implements Callable<Integer> {
   @Mixin private final ComparisonOptions comparison = new ComparisonOptions();
 
   private record PlanResultJson(
-      List<RefusalJson> refusals, List<String> warnings, Verdict.@Nullable Summary summary) {}
+      List<RefusalJson> refusals,
+      List<String> warnings,
+      List<String> logins,
+      Verdict.@Nullable Summary summary) {}
 
   SwitchoverPlanCommand(Terminal terminal) {
     this.terminal = terminal;
@@ -50,6 +53,7 @@ final class SwitchoverPlanCommand implements Callable<Integer> {
           new PlanResultJson(
               RefusalJson.of(verdict.refusals()),
               verdict.warnings(),
+              verdict.logins(),
               verdict.summary().orElse(null));
       options
           .output()

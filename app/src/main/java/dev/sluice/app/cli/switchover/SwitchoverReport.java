@@ -30,6 +30,7 @@ final class SwitchoverReport {
         .ifPresent(
             summary ->
                 lines.addAll(describe(virtualCluster, summary, verdict.refusals().isEmpty())));
+    lines.addAll(list("login: ", verdict.logins()));
     lines.addAll(list("warning: ", verdict.warnings()));
     lines.addAll(list("refused: ", verdict.refusals()));
     return lines;
@@ -47,13 +48,16 @@ final class SwitchoverReport {
                 summary.sourceClusterId(),
                 summary.targetClusterId()));
     lines.add(
-        "%s%s, %s and %s, with %,d MB in each replica. Compared %s."
+        "%s%s, %s and %s%s. Compared %s."
             .formatted(
                 count(summary.topics(), "topic"),
                 summary.prefix().isEmpty() ? "" : " with the prefix " + summary.prefix(),
                 count(summary.partitions(), "partition"),
                 count(summary.groups(), "group"),
-                Math.ceilDiv(summary.bytes(), 1_000_000),
+                summary.bytes() < 0
+                    ? ""
+                    : ", with %,d MB in each replica"
+                        .formatted(Math.ceilDiv(summary.bytes(), 1_000_000)),
                 count(summary.comparedRecords(), "record")));
     if (summary.uncomparedPartitions() > 0) {
       lines.add(

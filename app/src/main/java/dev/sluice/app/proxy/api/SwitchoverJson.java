@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param attempt the latest that has started, if any
  * @param unansweredRequests the Produce requests that the pause of this attempt has left unanswered
  * @param apisInUse the API versions that clients have used on the source, with one client for each
+ * @param mapsLogins whether the source or the target has {@code logins}
  * @param error why the instance cannot follow the switchover: a log cannot be read, or the target
  *     cannot be served
  * @param copy what {@code sluice switchover run} has last reported, until the move
@@ -27,6 +28,7 @@ public record SwitchoverJson(
     @Nullable String attempt,
     int unansweredRequests,
     List<ApiUse> apisInUse,
+    boolean mapsLogins,
     @Nullable String error,
     @Nullable Copy copy) {
 
@@ -63,6 +65,7 @@ public record SwitchoverJson(
         progress.apisInUse().stream()
             .map(use -> new ApiUse(use.apiKey(), use.version(), use.clientId()))
             .toList(),
+        progress.mapsLogins(),
         progress.error().orElse(null),
         progress.copy().map(Copy::of).orElse(null));
   }

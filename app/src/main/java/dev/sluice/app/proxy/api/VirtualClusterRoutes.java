@@ -11,6 +11,7 @@ import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState.Kind;
 import dev.sluice.lifecycle.switchover.CopyProgress;
+import dev.sluice.lifecycle.switchover.LoginReport;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.cluster.DryRunResult;
 import dev.sluice.proxy.cluster.RestartMode;
@@ -67,6 +68,7 @@ final class VirtualClusterRoutes {
     routes.post(clusterPath + "/restart", this::restart);
     routes.post(clusterPath + "/switchover/sync", this::syncSwitchover);
     routes.post(clusterPath + "/switchover/copy", this::reportCopy);
+    routes.post(clusterPath + "/switchover/logins", this::checkTargetLogins);
     routes.get(clusterPath + "/map", this::showMap);
   }
 
@@ -83,19 +85,33 @@ final class VirtualClusterRoutes {
   private void reportCopy(Context ctx) {
     var _ = QueryFlags.parse(ctx);
     var name = status(ctx).lifecycle().name();
-    CopyProgress progress;
-    try {
-      progress = Json.deserialize(ctx.body(), CopyProgress.class);
-    } catch (IOException _) {
-      progress = null;
-    }
-    if (progress == null) {
-      throw new ProblemException(400, "The body must be a CopyProgress; see /openapi.json.");
-    }
+    var progress = parseBody(ctx, CopyProgress.class, "CopyProgress");
     if (!proxy.reportCopy(name, progress)) {
       throw noSwitchover(name);
     }
     respond(ctx, SwitchoverJson.of(status(ctx).switchover().orElseThrow(() -> noSwitchover(name))));
+  }
+
+  private static <T> T parseBody(Context ctx, Class<T> type, String schema) {
+    T body;
+    try {
+      body = Json.deserialize(ctx.body(), type);
+    } catch (IOException _) {
+      body = null;
+    }
+    if (body == null) {
+      throw new ProblemException(400, "The body must be a " + schema + "; see /openapi.json.");
+    }
+    return body;
+  }
+
+  private void checkTargetLogins(Context ctx) {
+    var _ = QueryFlags.parse(ctx);
+    var name = ctx.pathParam("name");
+    var _ = status(ctx).switchover().orElseThrow(() -> noSwitchover(name));
+    var report =
+        proxy.checkTargetLogins(name, parseBody(ctx, LoginReport.Request.class, "LoginCheck"));
+    respond(ctx, report.orElseThrow(() -> notFound(name)).toCompletableFuture().join());
   }
 
   private static ProblemException noSwitchover(String name) {

@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.app.cli.CommandLineFactory;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
+import dev.sluice.app.http.Json;
+import dev.sluice.proxy.config.ClientPrincipal;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -108,5 +111,25 @@ class SwitchoverCommandTest {
         Stream.concat(Stream.of("switchover", command, "-c", file.toString()), Stream.of(options));
     return CommandLineFactory.create(new Terminal(writer, writer, false))
         .execute(arguments.toArray(String[]::new));
+  }
+
+  @Test
+  void shouldKeepEveryKindOfClientInPrintedLogins() {
+    var clients =
+        Stream.of(
+            ClientPrincipal.user("a@b"),
+            ClientPrincipal.tokenSubject("user x"),
+            ClientPrincipal.certificate("CN=c,O=d"),
+            ClientPrincipal.ANONYMOUS);
+    var login =
+        Json.toTree(
+            Map.of("clients", clients.map(Object::toString).toList(), "propertiesFile", "/f"));
+
+    assertThat(
+            SwitchoverFinishCommand.toConfig(login.arrayNode().add(login))
+                .toString()
+                .replace('"', '`'))
+        .isEqualTo(
+            "[{`users`:[`a@b`],`tokenSubjects`:[`user x`],`certificates`:[`CN=c,O=d`],`anonymous`:true,`propertiesFile`:`/f`}]");
   }
 }

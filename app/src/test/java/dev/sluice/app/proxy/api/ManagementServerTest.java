@@ -21,6 +21,7 @@ import dev.sluice.filter.Settings;
 import dev.sluice.lifecycle.Readiness;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Serve;
+import dev.sluice.lifecycle.switchover.LoginReport;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.config.DrainConfig;
@@ -570,8 +571,13 @@ class ManagementServerTest {
   void shouldDocumentEveryFieldOfSwitchover() throws Exception {
     var apis = List.of(new SwitchoverJson.ApiUse((short) 0, (short) 9, "billing"));
     var copy = new SwitchoverJson.Copy(1, 2, 1, 1, "1 of 2", Instant.EPOCH);
-    var switchover = new SwitchoverJson("ready", "source", "new", "a1", 0, apis, "No port.", copy);
+    var switchover =
+        new SwitchoverJson("ready", "source", "new", "a1", 0, apis, true, "No port.", copy);
     OpenApiValidator.validateBody("Switchover", Json.serialize(switchover));
+    var login = new LoginReport.Login("key", false, true, Map.of("READ", 1));
+    OpenApiValidator.validateBody(
+        "LoginReport",
+        Json.serialize(new LoginReport(List.of("a"), List.of("b"), List.of(login), 1)));
   }
 
   @Test

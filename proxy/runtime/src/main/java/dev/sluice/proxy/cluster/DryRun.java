@@ -3,9 +3,13 @@ package dev.sluice.proxy.cluster;
 import static dev.sluice.proxy.net.NettyFutures.toStage;
 
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.switchover.InstanceState.Serve;
+import dev.sluice.lifecycle.switchover.LoginReport;
 import dev.sluice.proxy.config.NodeAddressMapping;
+import dev.sluice.proxy.config.SwitchoverTarget;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ClientConnection;
+import dev.sluice.proxy.connection.ConnectionInfo;
 import dev.sluice.proxy.connection.quiesce.ConnectionImpact;
 import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
@@ -14,7 +18,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Predicts what an operation would do to the connections of a virtual cluster, without changing it.
@@ -131,6 +137,85 @@ public final class DryRun {
               generation.release();
               return generation.upstream().isConfirmed();
             }));
+  }
+
+  /** Tries the logins of the switchover's target, and predicts whom they would not serve. */
+  public CompletionStage<LoginReport> checkTargetLogins(LoginReport.Request request) {
+    var generations = cluster.generations();
+    var source = generations.find(cluster.lifecycle().generation());
+    var targetId =
+        cluster
+            .switchover()
+            .progress(cluster.lifecycle())
+            .filter(it -> it.serving() == Serve.SOURCE)
+            .flatMap(SwitchoverProgress::targetClusterId);
+    if (source.isEmpty() || targetId.isEmpty()) {
+      return CompletableFuture.completedFuture(
+          LoginReport.refused(
+              "Cannot try the logins, because the source of a switchover is not being served."));
+    }
+    var config = cluster.config().onTarget(Optional.empty(), targetId);
+    if (config.logins().isEmpty()) {
+      return CompletableFuture.completedFuture(
+          LoginReport.refused(
+              "The clients would lose their broker logins. Add logins to switchover.to, and reload."));
+    }
+    var gateways = config.gateways().stream().map(NodeAddressMapping::new).toList();
+    long start = System.nanoTime();
+    // Without the serving generation, no login and no signing key counts as proven.
+    var factory =
+        new GenerationFactory(
+            0,
+            config,
+            gateways,
+            generations.resources(),
+            Optional.empty(),
+            Optional.empty(),
+            GenerationFactory.Purpose.REHEARSAL);
+    var report =
+        NettyFutures.then(
+            factory.start(),
+            proxy.controlExecutor(),
+            target ->
+                checkClients(
+                    source.get(),
+                    target,
+                    request,
+                    TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start)));
+    return toStage(report)
+        .exceptionally(
+            e ->
+                LoginReport.refused(
+                    "The check of switchover.to.logins has failed: "
+                        + SwitchoverTarget.withOwnKeys(String.valueOf(e.getMessage()))));
+  }
+
+  /** Releases the target's generation afterwards. */
+  private Future<LoginReport> checkClients(
+      Generation source, Generation target, LoginReport.Request request, long trialMs) {
+    var loop = proxy.workerGroup().next();
+    var clients =
+        cluster
+            .generations()
+            .connections()
+            .map(
+                it ->
+                    it.eventLoop()
+                        .submit(
+                            () ->
+                                it.hasShownIdentity()
+                                    ? Stream.of(it.info())
+                                    : Stream.<ConnectionInfo>empty()))
+            .toList();
+    var report =
+        NettyFutures.then(
+            NettyFutures.allDone(clients, proxy.controlExecutor()),
+            loop,
+            _ ->
+                new TargetLoginCheck(source, target, loop)
+                    .run(request, clients.stream().flatMap(Future::getNow).toList(), trialMs));
+    NettyFutures.whenDone(report, proxy.controlExecutor(), target::release);
+    return report;
   }
 
   /** Prepares a generation without filters or ports, which the caller must release. */

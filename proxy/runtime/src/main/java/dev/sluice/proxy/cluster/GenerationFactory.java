@@ -95,7 +95,9 @@ final class GenerationFactory {
     /** Someone waits for a verdict on a reload, start, take-over or switchover. */
     CHANGE,
     /** The filters and ports are omitted, so the generation must never serve. */
-    DRY_RUN
+    DRY_RUN,
+    /** A dry run for the target of a switchover that has no map yet. */
+    REHEARSAL
   }
 
   /** The resources that all generations of a virtual cluster share. */
@@ -195,7 +197,7 @@ final class GenerationFactory {
     this.serving = serving;
     this.previous = previous;
     this.purpose = purpose;
-    this.dryRun = purpose == Purpose.DRY_RUN;
+    this.dryRun = purpose == Purpose.DRY_RUN || purpose == Purpose.REHEARSAL;
     this.proxy = cluster.proxy();
     this.identity = cluster.clusterIds().open(config);
     this.result = proxy.controlExecutor().newPromise();
@@ -267,7 +269,8 @@ final class GenerationFactory {
 
     // A virtual cluster that is serving these topics already checks afterwards, so as not to delay
     // a renewal.
-    if (serving.filter(current -> servesSameTopics(current, upstream)).isEmpty()) {
+    if (purpose != Purpose.REHEARSAL
+        && serving.filter(current -> servesSameTopics(current, upstream)).isEmpty()) {
       begin("looking for a switchover that has left the Kafka cluster");
       failIfPresent(await(() -> findDeparture(upstream)));
     }

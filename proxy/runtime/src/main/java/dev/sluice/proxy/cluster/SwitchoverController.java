@@ -507,6 +507,7 @@ final class SwitchoverController {
             // Read after the phase, because a connection is counted before it is removed.
             held ? (int) (metrics.unansweredProduceCount() - unansweredBeforePause) : 0,
             metrics.apiUsage().entries(),
+            current.config().upstreams().anyMatch(it -> !it.logins().isEmpty()),
             current
                 .refusal()
                 .or(current::targetError)

@@ -15,6 +15,7 @@ import java.util.Optional;
  * @param attempt the latest that has started
  * @param unansweredRequests the Produce requests that the current pause has left unanswered
  * @param apisInUse what clients have used on the source since the switchover was configured
+ * @param mapsLogins whether the source or the target has {@code logins}
  * @param error why the instance cannot follow the switchover; contains no secret
  * @param copy what a command has last reported, until the move
  */
@@ -25,6 +26,7 @@ public record SwitchoverProgress(
     Optional<String> attempt,
     int unansweredRequests,
     List<ApiUsage.Entry> apisInUse,
+    boolean mapsLogins,
     Optional<String> error,
     Optional<CopyReport> copy) {
 

@@ -680,7 +680,9 @@ public final class VirtualCluster {
 
   private void quiesce(LifecycleAction.Quiesce quiesce) {
     listenerManager.pauseAccepting();
-    if (quiesce.purpose() instanceof DrainPurpose.Reload(int next)) {
+    // A client that a switchover's target has no login for is still entitled to the source.
+    if (quiesce.purpose() instanceof DrainPurpose.Reload(int next)
+        && !switchover.isMove(quiesce.generation(), next)) {
       generations.enforceTrust(generations.get(next));
     }
     drainManager.start(

@@ -212,6 +212,12 @@ public record VirtualClusterConfig(
    * @param move empty if no client is going to be served with it
    */
   public VirtualClusterConfig onTarget(Optional<SwitchoverFilters.Move> move) {
+    return onTarget(move, move.map(SwitchoverFilters.Move::targetClusterId));
+  }
+
+  /** Like {@link #onTarget(Optional)}, with the ID that the target is known to have. */
+  public VirtualClusterConfig onTarget(
+      Optional<SwitchoverFilters.Move> move, Optional<String> targetId) {
     var to = switchover.orElseThrow();
     return new VirtualClusterConfig(
         name,
@@ -223,7 +229,7 @@ public record VirtualClusterConfig(
             .toList(),
         to.tls(),
         to.discoveryProperties(),
-        move.map(SwitchoverFilters.Move::targetClusterId).or(to::clusterId),
+        targetId.or(to::clusterId),
         source,
         Optional.of(to.with(move)),
         Optional.empty(),

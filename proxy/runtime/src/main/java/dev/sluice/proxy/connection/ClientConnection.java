@@ -137,6 +137,11 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
         client.removedApiVersions());
   }
 
+  /** Returns whether the client has logged in, or has gone on without. Call on its event loop. */
+  public boolean hasShownIdentity() {
+    return identity().sasl().isPresent() || path.clientInfo().hasSentRegularRequest();
+  }
+
   /** Returns whether the connection is being closed or waits for its turn. */
   public boolean isClosing() {
     return markedClosing || state.isClosing();

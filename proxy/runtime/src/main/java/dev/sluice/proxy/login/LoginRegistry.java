@@ -161,10 +161,15 @@ public final class LoginRegistry implements AutoCloseable {
     return before == null || after == null || !after.hasSameCredentials(before);
   }
 
+  /** Returns whether a client has a login, and no reload has tried to remove it. */
+  public boolean isMapped(ClientPrincipal client) {
+    return byClient.containsKey(client) && !requested.isRemoved(client, config);
+  }
+
   /** Returns why a client is not accepted, or no longer, if that is so. */
   public Optional<String> findRefusal(VerifiedClient client) {
     var principal = client.principal();
-    if (!byClient.containsKey(principal) || requested.isRemoved(principal, config)) {
+    if (!isMapped(principal)) {
       return Optional.of(principal + " is not listed in logins");
     }
     return switch (client) {

@@ -6,14 +6,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.filter.ApiSelector;
+import dev.sluice.filter.ClientIdentity;
 import dev.sluice.lifecycle.Readiness;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState.Draining;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.switchover.ControlLog;
 import dev.sluice.lifecycle.switchover.ControlRecord;
 import dev.sluice.lifecycle.switchover.InstancePhase;
 import dev.sluice.lifecycle.switchover.InstanceState;
 import dev.sluice.lifecycle.switchover.InstanceState.Serve;
+import dev.sluice.lifecycle.switchover.LoginReport;
 import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.proxy.ConfigOverrides;
 import dev.sluice.proxy.KafkaFrames;
@@ -22,20 +25,26 @@ import dev.sluice.proxy.ProxyTlsFixture;
 import dev.sluice.proxy.ScriptedFilter;
 import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.config.AuthenticationConfig;
+import dev.sluice.proxy.config.ClientPrincipal;
 import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.config.LoginConfig;
 import dev.sluice.proxy.config.MapFile;
 import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.SwitchoverFilters;
 import dev.sluice.proxy.config.SwitchoverTarget;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.login.ScramVerifier;
+import dev.sluice.proxy.login.UsersFile;
 import dev.sluice.proxy.metrics.ApiUsage;
 import dev.sluice.proxy.reload.ReloadReport;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
 import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.tls.TlsConfig;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -49,10 +58,13 @@ import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The source has broker 1 and the target broker 2. The proxy's clock moves only when told to. */
 class SwitchoverControllerTest {
@@ -152,6 +164,107 @@ class SwitchoverControllerTest {
       start(2);
       assertThat(awaitPhase(proxy, InstancePhase.PAUSED).unansweredRequests()).isZero();
     }
+  }
+
+  @Test
+  void shouldReportAndDrainClientWithoutLoginOnTargetAndServeItAfterAbort(@TempDir Path dir)
+      throws Exception {
+    var mapped =
+        ConfigOverrides.withLogins(
+            plain, Optional.empty(), List.of(login(ClientPrincipal.ANONYMOUS, dir)));
+    try (var proxy =
+            serving(
+                withSwitchover(
+                    mapped,
+                    target,
+                    Optional.empty(),
+                    login(ClientPrincipal.certificate("CN=other"), dir)));
+        var producer = proxy.connect()) {
+      assertThat(checkLogins(proxy).refusals()).as("before its first request").isEmpty();
+      var produce = KafkaFrames.produce(1, -1, 0);
+      producer.write(produce);
+      await().until(() -> source.received.contains(1));
+      assertThat(checkLogins(proxy).refusals())
+          .singleElement()
+          .asString()
+          .contains("an anonymous client is not in");
+
+      start(1);
+      proxy.awaitState(NAME, Draining.class);
+      proxy.awaitPendingTasks();
+      source.produceResponses.release();
+      assertThat(producer.readFrame()).isEqualTo(KafkaFrames.echoResponse(produce));
+      awaitPhase(proxy, InstancePhase.PAUSED);
+      append("aborted", 1);
+      append("unfenced", 1);
+      assertServedBy(source, proxy);
+    }
+  }
+
+  @Test
+  void shouldRefuseTargetThatDropsLogins(@TempDir Path dir) throws Exception {
+    var mapped =
+        ConfigOverrides.withLogins(
+            plain, Optional.empty(), List.of(login(ClientPrincipal.ANONYMOUS, dir)));
+    try (var proxy = serving(withSwitchover(mapped))) {
+      assertThat(sync(proxy).mapsLogins()).isTrue();
+      assertThat(checkLogins(proxy).refusals()).singleElement().asString().contains("would lose");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "SCRAM-SHA-256, alice, no verifier for its SCRAM-SHA-256",
+    "SCRAM-SHA-512, bob, user bob is not in",
+    "SCRAM-SHA-512, , delegation token",
+    "PLAIN, alice, PLAIN needs",
+    "GSSAPI, , it uses GSSAPI",
+    "OAUTHBEARER, alice, it uses OAUTHBEARER",
+    ", , will require SASL"
+  })
+  void shouldPredictRefusalOfClient(
+      @Nullable String mechanism, @Nullable String name, String expected, @TempDir Path dir)
+      throws Exception {
+    var users =
+        UsersFile.empty()
+            .withUsers(Map.of("alice", List.of(ScramVerifier.generate("SCRAM-SHA-512", "secret"))));
+    var file = FileReference.read(Files.writeString(dir.resolve("users.txt"), users.format()));
+    var mapped =
+        ConfigOverrides.withLogins(
+            plain,
+            Optional.of(new AuthenticationConfig(Optional.of(file), Optional.empty())),
+            List.of(login(ClientPrincipal.user("alice"), dir)));
+    var identity =
+        ClientIdentity.ANONYMOUS.withSasl(
+            Optional.ofNullable(mechanism)
+                .map(
+                    it ->
+                        new ClientIdentity.SaslLogin(
+                            it, Optional.ofNullable(name), Optional.empty())));
+    try (var proxy = serving(mapped)) {
+      var generation = proxy.clusterManager().cluster(NAME).orElseThrow().generations().get(1);
+      var check =
+          new TargetLoginCheck(
+              generation,
+              generation,
+              generation.connections().context().proxy().workerGroup().next());
+
+      assertThat(check.findProblem(identity, plain.gateways().getFirst()).orElseThrow())
+          .contains(expected);
+    }
+  }
+
+  private static LoginConfig login(ClientPrincipal client, Path dir) throws IOException {
+    return LoginConfig.read(
+        List.of(client),
+        Files.writeString(dir.resolve("login.properties"), "security.protocol=PLAINTEXT"));
+  }
+
+  private static LoginReport checkLogins(ProxyFixture proxy) {
+    return awaitResult(
+        proxy
+            .proxy()
+            .checkTargetLogins(NAME, new LoginReport.Request(List.of("orders"), Map.of())));
   }
 
   @Test
@@ -534,13 +647,16 @@ class SwitchoverControllerTest {
   }
 
   private VirtualClusterConfig withSwitchover(
-      VirtualClusterConfig base, SwitchoverStubCluster to, Optional<TlsConfig> tls) {
+      VirtualClusterConfig base,
+      SwitchoverStubCluster to,
+      Optional<TlsConfig> tls,
+      LoginConfig... logins) {
     var switchover =
         new SwitchoverTarget(
             List.of(to.endpoint()),
             tls,
             Optional.empty(),
-            List.of(),
+            List.of(logins),
             Optional.empty(),
             filters,
             Optional.empty());

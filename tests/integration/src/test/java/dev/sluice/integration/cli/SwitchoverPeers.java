@@ -176,6 +176,7 @@ final class SwitchoverPeers implements AutoCloseable {
             log.attempt(),
             0,
             List.of(new SwitchoverJson.ApiUse(ApiKeys.FETCH.id, (short) 12, "app")),
+            false,
             null,
             null));
   }

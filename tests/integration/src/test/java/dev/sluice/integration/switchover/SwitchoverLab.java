@@ -62,7 +62,7 @@ final class SwitchoverLab implements AutoCloseable {
   /** The start of every tenant's prefix. */
   static final String TENANTS = "tenant-";
 
-  private static final String PASSWORD = "switchover-secret";
+  static final String PASSWORD = "switchover-secret";
   private static final String SECURED_LISTENER = "CLIENT";
 
   private final MirroredClusters clusters;
@@ -106,6 +106,17 @@ final class SwitchoverLab implements AutoCloseable {
    * Starts combined nodes 1 to 3 as the source and 2 to 4 as the target, with TLS, SASL and ACLs.
    */
   static SwitchoverLab secured(KafkaVersion sourceVersion, Path keys) throws Exception {
+    return secured(
+        sourceVersion,
+        keys,
+        securedConfig(1, 3, sourceVersion, keys),
+        securedConfig(2, 4, KafkaVersion.V4_4, keys));
+  }
+
+  /** Starts two variants of {@link #securedConfig}. */
+  static SwitchoverLab secured(
+      KafkaVersion sourceVersion, Path keys, LocalClusterConfig source, LocalClusterConfig target)
+      throws Exception {
     var authority = TestCertificateAuthority.create("switchover");
     authority.root().writeCertificateChain(keys.resolve("ca.crt"));
     var certificate = authority.issue("lab", "ip:127.0.0.1");
@@ -114,11 +125,7 @@ final class SwitchoverLab implements AutoCloseable {
     certificate.writePrivateKey(keys.resolve("lab.key"));
     var clusters =
         MirroredClusters.start(
-            securedConfig(1, sourceVersion, keys),
-            securedConfig(2, KafkaVersion.V4_4, keys),
-            mirrorClasspath(),
-            SECURED_LISTENER,
-            clientConfig(OPERATOR, keys));
+            source, target, mirrorClasspath(), SECURED_LISTENER, clientConfig(OPERATOR, keys));
     var lab = new SwitchoverLab(clusters, sourceVersion, Optional.of(keys));
     try {
       getResult(lab.sourceAdmin.createAcls(acls()).all());
@@ -135,9 +142,10 @@ final class SwitchoverLab implements AutoCloseable {
   }
 
   /** The plaintext listener's principal is a super user, for the brokers and the test itself. */
-  private static LocalClusterConfig securedConfig(int firstId, KafkaVersion version, Path keys) {
+  static LocalClusterConfig securedConfig(
+      int firstId, int lastId, KafkaVersion version, Path keys) {
     var nodes =
-        IntStream.range(firstId, firstId + 3)
+        IntStream.rangeClosed(firstId, lastId)
             .mapToObj(id -> new LocalNodeConfig(id, Set.of(ProcessRole.values())))
             .toList();
     var accounts =
