@@ -48,6 +48,7 @@ nav:
       - Get started: proxy/getting-started.md
       - Connect:
           - SASL: proxy/sasl.md
+          - Broker credentials: proxy/logins.md
           - TLS: proxy/tls.md
           - Client certificates: proxy/client-certificates.md
           - Ports and addresses: proxy/ports.md

@@ -71,6 +71,7 @@ class GuideTest {
           "openssl",
           "keytool",
           "kafka-topics.sh",
+          "kafka-dump-log.sh",
           "cat",
           "grep",
           "tar",
