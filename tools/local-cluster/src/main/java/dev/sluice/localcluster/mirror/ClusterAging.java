@@ -59,6 +59,10 @@ public final class ClusterAging {
           Map.<String, Object>of(
               "bootstrap.servers",
               kafka.bootstrapServers(),
+              // A new leader may reject the first batch and accept the second, and then never the
+              // first.
+              "max.in.flight.requests.per.connection",
+              1,
               "linger.ms",
               100,
               "batch.size",
