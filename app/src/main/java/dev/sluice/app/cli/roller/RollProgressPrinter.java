@@ -8,6 +8,7 @@ import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
@@ -127,6 +128,7 @@ public final class RollProgressPrinter implements RollListener {
     }
     boolean blamed =
         decision instanceof RollDecision.Halt halt
+            && !(halt.reason() instanceof HaltReason.RolledBack)
             && halt.reason().nodeIds().contains(node.nodeId());
     var elapsed = PlannerMessageFormat.duration(Duration.between(timing.startedAt(), now));
     if (node.change() instanceof NodeChange.Accepted(var unverified) && !blamed) {

@@ -35,6 +35,7 @@ import java.io.Writer;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -186,6 +187,21 @@ class RollProgressPrinterTest {
             new HaltReason.RestartLoop(1, new RestartReason.RevisionChanged("a", "b"))));
 
     assertThat(err.toString()).contains("node 1  FAILED after 5s").doesNotContain("OK");
+  }
+
+  @Test
+  void shouldNotPrintFailureForRestartThatCompletesRollback() {
+    startBatch(0, 1);
+    nodes.put(1, node(1, READY, Status.COMPLETED));
+
+    printer.onDecision(
+        UNUSED,
+        new RollDecision.Halt(
+            Instant.ofEpochSecond(5),
+            List.copyOf(nodes.values()),
+            new HaltReason.RolledBack(new TreeMap<>(Map.of(1, "failed")), false, List.of())));
+
+    assertThat(err.toString()).contains("node 1  OK in 5s").doesNotContain("FAILED");
   }
 
   private void restartFirstNode() {
