@@ -19,6 +19,7 @@
   <logger name="org.eclipse.jetty" level="WARN"/>
   <logger name="io.netty" level="WARN"/>
   <logger name="com.networknt" level="WARN"/>
+  <logger name="org.jose4j" level="WARN"/>
   <logger name="org.apache.kafka" level="WARN"/>
   <!-- Repeats, on every retry, the errors that Sluice reports when the request fails. -->
   <logger name="org.apache.kafka.clients.admin.internals.AdminMetadataManager" level="ERROR"/>

@@ -431,12 +431,20 @@ public final class Proxy {
   }
 
   /**
-   * Disconnects and refuses the clients that these configurations no longer list in {@code logins},
-   * and changes nothing else. {@link #reload} starts with this.
+   * Disconnects and refuses the clients that are not in these configurations' {@code logins} or
+   * users files, ahead of a {@link #reload} that may fail or never be requested.
    */
   public CompletionStage<Void> applyRemovals(List<VirtualClusterConfig> virtualClusters) {
-    return CompletableFuture.runAsync(
-        () -> reloads.applyRemovals(virtualClusters), controlExecutor);
+    if (virtualClusters.stream()
+        .flatMap(VirtualClusterConfig::upstreams)
+        .allMatch(config -> config.logins().isEmpty())) {
+      return CompletableFuture.allOf();
+    }
+    return controlExecutor.compose(
+        () -> {
+          reloads.applyRemovals(virtualClusters);
+          return applyRevocations();
+        });
   }
 
   /** Returns what {@link #reload} would do, without making changes. */

@@ -11,11 +11,17 @@ import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Rejected;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.reload.ReloadResult.Disposition;
+import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.Proxy;
+import dev.sluice.proxy.config.ClientPrincipal;
+import dev.sluice.proxy.config.TruncatedListFormat;
+import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
 import dev.sluice.proxy.tls.FileReference;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +34,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -181,7 +188,7 @@ public final class ConfigReloader {
 
   /**
    * Loads changed keys, certificates, CRLs and credentials into the running configuration, whatever
-   * the configuration file contains now.
+   * the configuration file contains now, except for the logins that it gives another use.
    *
    * @return the result, or empty if there was nothing to load and no error to clear
    */
@@ -198,7 +205,7 @@ public final class ConfigReloader {
       }
     }
     return proxy
-        .renew(FileWatcher.digests(referencedFiles))
+        .renew(renewableDigests())
         .thenApply(
             report -> {
               var disposition =
@@ -221,6 +228,57 @@ public final class ConfigReloader {
               renewalFailed = !result.succeeded();
               return Optional.of(complete(result, true));
             });
+  }
+
+  /** Who gets a login's credentials. */
+  private record LoginUse(
+      String virtualCluster,
+      List<Path> files,
+      ClientPrincipal client,
+      Set<Endpoint> bootstrapServers) {
+    static Stream<LoginUse> of(VirtualClusterConfig cluster) {
+      var uses = new ArrayList<LoginUse>();
+      for (var target : cluster.upstreams().toList()) {
+        for (var login : target.logins()) {
+          var files = login.files().stream().map(FileReference::path).toList();
+          login
+              .clients()
+              .forEach(
+                  client ->
+                      uses.add(
+                          new LoginUse(
+                              cluster.name(),
+                              files,
+                              client,
+                              Set.copyOf(target.bootstrapServers()))));
+        }
+      }
+      return uses.stream();
+    }
+  }
+
+  /**
+   * New credentials were written for the configuration file as it is now. With an earlier one, they
+   * could serve a client that it removes, or be sent to the previous Kafka cluster.
+   */
+  private Map<Path, String> renewableDigests() {
+    var digests = new HashMap<>(FileWatcher.digests(referencedFiles));
+    var outdated =
+        proxy.configs().stream()
+            .flatMap(LoginUse::of)
+            .collect(Collectors.toCollection(HashSet::new));
+    if (!outdated.isEmpty() && configFile.load() instanceof Accepted(var intended, _)) {
+      intended.proxy().virtualClusters().stream().flatMap(LoginUse::of).forEach(outdated::remove);
+    }
+    var held = outdated.stream().flatMap(use -> use.files().stream()).distinct().sorted().toList();
+    if (!held.isEmpty()) {
+      LOG.atWarn()
+          .log(
+              "Changes to {} wait for 'sluice reload', because the configuration is invalid or has other clients, brokers or key stores for them",
+              TruncatedListFormat.format(held));
+    }
+    held.forEach(digests::remove);
+    return digests;
   }
 
   /** Comes before anything that can fail or wait, so that nothing delays a revocation. */
@@ -249,13 +307,14 @@ public final class ConfigReloader {
     }
     var rejection = validate(next);
     var unconfirmed = explicit ? List.<String>of() : next.keys().findUnconfirmed(confirmedKeys());
-    if (rejection.isPresent() && unconfirmed.isEmpty()) {
+    boolean confirmed = unconfirmed.isEmpty() || isRunning(next);
+    if (confirmed) {
       proxy.applyRemovals(next.proxy().virtualClusters()).toCompletableFuture().join();
     }
     if (rejection.isPresent() && rejection.get() instanceof Disposition.RestartRequired) {
       return completedFuture(rejection.get());
     }
-    if (!unconfirmed.isEmpty() && !isRunning(next)) {
+    if (!confirmed) {
       return completedFuture(new Disposition.ConfirmationRequired(unconfirmed));
     }
     // Watch even if this reload fails, so that fixing a referenced file triggers a retry.

@@ -32,6 +32,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -209,6 +210,36 @@ class WatchedReloadTest {
       awaitOutcome("unchanged");
       assertThat(send("GET", "/api/v1/virtual-clusters").toString()).doesNotContain("in use");
     }
+  }
+
+  @Test
+  void shouldNotTryNewLoginForClientsOrBrokersThatFileNoLongerGivesIt() throws Exception {
+    stopServer();
+    var login = Files.writeString(dir.resolve("a.properties"), "security.protocol=PLAINTEXT");
+    var logins = "logins: [ { certificates: [ CN=alice, CN=bob ], propertiesFile: a.properties } ]";
+    var running =
+        yaml(port).replace(":1\" }", ":1\", " + logins + " }") + "reload: { watch: false }\n";
+    Files.writeString(file, running);
+    startServer();
+    var source =
+        new ReloadableConfigFile(
+            new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.empty()),
+            Optional.of(file));
+    var reloader =
+        new ConfigReloader(
+            server.proxy(), source, ((Accepted) source.load()).config(), Clock.systemUTC());
+    Files.writeString(login, "security.protocol=PLAINTEXT\n# for someone else");
+
+    for (var edited :
+        List.of(
+            running.replace("CN=alice, ", ""), running.replace(":1\"", ":2\""), running + "typo")) {
+      Files.writeString(file, edited);
+      assertThat(reloader.renew("test").toCompletableFuture().join()).as(edited).isEmpty();
+    }
+
+    Files.writeString(file, running.replace("CN=alice, ", "CN=alice, CN=carol, "));
+    assertThat(reloader.renew("test").toCompletableFuture().join().orElseThrow().toString())
+        .contains("cannot verify the login");
   }
 
   private void renewCertificate(String name) {

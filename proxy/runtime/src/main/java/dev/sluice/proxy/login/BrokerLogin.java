@@ -68,14 +68,19 @@ public final class BrokerLogin {
 
   private static Credentials read(LoginConfig config, boolean tls) throws InitializationException {
     var path = config.propertiesFile().path();
-    var files = LoginConfig.read(config.clients(), path).files();
     var properties = ClientProperties.loadLogin(path, tls);
+    var key = tls ? properties.loadKey() : Optional.<KeyStore.PrivateKeyEntry>empty();
+    // Newer content may be meant for the clients or brokers of a configuration that is not applied.
+    if (!LoginConfig.read(config.clients(), path).equals(config)) {
+      throw properties.invalid(
+          "or its key store has changed since the configuration was loaded. Run 'sluice reload'.");
+    }
     return new Credentials(
-        files,
+        config.files(),
         tls,
         properties,
         properties.usesSasl() ? Optional.of(new JaasLogin(properties)) : Optional.empty(),
-        tls ? properties.loadKey() : Optional.empty());
+        key);
   }
 
   private static Optional<SslContext> loadTls(Credentials credentials, TlsConfig upstream)

@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
 import org.apache.kafka.common.security.plain.internals.PlainSaslServer;
@@ -49,6 +50,9 @@ public final class LoginRegistry implements AutoCloseable {
   private final Optional<OAuthServerExchange> oauth;
   private final boolean newIssuer;
   private volatile Optional<UsersFile> users = Optional.empty();
+
+  /** The content of another users file, if a reload that has not succeeded names one. */
+  private volatile Optional<UsersFile> requestedUsers = Optional.empty();
 
   /**
    * Loads the files without contacting anyone. Blocks on file I/O.
@@ -112,6 +116,18 @@ public final class LoginRegistry implements AutoCloseable {
     if (usersFile.isEmpty()) {
       return false;
     }
+    boolean changed = reloadOwnUsers();
+    var other = requested.usersFile().filter(path -> !path.equals(usersFile.get().path()));
+    try {
+      requestedUsers =
+          other.isPresent() ? Optional.of(UsersFile.read(other.get())) : Optional.empty();
+    } catch (IOException _) {
+      // The reload that names it reports the problem.
+    }
+    return changed || requestedUsers.isPresent();
+  }
+
+  private boolean reloadOwnUsers() {
     try {
       var previous = users.orElseThrow();
       var current = UsersFile.read(usersFile.get().path());
@@ -174,7 +190,9 @@ public final class LoginRegistry implements AutoCloseable {
     }
     return switch (client) {
       case VerifiedClient.ByPassword(_, var verifier) ->
-          users.filter(it -> it.verifiersOf(principal.name()).contains(verifier)).isPresent()
+          users.isPresent()
+                  && Stream.concat(users.stream(), requestedUsers.stream())
+                      .allMatch(it -> it.verifiersOf(principal.name()).contains(verifier))
               ? Optional.empty()
               : Optional.of(principal + " was removed or has another password");
       case VerifiedClient.ByToken(_, var issuer, _) ->

@@ -1,9 +1,13 @@
 package dev.sluice.proxy.login;
 
 import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.config.AuthenticationConfig;
 import dev.sluice.proxy.config.ClientPrincipal;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.tls.FileReference;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -20,8 +24,15 @@ public final class RequestedClients {
    */
   private volatile List<Target> targets = List.of();
 
+  private volatile Optional<Path> usersFile = Optional.empty();
+
   /** Returns whether open connections must be checked again. Call on the control thread. */
   public boolean update(VirtualClusterConfig requested) {
+    usersFile =
+        requested
+            .authentication()
+            .flatMap(AuthenticationConfig::usersFile)
+            .map(FileReference::path);
     var previous = targets;
     targets =
         requested
@@ -29,6 +40,10 @@ public final class RequestedClients {
             .map(it -> new Target(it.bootstrapServers(), Set.copyOf(it.mappedClients().toList())))
             .toList();
     return !targets.equals(previous) && targets.stream().anyMatch(it -> !it.clients().isEmpty());
+  }
+
+  Optional<Path> usersFile() {
+    return usersFile;
   }
 
   /** Returns whether a generation with this configuration must refuse a client that it lists. */

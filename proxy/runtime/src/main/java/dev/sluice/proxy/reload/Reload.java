@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -127,7 +128,25 @@ final class Reload {
     }
     return allOf(results.values())
         .thenCompose(reports -> allOf(reports.stream().map(this::restoreIfNotReplaced).toList()))
-        .thenApply(reports -> ReloadReport.of(reports, warnings));
+        .thenApply(
+            reports ->
+                ReloadReport.of(
+                    reports, Stream.concat(warnings.stream(), failingLogins()).toList()));
+  }
+
+  /** A login that is unchanged is not tried, so success must not suggest that it works. */
+  private Stream<String> failingLogins() {
+    return results.keySet().stream()
+        .flatMap(name -> clusters.cluster(name).stream())
+        .filter(cluster -> cluster.config().upstreams().anyMatch(it -> !it.logins().isEmpty()))
+        .flatMap(
+            cluster ->
+                cluster.status().logins().stream()
+                    .flatMap(login -> login.error().stream())
+                    .map(
+                        error ->
+                            "A login of virtual cluster %s is failing: %s."
+                                .formatted(cluster.config().name(), error)));
   }
 
   /** Ends the reload at once, because the proxy shuts down. */

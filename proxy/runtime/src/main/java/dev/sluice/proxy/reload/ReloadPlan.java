@@ -136,9 +136,13 @@ final class ReloadPlan {
         .filter(
             added ->
                 added.portOwners().contains(change.name())
-                    || !Collections.disjoint(
-                        addresses(config(added.name())), addresses(removed.config())))
+                    || shareAddress(config(added.name()), removed.config()))
         .findFirst();
+  }
+
+  /** Returns whether the clients of one virtual cluster would bootstrap from the other. */
+  static boolean shareAddress(VirtualClusterConfig first, VirtualClusterConfig second) {
+    return !Collections.disjoint(addresses(first), addresses(second));
   }
 
   private static List<Endpoint> addresses(VirtualClusterConfig config) {

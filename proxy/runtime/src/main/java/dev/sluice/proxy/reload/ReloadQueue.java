@@ -12,10 +12,12 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,10 +64,17 @@ public final class ReloadQueue {
 
   /** Removes clients from {@code logins} ahead of a reload, which may have to wait, or fail. */
   public void applyRemovals(List<VirtualClusterConfig> configs) {
-    for (var config : configs) {
-      clusters
-          .cluster(config.name())
-          .ifPresent(cluster -> cluster.generations().applyRemovals(config));
+    var byName =
+        configs.stream().collect(Collectors.toMap(VirtualClusterConfig::name, config -> config));
+    for (var cluster : clusters.clusters().values()) {
+      // A virtual cluster whose rename fails keeps serving under its previous name.
+      Optional.ofNullable(byName.get(cluster.config().name()))
+          .or(
+              () ->
+                  configs.stream()
+                      .filter(config -> ReloadPlan.shareAddress(config, cluster.config()))
+                      .findFirst())
+          .ifPresent(cluster.generations()::applyRemovals);
     }
   }
 

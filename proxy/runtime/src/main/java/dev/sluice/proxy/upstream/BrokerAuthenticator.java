@@ -120,10 +120,10 @@ public final class BrokerAuthenticator {
 
   private void respond(JaasLogin.Conversation conversation, SaslAuthenticateResponseData last) {
     if (last.errorCode() != Errors.NONE.code()) {
+      var reason = Objects.requireNonNullElse(last.errorMessage(), "");
       fail(
           new LoginRejectedException(
-              Objects.requireNonNullElse(
-                  last.errorMessage(), Errors.forCode(last.errorCode()).name())));
+              reason.isBlank() ? Errors.forCode(last.errorCode()).name() : reason));
       return;
     }
     conversation

@@ -99,6 +99,15 @@ class ClientPropertiesTest {
   }
 
   @Test
+  void shouldNotLoadLoginThatIsNewerThanItsConfiguration() throws Exception {
+    var config = LoginConfig.read(List.of(), write(JAAS));
+    write(JAAS.replace("\"app\"", "\"admin\""));
+
+    assertThatThrownBy(() -> BrokerLogin.load(config, Optional.empty(), List.of()))
+        .hasMessageContaining("has changed since");
+  }
+
+  @Test
   void shouldHideSecretsInKafkaErrors() throws Exception {
     var credentials = ClientProperties.load(write(JAAS + "ssl.key.password=swordfish"), null);
 

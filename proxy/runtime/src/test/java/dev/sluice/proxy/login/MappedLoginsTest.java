@@ -81,7 +81,11 @@ class MappedLoginsTest {
           FreePorts.allocateRange(ProxyFixture.NODES + 1));
   private Optional<AuthenticationConfig.OAuth> oauth = Optional.empty();
   private Clock clock = Clock.systemUTC();
+  private String usersFile = "users";
+
+  @SuppressWarnings("NullAway.Init") // Each test starts it with its own configuration.
   private ProxyFixture proxy;
+
   @TempDir private Path dir;
 
   @BeforeEach
@@ -371,6 +375,10 @@ class MappedLoginsTest {
 
     await().until(() -> proxy.status().logins().getLast().error().isPresent());
     assertThat(proxy.status().logins().toString()).doesNotContain("secret-");
+    assertThat(ProxyOperations.awaitResult(proxy.proxy().reload(List.of(config()))).warnings())
+        .singleElement()
+        .asString()
+        .contains("rejected the login");
     assertThat(logIn("alice").brokerUser()).isEqualTo("svc-a");
   }
 
@@ -420,6 +428,35 @@ class MappedLoginsTest {
     mapping.put(user("bob"), "b");
     reload(Outcome.UNCHANGED);
     assertThat(logIn("bob").brokerUser()).isEqualTo("svc-b");
+  }
+
+  @Test
+  void shouldKeepRemovalAlthoughRenameFails() throws Exception {
+    start();
+    var bob = logIn("bob");
+    mapping.remove(user("bob"));
+    writeLogin("a", "svc-a", "secret-wrong");
+    base = ProxyFixture.clusterConfig("renamed", broker.stub.endpoint(), proxy.bootstrap().port());
+
+    reload(Outcome.FAILED);
+
+    assertDisconnects(bob::brokerUser);
+  }
+
+  @Test
+  void shouldKeepRemovalFromUsersFileThatFailedReloadNames() throws Exception {
+    start();
+    var alice = logIn("alice");
+    var bob = logIn("bob");
+    usersFile = "moved";
+    writeUsers("alice");
+    writeLogin("a", "svc-a", "secret-wrong");
+
+    ProxyOperations.awaitResult(proxy.proxy().applyRemovals(List.of(config())));
+    reload(Outcome.FAILED);
+
+    assertDisconnects(bob::brokerUser);
+    assertThat(alice.brokerUser()).isEqualTo("svc-a");
   }
 
   @Test
@@ -515,7 +552,7 @@ class MappedLoginsTest {
 
   private void writeUsers(String... names) throws IOException {
     var users = Stream.of(names).collect(Collectors.toMap(name -> name, _ -> VERIFIERS));
-    Files.writeString(dir.resolve("users"), UsersFile.empty().withUsers(users).format());
+    Files.writeString(dir.resolve(usersFile), UsersFile.empty().withUsers(users).format());
   }
 
   private void writeLogin(String file, String user, String password) throws IOException {
@@ -533,7 +570,8 @@ class MappedLoginsTest {
     return ConfigOverrides.withLogins(
         base,
         Optional.of(
-            new AuthenticationConfig(Optional.of(FileReference.read(dir.resolve("users"))), oauth)),
+            new AuthenticationConfig(
+                Optional.of(FileReference.read(dir.resolve(usersFile))), oauth)),
         mapping.entrySet().stream()
             .map(entry -> LoginConfig.read(List.of(entry.getKey()), dir.resolve(entry.getValue())))
             .toList());
