@@ -158,7 +158,7 @@ class AwsIamLoginIT {
   }
 
   private static String sign(JsonNode token, String host) throws GeneralSecurityException {
-    var query = new StringBuilder("Action=kafka-cluster%3AConnect");
+    var query = new StringBuilder("Action=" + URLEncoder.encode("kafka-cluster:Connect", UTF_8));
     for (var name :
         List.of("Algorithm", "Credential", "Date", "Expires", "Security-Token", "SignedHeaders")) {
       var value = token.path("x-amz-" + name.toLowerCase(Locale.ROOT)).asText();
