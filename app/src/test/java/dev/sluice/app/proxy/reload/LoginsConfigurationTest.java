@@ -169,8 +169,9 @@ class LoginsConfigurationTest {
 
   @Test
   void shouldValidateFilesOfEachTarget() throws IOException {
-    var config = accept(CONFIG.replaceAll(".*(tls|discovery|certificates).*", ""));
-    assertThat(TlsConfigValidator.validate(config).toString()).contains("users.txt does not exist");
+    var text = CONFIG.replaceAll(".*(tls|discovery|certificates).*", "");
+    assertThat(TlsConfigValidator.validate(accept(text)).toString())
+        .contains("users.txt does not exist");
 
     var login =
         "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username=a password=hunter2";
@@ -178,7 +179,7 @@ class LoginsConfigurationTest {
     Files.writeString(dir.resolve("a.properties"), login + ";");
     Files.writeString(dir.resolve("c.properties"), login);
 
-    assertThat(TlsConfigValidator.validate(config))
+    assertThat(TlsConfigValidator.validate(accept(text)))
         .singleElement()
         .asString()
         .contains("switchover.to", "c.properties")
