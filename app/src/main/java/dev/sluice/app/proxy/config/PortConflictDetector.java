@@ -10,11 +10,9 @@ import dev.sluice.proxy.config.SniHostPattern;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,15 +35,25 @@ final class PortConflictDetector {
    * One use of a port.
    *
    * @param node the value that sets the port
-   * @param sni the gateway if it routes by SNI, or null if the port is exclusive
+   * @param gateway null if the port has another use
    */
   private record Claim(
-      ConfigNode node, List<BindAddress> addresses, String owner, @Nullable GatewayConfig sni) {}
+      ConfigNode node, List<BindAddress> addresses, String owner, @Nullable GatewayConfig gateway) {
+
+    /** Returns the gateway if it routes by SNI, or null if the port is exclusive. */
+    @Nullable GatewayConfig sni() {
+      return gateway != null && gateway.nodeRouting() instanceof NodeRouting.BySniHost
+          ? gateway
+          : null;
+    }
+  }
 
   private final Map<Integer, List<Claim>> claims = new HashMap<>();
 
-  /** The first node port of each gateway that {@link #extendDefaultPorts} applies to. */
-  private final Set<List<BindAddress>> defaultSized = new HashSet<>();
+  /** The gateways that {@link #extendDefaultPorts} applies to, by their first node port. */
+  private final Map<List<BindAddress>, ConfigNode> defaultSized = new HashMap<>();
+
+  private boolean hasConflict;
 
   /** Claims a port exclusively and reports any conflict with both owners. */
   void claim(ConfigNode node, List<BindAddress> addresses, String owner) {
@@ -58,6 +66,7 @@ final class PortConflictDetector {
     for (var other : portClaims) {
       var conflict = findConflict(port, claim, other);
       if (conflict.isPresent()) {
+        hasConflict = true;
         claim.node.error(
             "%s %s and %s on line %d"
                 .formatted(conflict.get(), claim.owner, other.owner, other.node.line()));
@@ -71,17 +80,19 @@ final class PortConflictDetector {
     if (!LocalAddresses.conflict(claim.addresses, other.addresses)) {
       return Optional.empty();
     }
-    if (claim.sni == null || other.sni == null) {
+    var sni = claim.sni();
+    var otherSni = other.sni();
+    if (sni == null || otherSni == null) {
       return Optional.of("port " + port + " is used by both");
     }
     if (claim.addresses.getFirst().isWildcard() != other.addresses.getFirst().isWildcard()
-        || claim.sni.proxyProtocol() != other.sni.proxyProtocol()
-        || !claim.sni.trustedSenders().equals(other.sni.trustedSenders())) {
+        || sni.proxyProtocol() != otherSni.proxyProtocol()
+        || !sni.trustedSenders().equals(otherSni.trustedSenders())) {
       return Optional.of(
           "gateways that share port %d must have the same bindAddress and proxyProtocol (a loopback bootstrapAddress implies a loopback bindAddress), but these differ between"
               .formatted(port));
     }
-    var overlap = SniHostPattern.of(claim.sni).findOverlap(SniHostPattern.of(other.sni));
+    var overlap = SniHostPattern.of(sni).findOverlap(SniHostPattern.of(otherSni));
     return overlap.map(name -> "hostname '" + name + "' is used by both");
   }
 
@@ -97,7 +108,7 @@ final class PortConflictDetector {
       claim(new Claim(bootstrap, addresses, owner, config));
       return;
     }
-    claim(bootstrap, addresses, owner + " (bootstrap)");
+    claim(new Claim(bootstrap, addresses, owner + " (bootstrap)", config));
     var start = section.has("nodeStartPort") ? section.child("nodeStartPort") : bootstrap;
     long count = config.nodePortCount();
     boolean hasDefaultSize = config.hasAutomaticPorts() && !section.has("nodePortCount");
@@ -108,14 +119,16 @@ final class PortConflictDetector {
     int port = nodes.startPort();
     for (var range : nodes.ranges()) {
       for (long nodeId = range.start(); nodeId <= range.end(); nodeId++) {
-        claim(start, config.bindAddresses(port++), owner + " (node " + nodeId + ")");
+        claim(
+            new Claim(
+                start, config.bindAddresses(port++), owner + " (node " + nodeId + ")", config));
       }
     }
     for (int i = 0; i < nodes.automaticPorts(); i++) {
-      claim(start, config.bindAddresses(port++), owner + " (broker port)");
+      claim(new Claim(start, config.bindAddresses(port++), owner + " (broker port)", config));
     }
     if (hasDefaultSize) {
-      defaultSized.add(config.bindAddresses(nodes.startPort()));
+      defaultSized.put(config.bindAddresses(nodes.startPort()), start);
     }
   }
 
@@ -147,6 +160,9 @@ final class PortConflictDetector {
    * Extends automatic ports without a {@code nodePortCount} to their default number, stopping at
    * the first port that has another use. Call this after all ports have been claimed.
    *
+   * <p>Reaching another gateway is an error. If that were removed, the range would grow over its
+   * ports and serve its remaining clients.
+   *
    * @param servers the bootstrap servers of all target clusters, which may be local
    */
   VirtualClusterConfig extendDefaultPorts(VirtualClusterConfig cluster, List<Endpoint> servers) {
@@ -155,25 +171,43 @@ final class PortConflictDetector {
   }
 
   private GatewayConfig extend(GatewayConfig gateway, List<Endpoint> servers) {
-    if (!(gateway.nodeRouting() instanceof NodeRouting.ByPort nodes)
-        || !defaultSized.contains(gateway.bindAddresses(nodes.startPort()))) {
+    if (hasConflict || !(gateway.nodeRouting() instanceof NodeRouting.ByPort nodes)) {
+      return gateway;
+    }
+    var start = defaultSized.get(gateway.bindAddresses(nodes.startPort()));
+    if (start == null) {
       return gateway;
     }
     int room = MAX_PORT + 1 - Math.max(nodes.startPort(), nodes.advertisedStartPort());
     int count = nodes.automaticPorts();
-    while (count < Math.min(DEFAULT_NODE_PORTS, room)
-        && isUnused(gateway, nodes.startPort() + count, servers)) {
-      count++;
+    for (; count < Math.min(DEFAULT_NODE_PORTS, room); count++) {
+      int port = nodes.startPort() + count;
+      var claim = findClaim(gateway, port);
+      if (claim != null && claim.gateway != null && !claim.gateway.equals(gateway)) {
+        start.error(
+            "the default of %d broker ports includes port %d of %s; set nodePortCount to %d or less"
+                .formatted(DEFAULT_NODE_PORTS, port, claim.owner, count));
+      }
+      if (claim != null || isServerPort(gateway, port, servers)) {
+        break;
+      }
     }
     return gateway.withNodeRouting(nodes.withAutomaticPorts(count));
   }
 
-  private boolean isUnused(GatewayConfig gateway, int port, List<Endpoint> servers) {
-    var addresses = gateway.bindAddresses(port);
-    return claims.getOrDefault(port, List.of()).stream()
-            .noneMatch(claim -> LocalAddresses.conflict(claim.addresses, addresses))
-        && servers.stream()
-            .filter(server -> server.port() == port)
-            .noneMatch(server -> TargetLoopDetector.listensOn(gateway, server.host()));
+  private @Nullable Claim findClaim(GatewayConfig gateway, int port) {
+    for (var claim : claims.getOrDefault(port, List.of())) {
+      if (LocalAddresses.conflict(claim.addresses, gateway.bindAddresses(port))) {
+        return claim;
+      }
+    }
+    return null;
+  }
+
+  private static boolean isServerPort(GatewayConfig gateway, int port, List<Endpoint> servers) {
+    return servers.stream()
+        .anyMatch(
+            server ->
+                server.port() == port && TargetLoopDetector.listensOn(gateway, server.host()));
   }
 }

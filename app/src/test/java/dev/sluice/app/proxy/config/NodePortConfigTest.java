@@ -10,6 +10,7 @@ import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,15 +26,16 @@ class NodePortConfigTest {
       new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.empty());
 
   @ParameterizedTest
-  @CsvSource({"9292, 64", "9202, 9", "9196, 3"})
-  void shouldEndDefaultPortsBeforeNextGateway(int nextPort, long expected) {
+  @CsvSource({"9256, 63", "9202, 9", "9196, 3"})
+  void shouldRequirePortCountThatWouldGrowIfNextGatewayWereRemoved(int nextPort, int room) {
     var next = "bootstrapAddress: 'localhost:" + nextPort + "'";
-    assertThat(cluster(LOCAL, next).gateways())
+    for (var result : List.of(load(LOCAL, next), load(next, LOCAL))) {
+      assertThat(result).isInstanceOf(Result.Rejected.class);
+      assertThat(result.issues()).singleElement().asString().contains("nodePortCount to " + room);
+    }
+    assertThat(cluster(LOCAL + ", nodePortCount: " + room, next).gateways())
         .extracting(GatewayConfig::nodePortCount)
-        .containsExactly(expected, 64L);
-    assertThat(cluster(next, LOCAL).gateways())
-        .extracting(GatewayConfig::nodePortCount)
-        .containsExactly(64L, expected);
+        .containsExactly((long) room, 64L);
   }
 
   @ParameterizedTest
