@@ -14,8 +14,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -65,7 +66,7 @@ public final class UsersCommand implements Runnable {
     }
 
     /** Edits the file, prints what has changed, and returns the resulting users. */
-    Set<String> edit(Consumer<Map<String, List<ScramVerifier>>> edit)
+    Set<String> edit(BiConsumer<UsersFile, Map<String, List<ScramVerifier>>> edit)
         throws IOException, InterruptedException {
       var change = UsersFileEditor.edit(file, edit);
       var out = terminal.out();
@@ -116,7 +117,7 @@ public final class UsersCommand implements Runnable {
               .map(mechanism -> ScramVerifier.generate(mechanism, password))
               .toList();
       edit(
-          users -> {
+          (_, users) -> {
             if (users.containsKey(name) && !replace) {
               throw new CommandFailedException(
                   "User %s is already in %s. Use --replace, which disconnects its clients, or add the new password under another name."
@@ -167,7 +168,7 @@ public final class UsersCommand implements Runnable {
         throw new CommandFailedException(file + " does not exist.");
       }
       edit(
-          users -> {
+          (_, users) -> {
             if (users.remove(name) == null) {
               throw new CommandFailedException(
                   "User %s is not in %s.".formatted(TableFormatter.untrusted(name), file));
@@ -210,7 +211,7 @@ public final class UsersCommand implements Runnable {
                       Plurals.count(history.users().size(), "user"),
                       history.lastOffset(),
                       history.lastTime()));
-      for (var name : edit(users -> merge(history.users(), users))) {
+      for (var name : edit((current, users) -> merge(importable(history, current), users))) {
         if (!history.users().containsKey(name)) {
           terminal
               .err()
@@ -220,6 +221,31 @@ public final class UsersCommand implements Runnable {
         }
       }
       return ExitStatus.SUCCESS;
+    }
+
+    private Map<String, List<ScramVerifier>> importable(ScramHistory history, UsersFile current) {
+      var users = new TreeMap<String, List<ScramVerifier>>();
+      history
+          .users()
+          .forEach(
+              (name, verifiers) -> {
+                if (current.wasRemoved(name)) {
+                  terminal
+                      .err()
+                      .println(
+                          "Skipped user %s, who was removed from %s. To give it access again, delete its line there and repeat the import."
+                              .formatted(name, file));
+                } else if (!UsersFile.isValidName(name)) {
+                  terminal
+                      .err()
+                      .println(
+                          "Skipped user %s, because the file cannot hold that name. Its clients cannot log in."
+                              .formatted(TableFormatter.untrusted(name)));
+                } else {
+                  users.put(name, verifiers);
+                }
+              });
+      return users;
     }
 
     private void merge(

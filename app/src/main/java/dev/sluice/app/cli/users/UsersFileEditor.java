@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 
 /**
  * Replaces a users file atomically. As in Git, a command creates {@code FILE.lock} exclusively
@@ -46,8 +46,8 @@ final class UsersFileEditor {
 
   private UsersFileEditor() {}
 
-  /** Lets {@code edit} modify the users. A missing file has none. */
-  static Change edit(Path path, Consumer<Map<String, List<ScramVerifier>>> edit)
+  /** Lets {@code edit} modify a copy of the current file's users. A missing file has none. */
+  static Change edit(Path path, BiConsumer<UsersFile, Map<String, List<ScramVerifier>>> edit)
       throws IOException, InterruptedException {
     var file = followLinks(path.toAbsolutePath());
     var lock = Path.of(file + ".lock");
@@ -57,7 +57,7 @@ final class UsersFileEditor {
       boolean isNew = Files.notExists(file);
       var current = isNew ? UsersFile.empty() : UsersFile.read(file);
       var users = new TreeMap<>(current.users());
-      edit.accept(users);
+      edit.accept(current, users);
       var change = new Change(current.users(), users);
       if (!change.isEmpty()) {
         var content = format(current, users);
@@ -118,7 +118,7 @@ final class UsersFileEditor {
     users.forEach(
         (name, verifiers) -> {
           try {
-            var _ = current.withUsers(Map.of(name, verifiers));
+            var _ = UsersFile.empty().withUsers(Map.of(name, verifiers));
           } catch (IllegalArgumentException e) {
             throw new CommandFailedException(
                 "Cannot add user '%s': %s."

@@ -101,7 +101,8 @@ class UsersCommandTest {
       for (int i = 0; i < 8; i++) {
         var name = "user" + i;
         var _ =
-            executor.submit(() -> UsersFileEditor.edit(file, users -> users.put(name, verifiers)));
+            executor.submit(
+                () -> UsersFileEditor.edit(file, (_, users) -> users.put(name, verifiers)));
       }
     }
 
@@ -182,6 +183,26 @@ class UsersCommandTest {
 
     assertThat(run("import", "--replace", dump)).contains("exit 0", "Warning: user bob stays");
     assertPassword("alice", "new");
+  }
+
+  @Test
+  void shouldNotImportUserWhoWasRemoved() throws Exception {
+    var dump = write(logs("4.4"));
+    run("import", dump);
+    run("remove", "alice");
+    add("secret", "carol");
+
+    assertThat(run("import", "--replace", dump)).contains("exit 0", "Skipped user alice");
+    assertThat(UsersFile.read(file).users()).doesNotContainKey("alice");
+
+    Files.writeString(file, Files.readString(file).replace("alice removed\n", ""));
+    assertThat(run("import", dump)).contains("Added user alice");
+  }
+
+  @Test
+  void shouldImportOtherUsersIfFileCannotHoldOneName() throws Exception {
+    assertThat(importText(String.join("", logs("4.4")).replace("\"alice\"", "\"#c\"")))
+        .contains("exit 0", "Skipped user #c", "Added user admin");
   }
 
   private void assertPassword(String user, String password) throws Exception {

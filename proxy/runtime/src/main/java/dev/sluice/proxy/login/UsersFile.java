@@ -10,11 +10,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.regex.Pattern;
 
@@ -24,12 +27,13 @@ import java.util.regex.Pattern;
  * <pre>
  * decoy-key 6f1c...
  * alice SCRAM-SHA-512 salt=...,stored_key=...,server_key=...,iterations=4096
+ * bob removed
  * end
  * </pre>
  *
- * <p>The key makes all instances show the same salt for a user who does not exist. The last line
- * tells a removal from a file that is half written, whose missing users would get an error that
- * clients treat as fatal.
+ * <p>The key makes all instances show the same salt for a user who does not exist. A removed user
+ * keeps a line, so that an import does not restore it. The last line tells a removal from a file
+ * that is half written, whose missing users would get an error that clients treat as fatal.
  *
  * <p>Immutable.
  */
@@ -43,13 +47,17 @@ public final class UsersFile {
 
   private static final int MAX_NAME_BYTES = 255;
   private static final String END = "end";
+  private static final String REMOVED = " removed";
   private static final Pattern KEY_LINE = Pattern.compile("decoy-key (\\S+)");
   private static final Pattern USER_LINE = Pattern.compile("(.+) (\\S+) (\\S+)");
 
   private final String decoyKey;
   private final SortedMap<String, List<ScramVerifier>> users = new TreeMap<>();
+  private final Set<String> removed = new TreeSet<>();
 
-  private UsersFile(String decoyKey, Map<String, List<ScramVerifier>> users) {
+  private UsersFile(String decoyKey, Map<String, List<ScramVerifier>> users, Set<String> known) {
+    removed.addAll(known);
+    removed.removeAll(users.keySet());
     this.decoyKey = decoyKey;
     users.forEach(
         (name, verifiers) -> {
@@ -60,7 +68,7 @@ public final class UsersFile {
 
   /** Returns the content of a new file. */
   public static UsersFile empty() {
-    return new UsersFile(UUID.randomUUID().toString(), Map.of());
+    return new UsersFile(UUID.randomUUID().toString(), Map.of(), Set.of());
   }
 
   /**
@@ -87,11 +95,14 @@ public final class UsersFile {
       throw new IllegalArgumentException("its last line must be '" + END + "'");
     }
     String decoyKey = null;
+    var removed = new HashSet<String>();
     var users = new HashMap<String, List<ScramVerifier>>();
     for (int i = 0; i < lines.size() - 1; i++) {
       var line = lines.get(i);
       var key = KEY_LINE.matcher(line);
-      if (key.matches()) {
+      if (line.endsWith(REMOVED) && !line.startsWith("#")) {
+        removed.add(line.substring(0, line.length() - REMOVED.length()));
+      } else if (key.matches()) {
         decoyKey = key.group(1);
       } else if (!line.isEmpty() && !line.startsWith("#")) {
         try {
@@ -104,7 +115,7 @@ public final class UsersFile {
     if (decoyKey == null) {
       throw new IllegalArgumentException("it has no decoy-key");
     }
-    return new UsersFile(decoyKey, users);
+    return new UsersFile(decoyKey, users, removed);
   }
 
   private static void addLine(String line, Map<String, List<ScramVerifier>> users) {
@@ -117,9 +128,14 @@ public final class UsersFile {
     check(fields.group(1), verifiers);
   }
 
+  /** Returns whether the format can hold a user name. */
+  public static boolean isValidName(String name) {
+    return name.matches("[^#\\p{Z}\\p{C}][ [^\\p{Z}\\p{C}]]*(?<! )")
+        && name.getBytes(UTF_8).length <= MAX_NAME_BYTES;
+  }
+
   private static void check(String name, List<ScramVerifier> verifiers) {
-    if (!name.matches("[^#\\p{Z}\\p{C}][ [^\\p{Z}\\p{C}]]*(?<! )")
-        || name.getBytes(UTF_8).length > MAX_NAME_BYTES) {
+    if (!isValidName(name)) {
       throw new IllegalArgumentException(
           "a user name must have 1 to %d bytes of printable text, without a leading # or surrounding spaces"
               .formatted(MAX_NAME_BYTES));
@@ -142,6 +158,7 @@ public final class UsersFile {
             verifiers.forEach(
                 it ->
                     text.append(String.join(" ", name, it.mechanism(), it.format())).append('\n')));
+    removed.forEach(name -> text.append(name).append(REMOVED).append('\n'));
     return text.append(END).append('\n').toString();
   }
 
@@ -156,7 +173,14 @@ public final class UsersFile {
    * @throws IllegalArgumentException if the format cannot hold a name
    */
   public UsersFile withUsers(Map<String, List<ScramVerifier>> replacement) {
-    return new UsersFile(decoyKey, replacement);
+    var known = new HashSet<>(removed);
+    known.addAll(users.keySet());
+    return new UsersFile(decoyKey, replacement, known);
+  }
+
+  /** Returns whether the file has had this user, and no longer does. */
+  public boolean wasRemoved(String user) {
+    return removed.contains(user);
   }
 
   List<ScramVerifier> verifiersOf(String user) {
