@@ -27,7 +27,10 @@ record LoginSection(
       var clients = login.clients();
       if (clients.isEmpty() && login.certificates.isEmpty()) {
         login.node.error(
-            "lists no client; set users, tokenSubjects, certificates or anonymous, or remove it");
+            "lists no client; set users, tokenSubjects, certificates or anonymous, or remove "
+                + (logins.size() > 1
+                    ? "it"
+                    : "the virtual cluster (without any logins, all clients could reach the brokers)"));
       }
       for (var client : clients) {
         if (!listed.add(client)) {

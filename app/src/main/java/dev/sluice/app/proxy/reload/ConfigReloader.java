@@ -11,16 +11,12 @@ import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Rejected;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.reload.ReloadResult.Disposition;
-import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.Proxy;
-import dev.sluice.proxy.config.ClientPrincipal;
-import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
 import dev.sluice.proxy.tls.FileReference;
 import java.nio.file.Path;
 import java.time.Clock;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -34,7 +30,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -67,6 +62,9 @@ public final class ConfigReloader {
 
   /** The last confirmed content of the file, even if its management TLS settings were unusable. */
   private volatile ProxyServerConfig watchedConfig;
+
+  /** The last configuration whose removals were applied, even if nothing else was. */
+  private volatile List<VirtualClusterConfig> confirmedClients;
 
   private volatile ConfigSource activeSource;
 
@@ -101,6 +99,7 @@ public final class ConfigReloader {
     this.requestedConfig = initialConfig;
 
     this.watchedConfig = initialConfig;
+    this.confirmedClients = initialConfig.proxy().virtualClusters();
     this.referencedFiles = initialConfig.referencedFiles().keySet();
     this.activeSource = new ConfigSource(configFile.source(), clock.instant(), 0, true);
   }
@@ -183,12 +182,15 @@ public final class ConfigReloader {
    * file I/O.
    */
   boolean isOutdated() {
-    return !isFileApplied();
+    return !isFileApplied()
+        || !CredentialChanges.findChangedLogins(
+                proxy.configs(), FileWatcher.digests(referencedFiles))
+            .isEmpty();
   }
 
   /**
    * Loads changed keys, certificates, CRLs and credentials into the running configuration, whatever
-   * the configuration file contains now, except for the logins that it gives another use.
+   * the configuration file contains now, except for {@link CredentialChanges}.
    *
    * @return the result, or empty if there was nothing to load and no error to clear
    */
@@ -230,54 +232,17 @@ public final class ConfigReloader {
             });
   }
 
-  /** Who gets a login's credentials. */
-  private record LoginUse(
-      String virtualCluster,
-      List<Path> files,
-      ClientPrincipal client,
-      Set<Endpoint> bootstrapServers) {
-    static Stream<LoginUse> of(VirtualClusterConfig cluster) {
-      var uses = new ArrayList<LoginUse>();
-      for (var target : cluster.upstreams().toList()) {
-        for (var login : target.logins()) {
-          var files = login.files().stream().map(FileReference::path).toList();
-          login
-              .clients()
-              .forEach(
-                  client ->
-                      uses.add(
-                          new LoginUse(
-                              cluster.name(),
-                              files,
-                              client,
-                              Set.copyOf(target.bootstrapServers()))));
-        }
-      }
-      return uses.stream();
-    }
-  }
-
-  /**
-   * New credentials were written for the configuration file as it is now. With an earlier one, they
-   * could serve a client that it removes, or be sent to the previous Kafka cluster.
-   */
+  /** Returns the current digests of the files that may be loaded without confirmation. */
   private Map<Path, String> renewableDigests() {
     var digests = new HashMap<>(FileWatcher.digests(referencedFiles));
-    var outdated =
-        proxy.configs().stream()
-            .flatMap(LoginUse::of)
-            .collect(Collectors.toCollection(HashSet::new));
-    if (!outdated.isEmpty() && configFile.load() instanceof Accepted(var intended, _)) {
-      intended.proxy().virtualClusters().stream().flatMap(LoginUse::of).forEach(outdated::remove);
+    var running = proxy.configs();
+    var held = new HashSet<>(CredentialChanges.findChangedLogins(running, digests));
+    if (CredentialChanges.hasChangedDiscovery(running, digests)
+        && configFile.load() instanceof Accepted(var intended, _)) {
+      held.addAll(
+          CredentialChanges.findRedirectedDiscovery(running, intended.proxy().virtualClusters()));
     }
-    var held = outdated.stream().flatMap(use -> use.files().stream()).distinct().sorted().toList();
-    if (!held.isEmpty()) {
-      LOG.atWarn()
-          .log(
-              "Changes to {} wait for 'sluice reload', because the configuration is invalid or has other clients, brokers or key stores for them",
-              TruncatedListFormat.format(held));
-    }
-    held.forEach(digests::remove);
+    digests.keySet().removeAll(held);
     return digests;
   }
 
@@ -306,15 +271,18 @@ public final class ConfigReloader {
       return completedFuture(new Disposition.Invalid(((Rejected) loaded).issues()));
     }
     var rejection = validate(next);
-    var unconfirmed = explicit ? List.<String>of() : next.keys().findUnconfirmed(confirmedKeys());
-    boolean confirmed = unconfirmed.isEmpty() || isRunning(next);
-    if (confirmed) {
-      proxy.applyRemovals(next.proxy().virtualClusters()).toCompletableFuture().join();
+    var unconfirmed = explicit ? List.<String>of() : findUnconfirmedKeys(next);
+    if (unconfirmed.isEmpty()) {
+      confirmedClients = next.proxy().virtualClusters();
+      proxy.applyRemovals(confirmedClients).toCompletableFuture().join();
+      if (!explicit) {
+        unconfirmed = findUnconfirmedLogins(next);
+      }
     }
     if (rejection.isPresent() && rejection.get() instanceof Disposition.RestartRequired) {
       return completedFuture(rejection.get());
     }
-    if (!confirmed) {
+    if (!unconfirmed.isEmpty()) {
       return completedFuture(new Disposition.ConfirmationRequired(unconfirmed));
     }
     // Watch even if this reload fails, so that fixing a referenced file triggers a retry.
@@ -333,6 +301,30 @@ public final class ConfigReloader {
     return proxy
         .reload(next.proxy().virtualClusters())
         .thenApply(report -> new Disposition.Completed(report, warnings));
+  }
+
+  private List<String> findUnconfirmedKeys(ProxyServerConfig next) {
+    var keys = next.keys().findUnconfirmed(confirmedKeys());
+    if (!keys.isEmpty() && !isRunning(next)) {
+      return keys;
+    }
+    // A removal outlasts its failed reload, so reverting that reload is a change too.
+    if (!next.keys().hasChecksum()
+        && CredentialChanges.admitsMore(next.proxy().virtualClusters(), confirmedClients)) {
+      return List.of("logins, which would admit a removed client again");
+    }
+    return List.of();
+  }
+
+  /** A login's file is confirmed only together with the configuration that it was loaded with. */
+  private List<String> findUnconfirmedLogins(ProxyServerConfig next) {
+    var digests = next.referencedFiles();
+    var changed = CredentialChanges.findChangedLogins(proxy.configs(), digests);
+    if (next.keys().values().equals(confirmedKeys()) && !(changed.isEmpty() && isRunning(next))) {
+      changed =
+          CredentialChanges.findChangedLogins(requestedConfig.proxy().virtualClusters(), digests);
+    }
+    return changed.stream().map(Path::toString).toList();
   }
 
   /**

@@ -26,7 +26,10 @@ public record ReloadResult(
     Duration duration,
     Disposition disposition) {
 
-  /** Indicates whether the configuration was passed to the proxy or rejected. */
+  /**
+   * Indicates whether the configuration was passed to the proxy or rejected. A rejection changes
+   * nothing, but does not hold up revocations and confirmed removals of clients.
+   */
   public sealed interface Disposition {
 
     /**
@@ -40,14 +43,14 @@ public record ReloadResult(
       }
     }
 
-    /** The configuration has errors. Nothing was changed. */
+    /** The configuration has errors. */
     record Invalid(List<ConfigIssue> issues) implements Disposition {
       public Invalid {
         issues = List.copyOf(issues);
       }
     }
 
-    /** The configuration changes non-reloadable settings. Nothing was changed. */
+    /** The configuration changes non-reloadable settings. */
     record RestartRequired(List<String> sections) implements Disposition {
       public RestartRequired {
         sections = List.copyOf(sections);
@@ -55,9 +58,9 @@ public record ReloadResult(
     }
 
     /**
-     * A watched file has changed in a way that is not known to be harmless. Nothing was changed.
+     * A watched file has changed in a way that is not known to be harmless.
      *
-     * @param keys the paths of the keys that were added, changed or removed
+     * @param keys the paths of the keys that were added, changed or removed, or of changed logins
      */
     record ConfirmationRequired(List<String> keys) implements Disposition {
       public ConfirmationRequired {
@@ -66,7 +69,7 @@ public record ReloadResult(
 
       /** Describes the change and how to apply it. */
       public String message() {
-        return "The file differs in %s. Review that with 'sluice reload --dry-run', and confirm it with 'sluice reload'."
+        return "The configuration differs in %s. Review that with 'sluice reload --dry-run', and confirm it with 'sluice reload'."
             .formatted(TruncatedListFormat.format(keys));
       }
     }
@@ -104,12 +107,12 @@ public record ReloadResult(
     return switch (disposition) {
       case Disposition.Invalid(var issues) -> {
         long errors = issues.stream().filter(issue -> issue.severity() == Severity.ERROR).count();
-        yield "The configuration from %s has %s. No changes were made."
+        yield "The configuration from %s has %s, and was not applied."
             .formatted(source, Plurals.count(errors, "error"));
       }
       case Disposition.ConfirmationRequired held -> "Reload not applied: " + held.message();
       case Disposition.RestartRequired(var sections) ->
-          "Changing %s requires a process restart. No changes were made."
+          "Changing %s requires a process restart. Nothing was applied, except any removal of clients."
               .formatted(String.join(", ", sections));
       case Disposition.Completed(var report, _) ->
           switch (report.outcome()) {

@@ -32,7 +32,6 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -52,6 +51,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class WatchedReloadTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final String PLAINTEXT = "security.protocol=PLAINTEXT\n";
 
   private final int port = LoopbackPorts.consecutive(6);
   private final TestCertificateAuthority ca = TestCertificateAuthority.create("test");
@@ -213,33 +213,81 @@ class WatchedReloadTest {
   }
 
   @Test
-  void shouldNotTryNewLoginForClientsOrBrokersThatFileNoLongerGivesIt() throws Exception {
-    stopServer();
-    var login = Files.writeString(dir.resolve("a.properties"), "security.protocol=PLAINTEXT");
-    var logins = "logins: [ { certificates: [ CN=alice, CN=bob ], propertiesFile: a.properties } ]";
-    var running =
-        yaml(port).replace(":1\" }", ":1\", " + logins + " }") + "reload: { watch: false }\n";
-    Files.writeString(file, running);
-    startServer();
-    var source =
-        new ReloadableConfigFile(
-            new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.empty()),
-            Optional.of(file));
-    var reloader =
-        new ConfigReloader(
-            server.proxy(), source, ((Accepted) source.load()).config(), Clock.systemUTC());
-    Files.writeString(login, "security.protocol=PLAINTEXT\n# for someone else");
+  void shouldHoldChangedLoginUntilItIsConfirmed() throws Exception {
+    var running = withChecksum(startWithLogin());
 
-    for (var edited :
-        List.of(
-            running.replace("CN=alice, ", ""), running.replace(":1\"", ":2\""), running + "typo")) {
-      Files.writeString(file, edited);
-      assertThat(reloader.renew("test").toCompletableFuture().join()).as(edited).isEmpty();
+    Files.writeString(dir.resolve("a.properties"), PLAINTEXT + "# for someone else");
+    assertThat(awaitReload().toString()).contains("confirmation_required", "a.properties");
+    Files.writeString(file, running);
+    renewCertificate("second");
+    await().atMost(TIMEOUT).until(() -> subject().contains("second"));
+    awaitOutcome("confirmation_required");
+
+    assertThat(send("POST", "/api/v1/reload").toString()).contains("cannot verify the login");
+    Files.writeString(dir.resolve("a.properties"), PLAINTEXT);
+    awaitOutcome("unchanged");
+  }
+
+  @Test
+  void shouldNotCombineLoginOfFailedReloadWithRevertedFile() throws Exception {
+    var running = startWithLogin();
+    Files.writeString(file, running.replace("CN=alice", "CN=alice, CN=carol"));
+    Files.writeString(dir.resolve("a.properties"), PLAINTEXT + "# for someone else");
+    assertThat(send("POST", "/api/v1/reload").path("outcome").asText()).isEqualTo("failed");
+
+    Files.writeString(file, running);
+
+    awaitOutcome("confirmation_required");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"failed", "restart_required"})
+  void shouldNotReadmitClientWhenItsFailedRemovalIsReverted(String outcome) throws Exception {
+    var running = startWithLogin();
+    Files.writeString(
+        file,
+        running.replace("CN=alice", "CN=carol")
+            + (outcome.equals("failed") ? "" : "shutdown: { delay: 1s }\n"));
+    assertThat(send("POST", "/api/v1/reload").path("outcome").asText()).isEqualTo(outcome);
+
+    Files.writeString(file, running);
+
+    awaitOutcome("confirmation_required");
+    assertThat(send("POST", "/api/v1/reload").path("outcome").asText()).isEqualTo("unchanged");
+  }
+
+  @Test
+  void shouldNotLoadDiscoveryCredentialsThatAreMeantForOtherBrokers() throws Exception {
+    var running = startWithTarget("discovery: { propertiesFile: a.properties }");
+    var loaded = orders().config().discoveryProperties();
+    Files.writeString(file, running.replace(":1\"", ":2\""));
+    awaitOutcome("confirmation_required");
+
+    // Reading this would fail the renewal.
+    Files.writeString(dir.resolve("a.properties"), "security.protocol=SASL_SSL");
+    renewCertificate("second");
+    await().atMost(TIMEOUT).until(() -> subject().contains("second"));
+    Files.writeString(dir.resolve("a.properties"), PLAINTEXT + "# for the other brokers");
+    for (var name : List.of("third", "fourth")) { // The second follows all steps of the first.
+      renewCertificate(name);
+      await().atMost(TIMEOUT).until(() -> subject().contains(name));
     }
 
-    Files.writeString(file, running.replace("CN=alice, ", "CN=alice, CN=carol, "));
-    assertThat(reloader.renew("test").toCompletableFuture().join().orElseThrow().toString())
-        .contains("cannot verify the login");
+    assertThat(orders().config().discoveryProperties()).isEqualTo(loaded);
+  }
+
+  private String startWithLogin() throws Exception {
+    return startWithTarget(
+        "logins: [ { certificates: [ CN=alice, CN=bob ], propertiesFile: a.properties } ]");
+  }
+
+  private String startWithTarget(String keys) throws Exception {
+    stopServer();
+    Files.writeString(dir.resolve("a.properties"), PLAINTEXT);
+    var yaml = yaml(port).replace(":1\" }", ":1\", " + keys + " }");
+    Files.writeString(file, yaml);
+    startServer();
+    return yaml;
   }
 
   private void renewCertificate(String name) {

@@ -53,7 +53,7 @@ public final class ClusterIdLookup {
             () -> 0);
     var registries = new ClusterRegistries();
     var identity = registries.clusterIds().open(config);
-    var probes = registries.probes().subscribe(config, System.nanoTime());
+    var probes = registries.probes().subscribe(config, System.nanoTime(), Optional.empty());
     Function<TlsContexts, CompletableFuture<Void>> discover =
         tls ->
             toStage(

@@ -228,7 +228,7 @@ final class GenerationFactory {
     }
 
     begin("loading the TLS files");
-    var probes = cluster.registries().probes().subscribe(config, createdNanos);
+    var probes = cluster.registries().probes().subscribe(config, createdNanos, credentialsOwner());
     var tls = TlsContextsFactory.load(config, serving, cluster.registries().crls());
 
     begin("loading the discovery credentials");
@@ -400,8 +400,22 @@ final class GenerationFactory {
     }
   }
 
+  /**
+   * Newer content of the file may be meant for the brokers of a configuration that is not applied.
+   */
+  private Optional<UpstreamCluster> credentialsOwner() {
+    return serving
+        .filter(
+            current -> current.config().discoveryProperties().equals(config.discoveryProperties()))
+        .map(Generation::upstream);
+  }
+
   private Optional<ClientProperties> loadCredentials(TlsContexts tls)
       throws InitializationException {
+    var loaded = credentialsOwner().flatMap(UpstreamCluster::credentials);
+    if (loaded.isPresent()) {
+      return Optional.of(loaded.get().withTls(tls.upstreamContext()));
+    }
     var file = config.discoveryProperties();
     return file.isEmpty()
         ? Optional.empty()

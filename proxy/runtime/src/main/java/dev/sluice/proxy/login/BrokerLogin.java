@@ -63,6 +63,18 @@ public final class BrokerLogin {
             credentials,
             tls ? loadTls(credentials, upstreamTls.get()) : Optional.empty());
     login.error = unchanged.flatMap(it -> it.error);
+    for (var earlier : serving) {
+      // A key store is renewed without confirmation, so it must not give clients another identity.
+      if (earlier.credentials.files().getFirst().equals(config.propertiesFile())
+          && earlier.credentials.tls() == tls
+          && !earlier.principal().equals(login.principal())) {
+        throw credentials
+            .properties()
+            .invalid(
+                "names a key store that now identifies %s instead of %s. Put the certificate of another principal into a new key store."
+                    .formatted(login.name(), earlier.name()));
+      }
+    }
     return login;
   }
 

@@ -86,7 +86,21 @@ public final class ClientProperties {
   public static ClientProperties load(Path path, @Nullable SslContext upstreamTls)
       throws InitializationException {
     var file = discovery(path);
-    var properties = read(file);
+    return forDiscovery(file, read(file), upstreamTls);
+  }
+
+  /** Like {@link #load}, with the content that these credentials were loaded from. */
+  public ClientProperties withTls(@Nullable SslContext upstreamTls) throws InitializationException {
+    var content = new HashMap<>(properties);
+    if (content.remove(SSL_CONTEXT_CONFIG) != null) {
+      content.remove(SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG);
+    }
+    return forDiscovery(file, content, upstreamTls);
+  }
+
+  private static ClientProperties forDiscovery(
+      Origin file, Map<String, Object> properties, @Nullable SslContext upstreamTls)
+      throws InitializationException {
     var protocol = securityProtocol(file, properties, upstreamTls != null);
     boolean ownTls = properties.keySet().stream().anyMatch(OWN_TLS_KEYS.asMatchPredicate());
     if (upstreamTls != null && ownTls && PeerVerifier.hasCrls(upstreamTls)) {

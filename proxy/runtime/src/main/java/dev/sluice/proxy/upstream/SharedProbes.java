@@ -52,13 +52,19 @@ public final class SharedProbes {
      * Blocks on file I/O. Call just before the files are loaded.
      *
      * @param createdNanos when the generation was requested, by {@link System#nanoTime}
+     * @param credentialsOwner the cluster whose discovery credentials are used instead of the file
      */
-    public Subscription subscribe(VirtualClusterConfig config, long createdNanos) {
+    public Subscription subscribe(
+        VirtualClusterConfig config,
+        long createdNanos,
+        Optional<UpstreamCluster> credentialsOwner) {
       var settings =
           new Settings(
               config.bootstrapServers(),
               config.upstreamTls().map(tls -> tls.withFiles(FileReference::reread)),
-              config.discoveryProperties().map(FileReference::reread));
+              credentialsOwner.isPresent()
+                  ? credentialsOwner.get().sharedProbes().settings.discoveryProperties()
+                  : config.discoveryProperties().map(FileReference::reread));
       return new Subscription(find(settings), createdNanos);
     }
 

@@ -66,6 +66,7 @@ public final class UpstreamCluster {
   private final ClusterIdentity identity;
   private final SharedProbes.Subscription shared;
   private final DepartureCheck departureCheck;
+  private final Optional<ClientProperties> credentials;
 
   public UpstreamCluster(
       VirtualClusterConfig config,
@@ -82,6 +83,7 @@ public final class UpstreamCluster {
     this.connector = new BrokerConnector(proxy, tlsContexts, onLimitReached);
     this.identity = identity;
     this.shared = shared;
+    this.credentials = credentials;
     this.departureCheck = new DepartureCheck(config, shared, proxy);
     this.prober = new BrokerProber(brokers, identity, connector, shared, proxy);
     this.discovery =
@@ -241,6 +243,15 @@ public final class UpstreamCluster {
   /** Returns a future that succeeds once discovery is {@link DiscoveryStatus#complete}. */
   public Future<Void> firstDiscovery() {
     return discovery.firstDiscovery();
+  }
+
+  /** Returns the discovery credentials as they were loaded. Thread-safe. */
+  public Optional<ClientProperties> credentials() {
+    return credentials;
+  }
+
+  SharedProbes sharedProbes() {
+    return shared.probes();
   }
 
   /** Returns why the last discovery with credentials failed, if it did. Thread-safe. */

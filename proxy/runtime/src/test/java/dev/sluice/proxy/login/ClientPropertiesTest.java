@@ -82,19 +82,23 @@ class ClientPropertiesTest {
   }
 
   @Test
-  void shouldNoticeRenewedKeyStoreOfLogin() throws Exception {
+  void shouldRenewKeyStoreOfLoginOnlyForSameSubject() throws Exception {
     var fixture = new ProxyTlsFixture(directory);
     var tls = Optional.of(fixture.clientConfig());
-    var store = fixture.issue("old").writeKeyStore(directory.resolve("store"), "PKCS12", "hunter2");
+    var store = fixture.issue("app").writeKeyStore(directory.resolve("store"), "PKCS12", "hunter2");
     var file =
         write(
             "security.protocol=SSL\nssl.keystore.password=hunter2\nssl.keystore.location=" + store);
     var old = BrokerLogin.load(LoginConfig.read(List.of(), file), tls, List.of());
 
-    fixture.issue("new").writeKeyStore(store, "PKCS12", "hunter2");
+    fixture.issue("admin").writeKeyStore(store, "PKCS12", "hunter2");
+    assertThatThrownBy(() -> BrokerLogin.load(LoginConfig.read(List.of(), file), tls, List.of(old)))
+        .hasMessageContaining("CN=admin instead of CN=app");
+
+    fixture.issue("app").writeKeyStore(store, "PKCS12", "hunter2");
     var renewed = BrokerLogin.load(LoginConfig.read(List.of(), file), tls, List.of(old));
 
-    assertThat(renewed.name()).isEqualTo("CN=new");
+    assertThat(renewed.name()).isEqualTo("CN=app");
     assertThat(renewed.hasSameCredentials(old)).isFalse();
   }
 

@@ -115,7 +115,7 @@ class ReloadTriggersIT {
       assertThat(command.awaitExit()).isEqualTo(1);
       assertThat(command.output())
           .contains(file + ":5:5: virtualClusters[0].drainTimout: unknown key", "drainTimeout")
-          .contains("No changes were made");
+          .contains("was not applied");
     }
     assertThat(generation()).isEqualTo(1);
   }
