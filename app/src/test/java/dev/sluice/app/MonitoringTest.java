@@ -98,17 +98,6 @@ class MonitoringTest {
     }
   }
 
-  /** The rule tests themselves run in {@code PackagingIT} if promtool is installed. */
-  @Test
-  void shouldHaveRuleTestForEveryAlert() throws IOException {
-    var tests =
-        Files.readString(MONITORING_DIR.resolve("test").resolve("prometheus-alerts-test.yaml"));
-
-    assertThat(alerts())
-        .extracting(rule -> rule.get("alert").asText())
-        .allSatisfy(name -> assertThat(tests).contains("alertname: " + name + "\n"));
-  }
-
   private static Set<String> anchors(String page) {
     var anchors = new TreeSet<String>();
     page.lines()

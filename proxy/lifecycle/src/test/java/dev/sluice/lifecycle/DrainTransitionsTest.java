@@ -3,6 +3,7 @@ package dev.sluice.lifecycle;
 import static dev.sluice.lifecycle.LifecycleSamples.DEADLINE;
 import static dev.sluice.lifecycle.LifecycleSamples.EARLIER;
 import static dev.sluice.lifecycle.LifecycleSamples.LATER;
+import static dev.sluice.lifecycle.TransitionTester.when;
 
 import dev.sluice.lifecycle.LifecycleAction.AbortSetup;
 import dev.sluice.lifecycle.LifecycleAction.ChangePurpose;
@@ -25,88 +26,74 @@ import org.junit.jupiter.api.Test;
 /** Tests the transitions that drain and stop a virtual cluster. */
 class DrainTransitionsTest {
 
-  final TransitionTester tester = new TransitionTester();
-
   @Test
   void shouldDrainOnManualRequest() {
-    tester
-        .when("serving", new DrainRequested(DEADLINE))
+    when("serving", new DrainRequested(DEADLINE))
         .assertState(draining(new DrainPurpose.Manual()))
         .assertActions(new Quiesce(2, new DrainPurpose.Manual(), DEADLINE));
   }
 
   @Test
   void shouldEnterDrainingWhenTimeoutIsZero() {
-    tester
-        .when("serving", new DrainRequested(LifecycleSamples.NOW))
+    when("serving", new DrainRequested(LifecycleSamples.NOW))
         .assertState(new Draining(2, new DrainPurpose.Manual(), LifecycleSamples.NOW))
         .assertActions(new Quiesce(2, new DrainPurpose.Manual(), LifecycleSamples.NOW));
   }
 
   @Test
   void shouldAbortPreparedGenerationAndDrainOnRemoval() {
-    tester
-        .when("serving (next is ready)", new RemovalRequested(DEADLINE))
+    when("serving (next is ready)", new RemovalRequested(DEADLINE))
         .assertState(draining(new DrainPurpose.Removal()))
         .assertActions(new AbortSetup(3), new Quiesce(2, new DrainPurpose.Removal(), DEADLINE));
   }
 
   @Test
   void shouldDrainOnShutdown() {
-    tester
-        .when("serving", new ShutdownRequested(DEADLINE))
+    when("serving", new ShutdownRequested(DEADLINE))
         .assertState(draining(new DrainPurpose.Shutdown()))
         .assertActions(new Quiesce(2, new DrainPurpose.Shutdown(), DEADLINE));
   }
 
   @Test
   void shouldStopWhenManualDrainCompletesOrTimesOut() {
-    tester
-        .when("draining (manual)", new Quiesced(2))
+    when("draining (manual)", new Quiesced(2))
         .assertState(new Stopped(2, StopReason.DRAINED, Optional.empty()))
         .assertActions(new ReleaseAll());
-    tester
-        .when("draining (manual)", new DeadlinePassed(DEADLINE))
+    when("draining (manual)", new DeadlinePassed(DEADLINE))
         .assertState(new Stopped(2, StopReason.DRAINED, Optional.empty()))
         .assertActions(new ForceCloseConnections(2), new ReleaseAll());
   }
 
   @Test
   void shouldStopWhenRemovalDrainCompletesOrTimesOut() {
-    tester
-        .when("draining (removal)", new Quiesced(2))
+    when("draining (removal)", new Quiesced(2))
         .assertState(new Stopped(2, StopReason.REMOVED, Optional.empty()))
         .assertActions(new ReleaseAll());
-    tester
-        .when("draining (removal)", new DeadlinePassed(DEADLINE))
+    when("draining (removal)", new DeadlinePassed(DEADLINE))
         .assertState(new Stopped(2, StopReason.REMOVED, Optional.empty()))
         .assertActions(new ForceCloseConnections(2), new ReleaseAll());
   }
 
   @Test
   void shouldStopWhenShutdownDrainCompletesOrTimesOut() {
-    tester
-        .when("draining (shutdown)", new Quiesced(2))
+    when("draining (shutdown)", new Quiesced(2))
         .assertState(new Stopped(2, StopReason.SHUT_DOWN, Optional.empty()))
         .assertActions(new ReleaseAll());
-    tester
-        .when("draining (shutdown)", new DeadlinePassed(DEADLINE))
+    when("draining (shutdown)", new DeadlinePassed(DEADLINE))
         .assertState(new Stopped(2, StopReason.SHUT_DOWN, Optional.empty()))
         .assertActions(new ForceCloseConnections(2), new ReleaseAll());
   }
 
   @Test
   void shouldSupersedeReloadDrainOnRemoval() {
-    tester
-        .when("draining (reload)", new RemovalRequested(LATER))
+    when("draining (reload)", new RemovalRequested(LATER))
         .assertState(draining(new DrainPurpose.Removal()))
         .assertActions(new AbortSetup(3), new ChangePurpose(new DrainPurpose.Removal()));
   }
 
   @Test
   void shouldSupersedeAndShortenReloadDrainOnShutdown() {
-    tester
-        .when("draining (reload)", new ShutdownRequested(EARLIER))
+    when("draining (reload)", new ShutdownRequested(EARLIER))
         .assertState(new Draining(2, new DrainPurpose.Shutdown(), EARLIER))
         .assertActions(
             new AbortSetup(3),
@@ -116,20 +103,17 @@ class DrainTransitionsTest {
 
   @Test
   void shouldSupersedeManualDrainOnRemovalOrShutdown() {
-    tester
-        .when("draining (manual)", new RemovalRequested(LATER))
+    when("draining (manual)", new RemovalRequested(LATER))
         .assertState(draining(new DrainPurpose.Removal()))
         .assertActions(new ChangePurpose(new DrainPurpose.Removal()));
-    tester
-        .when("draining (manual)", new ShutdownRequested(LATER))
+    when("draining (manual)", new ShutdownRequested(LATER))
         .assertState(draining(new DrainPurpose.Shutdown()))
         .assertActions(new ChangePurpose(new DrainPurpose.Shutdown()));
   }
 
   @Test
   void shouldSupersedeRemovalDrainOnShutdown() {
-    tester
-        .when("draining (removal)", new ShutdownRequested(LATER))
+    when("draining (removal)", new ShutdownRequested(LATER))
         .assertState(draining(new DrainPurpose.Shutdown()))
         .assertActions(new ChangePurpose(new DrainPurpose.Shutdown()));
   }

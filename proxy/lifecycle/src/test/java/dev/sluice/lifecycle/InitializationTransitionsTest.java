@@ -5,6 +5,7 @@ import static dev.sluice.lifecycle.LifecycleSamples.LATER;
 import static dev.sluice.lifecycle.LifecycleSamples.RETRY_LATER;
 import static dev.sluice.lifecycle.LifecycleSamples.RETRY_TIME;
 import static dev.sluice.lifecycle.LifecycleSamples.failure;
+import static dev.sluice.lifecycle.TransitionTester.when;
 
 import dev.sluice.lifecycle.LifecycleAction.AbortSetup;
 import dev.sluice.lifecycle.LifecycleAction.AdmitClients;
@@ -32,68 +33,58 @@ import org.junit.jupiter.api.Test;
 /** Tests the initialization, failure and retry transitions. */
 class InitializationTransitionsTest {
 
-  final TransitionTester tester = new TransitionTester();
-
   @Test
   void shouldServeWhenPrepared() {
-    tester
-        .when("initializing", new Prepared(2, 1))
+    when("initializing", new Prepared(2, 1))
         .assertState(new Serving(2, GenerationChange.NONE))
         .assertActions(new AdmitClients(2));
   }
 
   @Test
   void shouldServeWhenBarrierOpens() {
-    tester
-        .when("initializing (prepared)", new ConnectionsAllowed())
+    when("initializing (prepared)", new ConnectionsAllowed())
         .assertState(new Serving(2, GenerationChange.NONE))
         .assertActions(new AdmitClients(2));
   }
 
   @Test
   void shouldReleaseResourcesAndScheduleRetryOnFailure() {
-    tester
-        .when("initializing", new PrepareFailed(failure(2), RETRY_LATER))
+    when("initializing", new PrepareFailed(failure(2), RETRY_LATER))
         .assertState(new Failed(failure(2), RETRY_LATER, VirtualClusterState.Barrier.OPEN))
         .assertActions(new ReleaseAll(), new ScheduleRetry(RETRY_TIME));
   }
 
   @Test
   void shouldKeepCauseWhenRetriesAreExhausted() {
-    tester
-        .when("initializing", new PrepareFailed(failure(2), EXHAUSTED))
+    when("initializing", new PrepareFailed(failure(2), EXHAUSTED))
         .assertState(new Failed(failure(2), EXHAUSTED, VirtualClusterState.Barrier.OPEN))
         .assertActions(new ReleaseAll());
   }
 
   @Test
   void shouldRestartSetupWhenNewerConfigArrives() {
-    tester
-        .when("initializing", new ConfigurationAccepted(4))
+    when("initializing", new ConfigurationAccepted(4))
         .assertState(initializing(4))
         .assertActions(new AbortSetup(2), new PrepareGeneration(4, 1));
   }
 
   @Test
   void shouldAbortSetupOnRemoval() {
-    tester
-        .when("initializing", new RemovalRequested(LATER))
+    when("initializing", new RemovalRequested(LATER))
         .assertState(new Stopped(2, StopReason.REMOVED, Optional.empty()))
         .assertActions(new ReleaseAll());
   }
 
   @Test
   void shouldAbortSetupOnShutdown() {
-    tester
-        .when("initializing", new ShutdownRequested(LATER))
+    when("initializing", new ShutdownRequested(LATER))
         .assertState(new Stopped(2, StopReason.SHUT_DOWN, Optional.empty()))
         .assertActions(new ReleaseAll());
   }
 
   @Test
   void shouldResetAttemptsOnManualRetry() {
-    tester
-        .when("failed (exhausted)", new StartRequested())
+    when("failed (exhausted)", new StartRequested())
         .assertState(initializing(2))
         .assertActions(new PrepareGeneration(2, 1));
   }
@@ -103,32 +94,28 @@ class InitializationTransitionsTest {
     var secondAttempt =
         new Initializing(
             2, 2, new VirtualClusterState.Setup.Fresh(), VirtualClusterState.Barrier.OPEN);
-    tester
-        .when("failed (retry scheduled)", new RetryDue(RETRY_TIME))
+    when("failed (retry scheduled)", new RetryDue(RETRY_TIME))
         .assertState(secondAttempt)
         .assertActions(new PrepareGeneration(2, 2));
   }
 
   @Test
   void shouldCancelRetryWhenConfigChanges() {
-    tester
-        .when("failed (retry scheduled)", new ConfigurationAccepted(4))
+    when("failed (retry scheduled)", new ConfigurationAccepted(4))
         .assertState(initializing(4))
         .assertActions(new CancelRetry(), new PrepareGeneration(4, 1));
   }
 
   @Test
   void shouldKeepFailureAfterRemoval() {
-    tester
-        .when("failed (retry scheduled)", new RemovalRequested(LATER))
+    when("failed (retry scheduled)", new RemovalRequested(LATER))
         .assertState(new Stopped(2, StopReason.REMOVED, Optional.of(failure(2))))
         .assertActions(new CancelRetry());
   }
 
   @Test
   void shouldKeepFailureAfterShutdown() {
-    tester
-        .when("failed (exhausted)", new ShutdownRequested(LATER))
+    when("failed (exhausted)", new ShutdownRequested(LATER))
         .assertState(new Stopped(2, StopReason.SHUT_DOWN, Optional.of(failure(2))))
         .assertActions();
   }

@@ -3,6 +3,7 @@ package dev.sluice.lifecycle;
 import static dev.sluice.lifecycle.LifecycleSamples.DEADLINE;
 import static dev.sluice.lifecycle.LifecycleSamples.RETRY_LATER;
 import static dev.sluice.lifecycle.LifecycleSamples.failure;
+import static dev.sluice.lifecycle.TransitionTester.when;
 
 import dev.sluice.lifecycle.LifecycleAction.AdmitClients;
 import dev.sluice.lifecycle.LifecycleAction.ForceCloseConnections;
@@ -29,12 +30,9 @@ class ReloadTransitionsTest {
 
   private static final DrainPurpose RELOAD = new DrainPurpose.Reload(3);
 
-  final TransitionTester tester = new TransitionTester();
-
   @Test
   void shouldKeepServingWhenSwitchingInPlace() {
-    tester
-        .when("serving (next is ready)", switchRequested(SwitchMode.IN_PLACE))
+    when("serving (next is ready)", switchRequested(SwitchMode.IN_PLACE))
         .assertState(
             new Serving(3, new GenerationChange.Retiring(2, SwitchMode.IN_PLACE, DEADLINE)))
         .assertActions(new SwitchGeneration(2, 3, SwitchMode.IN_PLACE, DEADLINE));
@@ -42,8 +40,7 @@ class ReloadTransitionsTest {
 
   @Test
   void shouldKeepServingDuringHandover() {
-    tester
-        .when("serving (next is ready)", switchRequested(SwitchMode.HANDOVER))
+    when("serving (next is ready)", switchRequested(SwitchMode.HANDOVER))
         .assertState(
             new Serving(3, new GenerationChange.Retiring(2, SwitchMode.HANDOVER, DEADLINE)))
         .assertActions(new SwitchGeneration(2, 3, SwitchMode.HANDOVER, DEADLINE));
@@ -51,8 +48,7 @@ class ReloadTransitionsTest {
 
   @Test
   void shouldSwitchInTheSameWayForRestart() {
-    tester
-        .when(
+    when(
             "serving (next is ready)",
             new SwitchRequested(3, SwitchMode.IN_PLACE, DEADLINE, true, "Restarted."))
         .assertState(
@@ -62,32 +58,28 @@ class ReloadTransitionsTest {
 
   @Test
   void shouldDrainWhenSwitchModeIsDrain() {
-    tester
-        .when("serving (next is ready)", switchRequested(SwitchMode.DRAIN))
+    when("serving (next is ready)", switchRequested(SwitchMode.DRAIN))
         .assertState(new Draining(2, RELOAD, DEADLINE))
         .assertActions(new Quiesce(2, RELOAD, DEADLINE));
   }
 
   @Test
   void shouldInstallGenerationWhenQuiesced() {
-    tester
-        .when("draining (reload)", new Quiesced(2))
+    when("draining (reload)", new Quiesced(2))
         .assertState(LifecycleSamples.state("initializing (after a drain)"))
         .assertActions(new InstallGeneration(3));
   }
 
   @Test
   void shouldForceCloseAndInstallGenerationAtDeadline() {
-    tester
-        .when("draining (reload)", new DeadlinePassed(DEADLINE))
+    when("draining (reload)", new DeadlinePassed(DEADLINE))
         .assertState(LifecycleSamples.state("initializing (after a drain)"))
         .assertActions(new ForceCloseConnections(2), new InstallGeneration(3));
   }
 
   @Test
   void shouldStopWithoutFailingWhenAddedClusterCannotStart() {
-    tester
-        .when("initializing (added by a reload)", new PrepareFailed(failure(2), RETRY_LATER))
+    when("initializing (added by a reload)", new PrepareFailed(failure(2), RETRY_LATER))
         .assertState(
             new VirtualClusterState.Stopped(
                 2, VirtualClusterState.StopReason.REMOVED, Optional.empty()))
@@ -96,8 +88,7 @@ class ReloadTransitionsTest {
 
   @Test
   void shouldReleaseDrainedGenerationAfterInstall() {
-    tester
-        .when("initializing (after a drain)", new Prepared(3, 1))
+    when("initializing (after a drain)", new Prepared(3, 1))
         .assertState(new Serving(3, GenerationChange.NONE))
         .assertActions(new AdmitClients(3), new ReleaseGeneration(2));
   }

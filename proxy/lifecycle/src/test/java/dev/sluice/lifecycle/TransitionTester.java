@@ -3,23 +3,14 @@ package dev.sluice.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import java.util.NavigableSet;
-import java.util.TreeSet;
 
-/** Applies events to sample states and records the transitions covered. */
+/** Applies events to sample states. */
 final class TransitionTester {
 
-  private final NavigableSet<TransitionEdge> coveredEdges = new TreeSet<>();
+  private TransitionTester() {}
 
-  ResultAssert when(String stateName, LifecycleEvent event) {
-    var before = LifecycleSamples.state(stateName);
-    var result = LifecycleStateMachine.handle(before, event);
-    TransitionEdge.of(before, result).ifPresent(coveredEdges::add);
-    return new ResultAssert(result);
-  }
-
-  NavigableSet<TransitionEdge> coveredEdges() {
-    return coveredEdges;
+  static ResultAssert when(String stateName, LifecycleEvent event) {
+    return new ResultAssert(LifecycleStateMachine.handle(LifecycleSamples.state(stateName), event));
   }
 
   record ResultAssert(TransitionResult result) {

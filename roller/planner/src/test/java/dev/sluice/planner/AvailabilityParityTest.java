@@ -34,14 +34,12 @@ class AvailabilityParityTest {
   }
 
   @Test
-  @StrimziParity("A1")
   void shouldBlockAllReplicasWhenBelowMinIsr() {
     assertThat(restartableNodes(brokers().topic("b", 2, replicas(0, 1, 3), 1)))
         .containsExactly(2, 4);
   }
 
   @Test
-  @StrimziParity("A2")
   void shouldWarnButNotBlockWithoutSpareReplica() {
     MockCluster cluster = brokers().topic("a", 2, replicas(0, 1), 0, 1);
     assertThat(restartableNodes(cluster)).containsExactly(0, 1, 2, 3, 4);
@@ -50,35 +48,30 @@ class AvailabilityParityTest {
   }
 
   @Test
-  @StrimziParity("A3")
   void shouldNotBlockWhenAboveMinIsr() {
     assertThat(restartableNodes(brokers().topic("a", 1, replicas(0, 1, 2), 0, 1, 2)))
         .containsExactly(0, 1, 2, 3, 4);
   }
 
   @Test
-  @StrimziParity("A4")
   void shouldNotBlockWhenReplicationFactorEqualsMinIsr() {
     assertThat(restartableNodes(brokers().topic("a", 3, replicas(0, 1, 2), 0, 1, 2)))
         .containsExactly(0, 1, 2, 3, 4);
   }
 
   @Test
-  @StrimziParity("A5")
   void shouldNotBlockUnderReplicatedPartitionWithoutSpareReplica() {
     assertThat(restartableNodes(brokers().topic("a", 3, replicas(0, 1, 2), 0, 1)))
         .containsExactly(0, 1, 2, 3, 4);
   }
 
   @Test
-  @StrimziParity("A6")
   void shouldNotBlockWhenMinIsrExceedsReplicationFactor() {
     assertThat(restartableNodes(brokers().topic("a", 2, replicas(0), 0)))
         .containsExactly(0, 1, 2, 3, 4);
   }
 
   @Test
-  @StrimziParity("A7")
   void shouldBlockLastInSyncReplica() {
     assertThat(
             restartableNodes(
@@ -86,11 +79,11 @@ class AvailabilityParityTest {
         .containsExactly(1, 2, 3, 4);
   }
 
+  /**
+   * Differs from Strimzi. A topic without {@code min.insync.replicas} uses Kafka's default, so one
+   * replica must stay in sync.
+   */
   @Test
-  @StrimziParity(
-      value = "A8",
-      difference =
-          "A topic without `min.insync.replicas` uses Kafka's default, so one replica must stay in sync.")
   void shouldKeepOneReplicaInSyncWithDefaultMinIsr() {
     assertThat(restartableNodes(brokers().topic("a", 1, replicas(0, 1), 0, 1)))
         .containsExactly(0, 1, 2, 3, 4);
@@ -98,11 +91,11 @@ class AvailabilityParityTest {
         .containsExactly(1, 2, 3, 4);
   }
 
+  /**
+   * Differs from Strimzi. A failed request blocks the actions that depend on it. Sluice reports the
+   * error and retries.
+   */
   @Test
-  @StrimziParity(
-      value = {"A9", "A10", "A11"},
-      difference =
-          "A failed request blocks the actions that depend on it. Sluice reports the error and retries.")
   void shouldWaitWhenPartitionsCannotBeDescribed() {
     RollDecision decision =
         Planner.decide(

@@ -89,15 +89,8 @@ class ConfigParityTest {
     return new ConfigOperation.Set(key, scope, value, false);
   }
 
+  /** Differs from Strimzi. The comparison itself detects the change and restarts the node. */
   @Test
-  @StrimziParity(
-      value = {
-        "3.4 custom property added",
-        "3.4 custom property removed",
-        "3.4 custom property kept",
-        "3.4 custom property changed"
-      },
-      difference = "The comparison itself detects the change and restarts the node.")
   void shouldRestartWhenPluginConfigChanges() {
     String key = "my.plugin.key";
     assertThat(withDesired(key, "1").brokerDiff().restartKeys()).containsExactly(key);
@@ -108,10 +101,8 @@ class ConfigParityTest {
     assertThat(brokerDiff().restartKeys()).containsExactly(key);
   }
 
+  /** Differs from Strimzi. The value is set per broker, from each node's own properties file. */
   @Test
-  @StrimziParity(
-      value = "3.4 changed present value",
-      difference = "The value is set per broker, from each node's own properties file.")
   void shouldSetChangedValuePerBroker() {
     assertThat(
             withDesired("min.insync.replicas", "1")
@@ -122,26 +113,22 @@ class ConfigParityTest {
   }
 
   @Test
-  @StrimziParity("3.4 changed present value to default")
   void shouldTreatUnsetConfigAsDefault() {
     assertThat(withCurrent("min.insync.replicas", "1").brokerDiff()).isEqualTo(ConfigDiff.NONE);
   }
 
   @Test
-  @StrimziParity("3.4 controller configuration on a broker")
   void shouldIgnoreControllerConfigOnBroker() {
     assertThat(withChangedQuorumConfig().brokerDiff()).isEqualTo(ConfigDiff.NONE);
   }
 
   @Test
-  @StrimziParity("3.4 controller configuration on a combined node")
   void shouldCompareControllerConfigOnCombinedNode() {
     assertThat(withChangedQuorumConfig().combinedDiff().restartKeys())
         .containsExactly("controller.quorum.fetch.timeout.ms");
   }
 
   @Test
-  @StrimziParity("3.4 controller configuration on a controller")
   void shouldCompareControllerConfigOnController() {
     assertThat(withChangedQuorumConfig().controllerDiff().restartKeys())
         .containsExactly("controller.quorum.fetch.timeout.ms");
@@ -153,21 +140,18 @@ class ConfigParityTest {
   }
 
   @Test
-  @StrimziParity("3.4 broker configuration on a combined node")
   void shouldCompareBrokerConfigOnCombinedNode() {
     assertThat(withDesired("log.retention.hours", "72").combinedDiff().restartKeys())
         .containsExactly("log.retention.hours");
   }
 
   @Test
-  @StrimziParity("3.4 broker configuration on a controller")
   void shouldIgnoreBrokerConfigOnController() {
     assertThat(withDesired("log.retention.hours", "72").controllerDiff())
         .isEqualTo(ConfigDiff.NONE);
   }
 
   @Test
-  @StrimziParity("3.4 dynamic configuration of a controller")
   void shouldUpdateControllerDynamically() {
     ConfigDiff diff = withDesired("max.connections", "1000").controllerDiff();
     assertThat(diff.restartKeys()).isEmpty();
@@ -175,17 +159,11 @@ class ConfigParityTest {
         .containsExactly(set("max.connections", ConfigUpdateMode.PER_BROKER, "1000"));
   }
 
+  /**
+   * Differs from Strimzi. A change restarts the node, unless a shared file leaves the key to the
+   * platform.
+   */
   @Test
-  @StrimziParity(
-      value = {
-        "3.4 advertised listener on a broker",
-        "3.4 advertised listener on a controller",
-        "3.4 advertised listener on a combined node",
-        "3.4 advertised listener from nothing to default",
-        "3.4 advertised listener from non-default to default"
-      },
-      difference =
-          "A change restarts the node, unless a shared file leaves the key to the platform.")
   void shouldRestartWhenAdvertisedListenersChange() {
     String key = "advertised.listeners";
     withCurrent(key, "PLAIN://a:1").withCurrent("node.id", "5").withCurrent("broker.id", "5");
@@ -197,7 +175,6 @@ class ConfigParityTest {
   }
 
   @Test
-  @StrimziParity({"3.4 log directories changed", "3.4 log directories from non-default to default"})
   void shouldRequireRestartWhenLogDirsChange() {
     assertThat(
             withDesired("log.dirs", "/b").withCurrent("log.dirs", "/a").brokerDiff().restartKeys())
@@ -207,7 +184,6 @@ class ConfigParityTest {
   }
 
   @Test
-  @StrimziParity({"3.4 log directories from default to default", "3.4 log directories unchanged"})
   void shouldIgnoreEquivalentLogDirs() {
     assertThat(withDesired("log.dirs", "/a, /b").withCurrent("log.dirs", "/a,/b").brokerDiff())
         .isEqualTo(ConfigDiff.NONE);
@@ -218,7 +194,6 @@ class ConfigParityTest {
   }
 
   @Test
-  @StrimziParity("3.4 inter-broker listener name changed")
   void shouldRequireRestartWhenInterBrokerListenerChanges() {
     assertThat(
             withDesired("inter.broker.listener.name", "B")
@@ -229,10 +204,6 @@ class ConfigParityTest {
   }
 
   @Test
-  @StrimziParity({
-    "3.4 listener security protocol map changed",
-    "3.4 listener security protocol map from non-default"
-  })
   void shouldSetSecurityProtocolMapPerBroker() {
     String key = "listener.security.protocol.map";
     assertThat(withDesired(key, "A:SSL").withCurrent(key, "A:PLAINTEXT").brokerDiff().operations())
@@ -244,7 +215,6 @@ class ConfigParityTest {
   }
 
   @Test
-  @StrimziParity("3.4 more properties changed")
   void shouldListEveryChangedConfig() {
     ConfigDiff diff =
         withDesired("auto.create.topics.enable", "false")
@@ -256,16 +226,13 @@ class ConfigParityTest {
   }
 
   @Test
-  @StrimziParity("3.4 default property removed that is not at its default")
   void shouldRequireRestartWhenStaticConfigIsRemoved() {
     assertThat(withCurrent("log.retention.hours", "1").brokerDiff().restartKeys())
         .containsExactly("log.retention.hours");
   }
 
+  /** Differs from Strimzi. The value is set per broker, from each node's own properties file. */
   @Test
-  @StrimziParity(
-      value = "3.4 cluster-wide changed",
-      difference = "The value is set per broker, from each node's own properties file.")
   void shouldSetClusterWideKeysPerBroker() {
     assertThat(
             withDesired("min.insync.replicas", "1")
@@ -278,7 +245,6 @@ class ConfigParityTest {
   }
 
   @Test
-  @StrimziParity("3.4 properties of all scopes changed")
   void shouldSeparateDynamicAndReadOnlyChanges() {
     ConfigDiff diff =
         withDesired("min.insync.replicas", "2")
@@ -294,7 +260,6 @@ class ConfigParityTest {
   }
 
   @Test
-  @StrimziParity("3.4 metrics reporter configuration equal")
   void shouldIgnoreEqualValues() {
     assertThat(
             withDesired("metric.reporters", "a.B")
@@ -304,7 +269,6 @@ class ConfigParityTest {
   }
 
   @Test
-  @StrimziParity("3.4 per-broker dynamic configuration set, deleted, unchanged")
   void shouldSetKeepAndDeletePerBrokerConfig() {
     String key = "cordoned.log.dirs";
     allowOverwrite(key);
@@ -322,10 +286,10 @@ class ConfigParityTest {
         .containsExactly(new ConfigOperation.Delete(key, ConfigUpdateMode.PER_BROKER));
   }
 
+  /**
+   * Differs from Strimzi. An operator's override is reported as drift and changed only on request.
+   */
   @Test
-  @StrimziParity(
-      value = {"P29", "3.4 cluster-wide configuration set at a broker"},
-      difference = "An operator's override is reported as drift and changed only on request.")
   void shouldChangeBrokerOverrideOnlyOnRequest() {
     withCurrent(OVERRIDDEN, "1000", Source.DYNAMIC_BROKER);
     assertThat(brokerDiff().operations()).isEmpty();
@@ -337,12 +301,6 @@ class ConfigParityTest {
   }
 
   @Test
-  @StrimziParity({
-    "3.4 doubles are equal",
-    "3.4 doubles fail to convert",
-    "3.4 doubles are ignored when equal",
-    "3.4 doubles are updated when not equal"
-  })
   void shouldCompareNumbersByValue() {
     withCurrent("log.retention.bytes", "102400000");
     assertThat(withDesired("log.retention.bytes", "1.024E8").brokerDiff())

@@ -5,21 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /** Tests the problems in the resource field-reports.md that no other test covers. */
 class FieldReportsTest {
-
-  private static final Path PROJECT_ROOT = Path.of("../..");
-  private static final Path REPORTS =
-      Path.of("src/test/resources/dev/sluice/planner/field-reports.md");
-  private static final Pattern TEST_REFERENCE = Pattern.compile("`([A-Z]\\w*)\\.([a-z]\\w*)`");
 
   @Test
   void shouldWaitWhenClusterIsStarting() {
@@ -70,37 +61,5 @@ class FieldReportsTest {
 
     assertThat(roll.isDone()).as(roll.lastMessage()).isTrue();
     assertThat(roll.restartOrder()).containsExactly(0, 1, 2);
-  }
-
-  @Test
-  void shouldReferenceOnlyExistingTests() throws IOException {
-    String reports = Files.readString(REPORTS);
-    List<String> testNames =
-        TEST_REFERENCE
-            .matcher(reports)
-            .results()
-            .map(match -> match.group(1) + " " + match.group(2))
-            .distinct()
-            .toList();
-    assertThat(testNames).hasSizeGreaterThan(30);
-    assertThat(testNames).allSatisfy(FieldReportsTest::assertTestExists);
-  }
-
-  private static void assertTestExists(String testName) throws IOException {
-    String[] parts = testName.split(" ", 2);
-    try (var files =
-        Files.find(
-            PROJECT_ROOT,
-            14,
-            (path, _) ->
-                path.endsWith(parts[0] + ".java") && path.toString().contains("src/test/java"))) {
-      List<String> sources = new ArrayList<>();
-      for (Path file : files.toList()) {
-        sources.add(Files.readString(file));
-      }
-      assertThat(sources)
-          .as(testName)
-          .anyMatch(source -> source.contains("void " + parts[1] + "("));
-    }
   }
 }

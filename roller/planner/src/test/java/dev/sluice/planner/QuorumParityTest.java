@@ -30,53 +30,46 @@ class QuorumParityTest {
   }
 
   @Test
-  @StrimziParity("Q1")
   void shouldRestartLeaderOfThreeWhenFollowersAreCaughtUp() {
     assertThat(canRestart(quorum(3).voterLag(2, 500).voterLag(3, 300), 1)).isTrue();
   }
 
   @Test
-  @StrimziParity("Q2")
   void shouldRestartLeaderOfFourWhenFollowersAreCaughtUp() {
     assertThat(canRestart(quorum(4).voterLag(2, 500).voterLag(3, 300).voterLag(4, 300), 1))
         .isTrue();
   }
 
   @Test
-  @StrimziParity("Q3")
   void shouldBlockLeaderOfThreeWhenFollowerLags() {
     assertThat(canRestart(quorum(3).voterLag(2, 3_000), 1)).isFalse();
   }
 
   @Test
-  @StrimziParity("Q4")
   void shouldBlockLeaderOfFourWhenFollowerLags() {
     assertThat(canRestart(quorum(4).voterLag(2, 3_000), 1)).isFalse();
   }
 
   @Test
-  @StrimziParity("Q5")
   void shouldRestartLaggingVoter() {
     assertThat(canRestart(quorum(3).voterLag(2, 3_000), 2)).isTrue();
   }
 
   @Test
-  @StrimziParity("Q6")
   void shouldBlockVoterWhenAnotherLags() {
     assertThat(canRestart(quorum(3).voterLag(3, 3_000), 2)).isFalse();
   }
 
   @Test
-  @StrimziParity("Q7")
   void shouldBlockWhenAllTimestampsAreUnknown() {
     assertThat(canRestart(quorum(3).voterLag(1, -1).voterLag(2, -1).voterLag(3, -1), 2)).isFalse();
   }
 
+  /**
+   * Differs from Strimzi. Controller restarts wait until the quorum can be described, and the error
+   * is reported.
+   */
   @Test
-  @StrimziParity(
-      value = "Q8",
-      difference =
-          "Controller restarts wait until the quorum can be described, and the error is reported.")
   void shouldBlockWhenQuorumCannotBeDescribed() {
     MockCluster cluster = quorum(3).quorumUnavailable(true).outdated(2);
     assertThat(Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT).message())
@@ -85,7 +78,6 @@ class QuorumParityTest {
   }
 
   @Test
-  @StrimziParity("Q9")
   void shouldWarnWhenRestartingOnlyVoter() {
     MockCluster cluster = quorum(1).outdated(1);
     assertThat(Planner.decide(cluster.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT).message())
@@ -93,31 +85,26 @@ class QuorumParityTest {
   }
 
   @Test
-  @StrimziParity("Q10")
   void shouldRestartOneOfTwoVotersWhenOtherIsCaughtUp() {
     assertThat(canRestart(quorum(2), 1)).isTrue();
   }
 
   @Test
-  @StrimziParity("Q11")
   void shouldBlockOneOfTwoVotersWhenOtherLags() {
     assertThat(canRestart(quorum(2).voterLag(2, 3_000), 1)).isFalse();
   }
 
   @Test
-  @StrimziParity("Q12")
   void shouldNotCountVoterWithUnknownTimestamp() {
     assertThat(canRestart(quorum(3).voterLag(3, -1), 2)).isFalse();
   }
 
   @Test
-  @StrimziParity("Q13")
   void shouldBlockWithoutLeader() {
     assertThat(canRestart(quorum(3).noLeader(), 2)).isFalse();
   }
 
   @Test
-  @StrimziParity("Q14")
   void shouldUseFetchTimeoutOfQuorum() {
     assertThat(canRestart(quorum(3).quorum(quorumWithLag(50)), 2)).isTrue();
     assertThat(canRestart(quorum(3).quorum(quorumWithLag(150)), 2)).isFalse();

@@ -55,26 +55,22 @@ class RollOrderParityTest {
   }
 
   @Test
-  @StrimziParity("P01")
   void shouldRestartBrokersInIdOrder() {
     assertThat(RollTestDriver.run(brokers()).restartOrder()).containsExactly(0, 1, 2, 3, 4);
   }
 
   @Test
-  @StrimziParity("P02")
   void shouldRestartActiveControllerLast() {
     assertThat(RollTestDriver.run(controllers()).restartOrder()).containsExactly(0, 1, 3, 4, 2);
   }
 
   @Test
-  @StrimziParity("P03")
   void shouldRestartControllersBeforeBrokers() {
     assertThat(RollTestDriver.run(brokersAndControllers()).restartOrder())
         .containsExactly(4, 5, 3, 0, 1, 2);
   }
 
   @Test
-  @StrimziParity("P04")
   void shouldHaltWhenBrokerRestartTimesOut() {
     RollTestDriver roll = RollTestDriver.run(brokers().neverReadyAgain(0));
     assertThat(roll.restartOrder()).containsExactly(0);
@@ -82,12 +78,12 @@ class RollOrderParityTest {
     assertThat(roll.lastMessage()).contains("node 0 did not become ready after its restart");
   }
 
+  /**
+   * Differs from Strimzi. Each later run restarts the failed node once more, and no other node
+   * until it is healthy.
+   */
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
-  @StrimziParity(
-      value = {"P05", "P06"},
-      difference =
-          "Each later run restarts the failed node once more, and no other node until it is healthy.")
   void shouldRestartUnreadyBrokerFirstAndStayHaltedOnResume(int unreadyNodeId) {
     MockCluster cluster = brokers().notReady(unreadyNodeId).neverReadyAgain(unreadyNodeId);
     RollTestDriver first = RollTestDriver.run(cluster);
@@ -97,11 +93,11 @@ class RollOrderParityTest {
     assertThat(second.haltReason()).isInstanceOf(HaltReason.RestartFailed.class);
   }
 
+  /**
+   * Differs from Strimzi. An unready controller restarts first, even if it is the active one, so an
+   * existing failure halts the roll before healthy nodes are restarted.
+   */
   @Test
-  @StrimziParity(
-      value = "P07",
-      difference =
-          "An unready controller restarts first, even if it is the active one, so an existing failure halts the roll before healthy nodes are restarted.")
   void shouldRestartUnreadyActiveControllerFirst() {
     RollTestDriver roll = RollTestDriver.run(controllers().notReady(2).neverReadyAgain(2));
     assertThat(roll.restartOrder()).containsExactly(2);
@@ -109,8 +105,8 @@ class RollOrderParityTest {
     assertThat(roll.resume().finish().restartOrder()).containsExactly(2);
   }
 
+  /** Differs from Strimzi. See P07. */
   @Test
-  @StrimziParity(value = "P08", difference = "See P07.")
   void shouldRestartUnreadyActiveCombinedNodeFirst() {
     RollTestDriver roll = RollTestDriver.run(combined().notReady(2).neverReadyAgain(2));
     assertThat(roll.restartOrder()).containsExactly(2);
@@ -118,30 +114,29 @@ class RollOrderParityTest {
   }
 
   @Test
-  @StrimziParity("P09")
   void shouldSupportNonConsecutiveNodeIds() {
     MockCluster cluster =
         MockCluster.create().controllers(10, 200, 30, 400, 500).activeController(30).allOutdated();
     assertThat(RollTestDriver.run(cluster).restartOrder()).containsExactly(10, 200, 400, 500, 30);
   }
 
+  /**
+   * Differs from Strimzi. A node that cannot be observed is in the unknown state and is not
+   * force-restarted.
+   */
   @Test
-  @StrimziParity(
-      value = "P10",
-      difference =
-          "A node that cannot be observed is in the unknown state and is not force-restarted.")
   void shouldNotRestartBrokerInUnknownState() {
     assertUnknownNodeIsNotRestarted(brokers());
   }
 
+  /** Differs from Strimzi. See P10. */
   @Test
-  @StrimziParity(value = "P11", difference = "See P10.")
   void shouldNotRestartCombinedNodeInUnknownState() {
     assertUnknownNodeIsNotRestarted(combined());
   }
 
+  /** Differs from Strimzi. See P10. */
   @Test
-  @StrimziParity(value = "P12", difference = "See P10.")
   void shouldNotRestartControllerInUnknownState() {
     assertUnknownNodeIsNotRestarted(controllers());
   }
@@ -154,11 +149,11 @@ class RollOrderParityTest {
             "node 1 could not be checked for pending changes: cannot read the process status");
   }
 
+  /**
+   * Differs from Strimzi. The quorum is described once for all nodes. Restarts wait while that
+   * request fails.
+   */
   @Test
-  @StrimziParity(
-      value = "P13",
-      difference =
-          "The quorum is described once for all nodes. Restarts wait while that request fails.")
   void shouldWaitWhileQuorumIsUnknown() {
     RollTestDriver roll = rollWithTransientQuorumFailure(brokersAndControllers());
     assertThat(roll.decisions.getFirst().message())
@@ -167,7 +162,6 @@ class RollOrderParityTest {
   }
 
   @Test
-  @StrimziParity("P14")
   void shouldKeepOrderAfterTransientQuorumFailure() {
     assertThat(rollWithTransientQuorumFailure(controllers()).restartOrder())
         .containsExactly(0, 1, 3, 4, 2);
@@ -181,24 +175,23 @@ class RollOrderParityTest {
         (liveCluster, _) -> liveCluster.quorumUnavailable(false));
   }
 
+  /**
+   * Differs from Strimzi. The runtime closes the Admin clients, so a failure to close one does not
+   * affect planning.
+   */
   @Test
-  @StrimziParity(
-      value = "P15",
-      difference =
-          "The runtime closes the Admin clients, so a failure to close one does not affect planning.")
   void shouldRestartResponsiveBrokersInOrder() {
     assertThat(RollTestDriver.run(brokers()).restartOrder()).containsExactly(0, 1, 2, 3, 4);
   }
 
+  /** Differs from Strimzi. See P15. */
   @Test
-  @StrimziParity(value = "P16", difference = "See P15.")
   void shouldRestartResponsiveControllersInOrder() {
     assertThat(RollTestDriver.run(controllers().activeController(3)).restartOrder())
         .containsExactly(0, 1, 2, 4, 3);
   }
 
   @Test
-  @StrimziParity("P17")
   void shouldDeferTemporarilyBlockedBroker() {
     MockCluster cluster = brokers().topic("orders", 1, replicas(1, 2), 1);
     RollTestDriver roll =
@@ -217,7 +210,6 @@ class RollOrderParityTest {
   }
 
   @Test
-  @StrimziParity("P18")
   void shouldRestartDeferredCombinedNodeBeforeActiveController() {
     MockCluster cluster = combined().topic("orders", 1, replicas(1, 2), 1);
     RollTestDriver roll =
@@ -235,7 +227,6 @@ class RollOrderParityTest {
   }
 
   @Test
-  @StrimziParity("P19")
   void shouldDeferControllerUntilOtherVotersCatchUp() {
     RollTestDriver roll =
         RollTestDriver.run(
@@ -255,13 +246,11 @@ class RollOrderParityTest {
   }
 
   @Test
-  @StrimziParity("P20")
   void shouldHaltAndReportPartitionWhenBrokerStaysBlocked() {
     assertHaltsOnBlockedNode(brokers(), List.of(0, 2, 3, 4));
   }
 
   @Test
-  @StrimziParity("P21")
   void shouldHaltAndReportPartitionWhenCombinedNodeStaysBlocked() {
     assertHaltsOnBlockedNode(combined(), List.of(0, 3, 4));
   }
@@ -280,7 +269,6 @@ class RollOrderParityTest {
   }
 
   @Test
-  @StrimziParity("P22")
   void shouldNotRestartActiveControllerNeededForMajority() {
     MockCluster cluster =
         MockCluster.create()
@@ -294,10 +282,10 @@ class RollOrderParityTest {
         .contains("node 2 is needed by the quorum: of 5 voters only {0, 1, 2} are caught up");
   }
 
+  /**
+   * Differs from Strimzi. A restart may load a destructive config change, so it needs an exemption.
+   */
   @Test
-  @StrimziParity(
-      value = {"P23", "P24", "P25"},
-      difference = "A restart may load a destructive config change, so it needs an exemption.")
   void shouldRestartNodeWithUnreadableConfigOnlyWhenExempted() {
     assertThat(RollTestDriver.run(brokers().configUnreadable(true, 1)).restartOrder())
         .containsExactly(0, 2, 3, 4);
@@ -311,10 +299,10 @@ class RollOrderParityTest {
         .containsExactly(0, 1, 3, 4, 2);
   }
 
+  /**
+   * Differs from Strimzi. Sluice retries reading the configuration instead of restarting the node.
+   */
   @Test
-  @StrimziParity(
-      value = "P26",
-      difference = "Sluice retries reading the configuration instead of restarting the node.")
   void shouldNotRestartBecauseConfigIsUnreadable() {
     MockCluster cluster =
         MockCluster.create().controllers(0, 1, 2).activeController(2).configUnreadable(true, 2);
@@ -326,7 +314,6 @@ class RollOrderParityTest {
   }
 
   @Test
-  @StrimziParity("P27")
   void shouldApplyDynamicUpdateWithoutRestart() {
     MockCluster cluster =
         MockCluster.create().brokers(0, 1, 2).combined(3, 4, 5).controllers(6, 7, 8);
@@ -340,7 +327,6 @@ class RollOrderParityTest {
   }
 
   @Test
-  @StrimziParity("P28")
   void shouldPreserveScopeOfConfigOperations() {
     ConfigOperation perBroker =
         new ConfigOperation.Delete("log.retention.ms", ConfigUpdateMode.PER_BROKER);
@@ -351,11 +337,11 @@ class RollOrderParityTest {
         .isEqualTo(new RequiredAction.Reconfigure(List.of(CONFIG_UPDATE, perBroker)));
   }
 
+  /**
+   * Differs from Strimzi. An update that does not take effect is attempted three times, and then
+   * the node is restarted. If the config still differs, the roll halts.
+   */
   @Test
-  @StrimziParity(
-      value = "P30",
-      difference =
-          "An update that does not take effect is attempted three times, and then the node is restarted. If the config still differs, the roll halts.")
   void shouldRestartThenHaltWhenReconfigurationHasNoEffect() {
     RollTestDriver roll =
         RollTestDriver.run(
@@ -369,11 +355,11 @@ class RollOrderParityTest {
     assertThat(roll.lastMessage()).contains("had no effect: compression.type");
   }
 
+  /**
+   * Differs from Strimzi. Running nodes are not restarted without an active controller, because
+   * brokers could not register again.
+   */
   @Test
-  @StrimziParity(
-      value = "P31",
-      difference =
-          "Running nodes are not restarted without an active controller, because brokers could not register again.")
   void shouldNotRestartWhenAllControllersReportNoLeader() {
     RollTestDriver roll =
         RollTestDriver.run(
@@ -383,7 +369,6 @@ class RollOrderParityTest {
   }
 
   @Test
-  @StrimziParity("P32")
   void shouldNotRestartControllerWithoutCaughtUpMajority() {
     MockCluster cluster =
         MockCluster.create().controllers(0, 1, 2).activeController(0).allOutdated();
@@ -393,11 +378,11 @@ class RollOrderParityTest {
     assertThat(roll.lastMessage()).contains("of 3 voters only {} are caught up");
   }
 
+  /**
+   * Differs from Strimzi. Sluice reports the partition or quorum that blocks the roll, as well as
+   * the restart order.
+   */
   @Test
-  @StrimziParity(
-      value = "P33",
-      difference =
-          "Sluice reports the partition or quorum that blocks the roll, as well as the restart order.")
   void shouldReportRootCauseWhenActiveControllerWaitsForBlockedNode() {
     RollTestDriver roll = RollTestDriver.run(combined().topic("orders", 1, replicas(3, 9), 3));
     assertThat(roll.restartOrder()).containsExactly(0, 1, 4);
@@ -407,7 +392,6 @@ class RollOrderParityTest {
   }
 
   @Test
-  @StrimziParity("P34")
   void shouldRollOtherNodesWhileBrokerRecovers() {
     RollTestDriver roll = RollTestDriver.run(brokersAndControllers().recovering(0, 10, 100));
     assertThat(roll.restartOrder()).containsExactly(4, 5, 3, 1, 2);
@@ -415,7 +399,6 @@ class RollOrderParityTest {
   }
 
   @Test
-  @StrimziParity("P35")
   void shouldRollOtherControllersWhileOneRecovers() {
     MockCluster cluster =
         MockCluster.create().controllers(0, 1, 2).activeController(2).allOutdated();
@@ -424,11 +407,11 @@ class RollOrderParityTest {
     assertThat(roll.lastMessage()).contains("node 0 is recovering");
   }
 
+  /**
+   * Differs from Strimzi. Brokers that pass the safety checks are restarted while a combined node
+   * recovers.
+   */
   @Test
-  @StrimziParity(
-      value = "P36",
-      difference =
-          "Brokers that pass the safety checks are restarted while a combined node recovers.")
   void shouldRollBrokersWhileCombinedNodeRecovers() {
     MockCluster cluster =
         MockCluster.create().brokers(0, 1, 2).combined(3, 4, 5).activeController(3).allOutdated();
@@ -437,7 +420,6 @@ class RollOrderParityTest {
   }
 
   @Test
-  @StrimziParity("P37")
   void shouldRestartOnlyOnceWhenNodeStaysUnready() {
     MockCluster cluster = MockCluster.create().brokers(0, 1).notReady(0).neverReadyAgain(0);
     RollTestDriver roll = RollTestDriver.run(cluster);
@@ -445,11 +427,11 @@ class RollOrderParityTest {
     assertThat(roll.haltReason()).isInstanceOf(HaltReason.RestartFailed.class);
   }
 
+  /**
+   * Differs from Strimzi. If the agent is unreachable, an unready node may be in log recovery. It
+   * is not restarted, because that could discard hours of recovery work.
+   */
   @Test
-  @StrimziParity(
-      value = "P38",
-      difference =
-          "If the agent is unreachable, an unready node may be in log recovery. It is not restarted, because that could discard hours of recovery work.")
   void shouldNotRestartUnreadyNodeWhenAgentIsUnreachable() {
     RollTestDriver roll = RollTestDriver.run(brokers().notReady(0).agentUnavailable(0));
     assertThat(roll.restartOrder()).containsExactly(1, 2, 3, 4);
@@ -457,26 +439,25 @@ class RollOrderParityTest {
         .contains("log recovery cannot be ruled out: the agent is unreachable");
   }
 
+  /**
+   * Differs from Strimzi. A failure to read readiness blocks only that node, and the roll
+   * continues.
+   */
   @Test
-  @StrimziParity(
-      value = "P39",
-      difference = "A failure to read readiness blocks only that node, and the roll continues.")
   void shouldBlockOnlyNodeWithUnknownReadiness() {
     assertThat(RollTestDriver.run(brokers().platformUnavailable(4)).restartOrder())
         .containsExactly(0, 1, 2, 3);
   }
 
+  /** Differs from Strimzi. Dedicated controllers restart before combined nodes. */
   @Test
-  @StrimziParity(value = "P40", difference = "Dedicated controllers restart before combined nodes.")
   void shouldRestartControllersThenCombinedNodesThenBrokers() {
     assertThat(RollTestDriver.run(allRoles()).restartOrder())
         .containsExactly(7, 8, 3, 4, 5, 6, 0, 1, 2);
   }
 
+  /** Differs from Strimzi. See P40. Unready nodes restart first, in the same role order. */
   @Test
-  @StrimziParity(
-      value = "P41",
-      difference = "See P40. Unready nodes restart first, in the same role order.")
   void shouldRestartUnreadyNodesFirstRegardlessOfRole() {
     assertThat(RollTestDriver.run(allRoles().notReady(1, 4, 7)).restartOrder())
         .containsExactly(7, 4, 1, 8, 3, 5, 6, 0, 2);
@@ -485,7 +466,6 @@ class RollOrderParityTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"CrashLoopBackOff", "ImagePullBackOff", "ContainerCreating", "InvalidImageName"})
-  @StrimziParity("P42")
   void shouldHaltWhenUpToDateNodeCannotStart(String reason) {
     RollTestDriver roll =
         RollTestDriver.run(
@@ -495,13 +475,13 @@ class RollOrderParityTest {
     assertThat(roll.lastMessage()).contains(reason);
   }
 
+  /**
+   * Differs from Strimzi. Nodes that are down restart first, so a bad revision is detected before
+   * it affects a healthy node.
+   */
   @ParameterizedTest
   @ValueSource(
       strings = {"CrashLoopBackOff", "ImagePullBackOff", "ContainerCreating", "InvalidImageName"})
-  @StrimziParity(
-      value = "P43",
-      difference =
-          "Nodes that are down restart first, so a bad revision is detected before it affects a healthy node.")
   void shouldRestartOutdatedNodeFirstWhenItCannotStart(String reason) {
     RollTestDriver roll = RollTestDriver.run(brokers().notRunning(reason, 3));
     assertThat(roll.restartOrder()).containsExactly(3, 0, 1, 2, 4);

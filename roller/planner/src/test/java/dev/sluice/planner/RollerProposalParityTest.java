@@ -34,7 +34,6 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 restart: manual roll of brokers and controllers")
   void shouldRestartEachNodeOnceOnRequest() {
     RollTestDriver roll =
         RollTestDriver.run(
@@ -45,7 +44,6 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 restart: manual roll of combined nodes")
   void shouldRestartCombinedNodesSinglyWithActiveControllerLast() {
     RollTestDriver roll =
         RollTestDriver.run(
@@ -57,7 +55,6 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 restart: broker with no topic")
   void shouldRestartBrokerWithoutPartitions() {
     MockCluster cluster = MockCluster.create().brokers(0, 1, 2).requestRestart("now", 0);
     assertThat(RollTestDriver.run(cluster.topic("a", 2, replicas(1, 2, 3), 1)).restartOrder())
@@ -65,7 +62,6 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 restart: unready node first in a manual roll")
   void shouldRestartUnreadyNodeFirstOnRequest() {
     RollTestDriver roll =
         RollTestDriver.run(
@@ -74,7 +70,6 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 restart: stopped nodes with an old revision")
   void shouldStartStoppedControllersTogetherBeforeOtherNodes() {
     MockCluster cluster =
         MockCluster.create()
@@ -97,7 +92,6 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 restart: unresponsive nodes in role order")
   void shouldRestartUnresponsiveNodesInRoleOrder() {
     MockCluster cluster =
         MockCluster.create().brokers(0).combined(1).controllers(2, 3, 4, 5).activeController(3);
@@ -108,7 +102,6 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 restart: non-dynamic configuration")
   void shouldRestartWhenReadOnlyConfigChanges() {
     RollTestDriver roll =
         RollTestDriver.run(MockCluster.create().brokers(0, 1).readOnlyKeys(1, "log.dirs"));
@@ -118,7 +111,6 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 restart: dynamic configuration failing three times, then restart")
   void shouldRestartAfterThreeFailedReconfigurations() {
     RollTestDriver roll =
         RollTestDriver.run(
@@ -130,10 +122,10 @@ class RollerProposalParityTest {
     assertThat(roll.restartOrder()).containsExactly(0);
   }
 
+  /**
+   * Differs from Strimzi. Sluice retries reading the configuration instead of restarting the node.
+   */
   @Test
-  @StrimziParity(
-      value = "3.7 restart: describing the configuration failing, then restart",
-      difference = "Sluice retries reading the configuration instead of restarting the node.")
   void shouldNotRestartWhenConfigCannotBeDescribed() {
     assertThat(
             RollTestDriver.run(MockCluster.create().brokers(0).configUnreadable(true, 0))
@@ -141,10 +133,8 @@ class RollerProposalParityTest {
         .isEmpty();
   }
 
+  /** Differs from Strimzi. The roll halts after one restart if the same reason persists. */
   @Test
-  @StrimziParity(
-      value = "3.7 restart: more than three restarts end the roll",
-      difference = "The roll halts after one restart if the same reason persists.")
   void shouldHaltWhenReasonPersistsAfterRestart() {
     RollTestDriver roll =
         RollTestDriver.run(MockCluster.create().brokers(0, 1).allOutdated().keepsRevision(0));
@@ -183,11 +173,11 @@ class RollerProposalParityTest {
     assertThat(secondRoll.haltReason()).isInstanceOf(HaltReason.TooManyRestarts.class);
   }
 
+  /**
+   * Differs from Strimzi. A ready node is restarted. An unready node is not, because it may be in
+   * log recovery.
+   */
   @Test
-  @StrimziParity(
-      value = "3.7 restart: agent unreachable still rolls",
-      difference =
-          "A ready node is restarted. An unready node is not, because it may be in log recovery.")
   void shouldRestartReadyNodeWhenAgentIsUnreachable() {
     assertThat(
             RollTestDriver.run(dedicatedControllerCluster().allOutdated().agentUnavailable(0, 1, 2))
@@ -196,7 +186,6 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 restart: two-node quorum")
   void shouldRollTwoVoterQuorumWithActiveControllerLast() {
     assertThat(
             RollTestDriver.run(
@@ -205,11 +194,11 @@ class RollerProposalParityTest {
         .containsExactly(2, 1);
   }
 
+  /**
+   * Differs from Strimzi. The lagging voter may restart, because the other voter has all committed
+   * records.
+   */
   @Test
-  @StrimziParity(
-      value = "3.7 restart: two-node quorum with one behind",
-      difference =
-          "The lagging voter may restart, because the other voter has all committed records.")
   void shouldRestartOnlyLaggingVoterOfTwo() {
     RollTestDriver roll =
         RollTestDriver.run(
@@ -223,14 +212,12 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 restart: single-node quorum")
   void shouldRollSingleVoterQuorum() {
     assertThat(RollTestDriver.run(MockCluster.create().controllers(1).allOutdated()).restartOrder())
         .containsExactly(1);
   }
 
   @Test
-  @StrimziParity("3.7 no restart: no reason")
   void shouldNotRestartWithoutReason() {
     RollTestDriver roll = RollTestDriver.run(dedicatedControllerCluster());
     assertThat(roll.decisions).hasSize(1);
@@ -238,7 +225,6 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 no restart: not ready after its restart")
   void shouldHaltWhenNodeIsNotReadyAfterRestart() {
     RollTestDriver roll =
         RollTestDriver.run(dedicatedControllerCluster().outdated(0, 1).neverReadyAgain(0));
@@ -246,17 +232,17 @@ class RollerProposalParityTest {
     assertThat(roll.haltReason()).isInstanceOf(HaltReason.RestartFailed.class);
   }
 
+  /**
+   * Differs from Strimzi. An unready node that is known not to be in log recovery is restarted
+   * once.
+   */
   @Test
-  @StrimziParity(
-      value = "3.7 no restart: not ready without reason",
-      difference = "An unready node that is known not to be in log recovery is restarted once.")
   void shouldRestartUnreadyNodeOnce() {
     assertThat(RollTestDriver.run(dedicatedControllerCluster().notReady(0)).restartOrder())
         .containsExactly(0);
   }
 
   @Test
-  @StrimziParity("3.7 no restart: quorum check failed")
   void shouldNotRestartControllerNeededForMajority() {
     RollTestDriver roll =
         RollTestDriver.run(
@@ -266,7 +252,6 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 no restart: availability failed")
   void shouldNotRestartBrokerWhenAtMinIsr() {
     assertThat(
             RollTestDriver.run(
@@ -278,7 +263,6 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 no restart: quorum or availability failed, combined")
   void shouldApplyQuorumAndIsrChecksToCombinedNode() {
     MockCluster quorum =
         MockCluster.create().combined(0, 1, 2).activeController(0).requestRestart("now", 1);
@@ -290,7 +274,6 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 no restart: broker in recovery")
   void shouldNotRestartBrokerInLogRecovery() {
     assertThat(
             RollTestDriver.run(
@@ -300,7 +283,6 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 no restart: controller in recovery")
   void shouldNotRestartControllerInLogRecovery() {
     assertThat(
             RollTestDriver.run(
@@ -310,7 +292,6 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 no restart: even quorum with two behind")
   void shouldNotRestartCaughtUpVoterWhenTwoOfFourLag() {
     MockCluster cluster =
         MockCluster.create().controllers(0, 1, 2, 3).activeController(0).requestRestart("now", 1);
@@ -319,7 +300,6 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 no restart: invalid timestamps")
   void shouldNotRestartControllerWhenTimestampsAreUnknown() {
     MockCluster cluster =
         dedicatedControllerCluster()
@@ -331,7 +311,6 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 no restart: invalid leader")
   void shouldNotRestartWhenQuorumHasNoLeader() {
     assertThat(
             RollTestDriver.run(dedicatedControllerCluster().allOutdated().noLeader())
@@ -340,7 +319,6 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 no restart: the Admin client cannot be created")
   void shouldNotRestartWhenClusterIsUnreachable() {
     MockCluster cluster =
         dedicatedControllerCluster()
@@ -350,11 +328,11 @@ class RollerProposalParityTest {
     assertThat(RollTestDriver.run(cluster).restartOrder()).isEmpty();
   }
 
+  /**
+   * Differs from Strimzi. Sluice has no such option. A node can be excluded from the roll entirely,
+   * which is reported.
+   */
   @Test
-  @StrimziParity(
-      value = "3.7 no restart: reconfiguration disallowed",
-      difference =
-          "Sluice has no such option. A node can be excluded from the roll entirely, which is reported.")
   void shouldReportSkippedNodeWithoutChangingIt() {
     RollTestDriver roll =
         RollTestDriver.run(
@@ -366,7 +344,6 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 no restart: dynamic configuration only")
   void shouldNotRestartWhenReconfigurationSucceeds() {
     RollTestDriver roll =
         RollTestDriver.run(dedicatedControllerCluster().pendingUpdates(0, CONFIG_UPDATE));
@@ -374,10 +351,8 @@ class RollerProposalParityTest {
     assertThat(roll.reconfigurations).containsExactly(List.of(0));
   }
 
+  /** Differs from Strimzi. Batches of equal size are ordered by their lowest node ID. */
   @Test
-  @StrimziParity(
-      value = "3.7 batches: three racks of two brokers",
-      difference = "Batches of equal size are ordered by their lowest node ID.")
   void shouldBatchBrokersOfSameRack() {
     MockCluster cluster =
         MockCluster.create()
@@ -392,7 +367,6 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 batches: combined nodes one at a time")
   void shouldNotBatchCombinedNodes() {
     MockCluster cluster =
         MockCluster.create().combined(3, 4, 5, 6, 7, 8).activeController(3).allOutdated();
@@ -402,7 +376,6 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 batches: one partition at min ISR")
   void shouldReportBrokersBlockedByPartitionAtMinIsr() {
     MockCluster cluster = MockCluster.create().brokers(3, 4, 5, 6, 7, 8).allOutdated();
     addRackAwareTopics(cluster);
@@ -416,11 +389,11 @@ class RollerProposalParityTest {
         .contains("node 4 is needed");
   }
 
+  /**
+   * Differs from Strimzi. Brokers that share a partition can restart together if min ISR and {@code
+   * minIsrMargin} allow it.
+   */
   @Test
-  @StrimziParity(
-      value = "3.7 cells: no two replicas of one partition",
-      difference =
-          "Brokers that share a partition can restart together if min ISR and `minIsrMargin` allow it.")
   void shouldBatchReplicasOfOnePartitionOnlyWithSlack() {
     MockCluster withoutSlack = MockCluster.create().brokers(0, 1, 2).allOutdated();
     assertThat(
@@ -437,7 +410,6 @@ class RollerProposalParityTest {
   }
 
   @Test
-  @StrimziParity("3.7 cells: a broker without replicas fits anywhere")
   void shouldAddBrokerWithoutReplicasToLargestBatch() {
     MockCluster cluster = MockCluster.create().brokers(0, 1, 2).allOutdated();
     assertThat(

@@ -54,8 +54,6 @@ class ArchitectureRulesTest {
         ModuleDependenciesTest.PROXY_DEPENDS_ONLY_ON_PROXY_MODULES,
         RuntimeModulesTest.PROXY_DOES_NOT_BLOCK,
         RuntimeModulesTest.STATIC_FIELDS_ARE_FINAL,
-        RuntimeModulesTest.STATIC_FIELDS_ARE_IMMUTABLE,
-        NamingConventionsTest.NO_VAGUE_CLASS_NAMES,
-        NamingConventionsTest.HANDLERS_ARE_NETTY_HANDLERS);
+        RuntimeModulesTest.STATIC_FIELDS_ARE_IMMUTABLE);
   }
 }

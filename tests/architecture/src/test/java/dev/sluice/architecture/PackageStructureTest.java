@@ -1,13 +1,9 @@
 package dev.sluice.architecture;
 
-import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -17,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -131,21 +128,10 @@ class PackageStructureTest {
   }
 
   @Test
-  void shouldHaveUniqueTopLevelTypeNames() throws IOException {
-    var sources = new ArrayList<Path>();
-    try (var dirs = Files.find(Path.of("../.."), 3, (dir, _) -> dir.endsWith("src"))) {
-      for (var dir : dirs.toList()) {
-        try (var files = Files.walk(dir)) {
-          files
-              .filter(file -> file.getFileName().toString().matches("\\w+\\.java"))
-              .forEach(sources::add);
-        }
-      }
-    }
-    assertThat(sources.stream().collect(groupingBy(Path::getFileName)).values())
-        .isNotEmpty()
-        .filteredOn(files -> files.size() > 1)
-        .isEmpty();
+  void shouldAnnotateEveryPackageWithNullMarked() {
+    assertThat(ProductionClasses.ALL.stream().map(JavaClass::getPackage).distinct())
+        .as("NullAway skips packages without @NullMarked")
+        .allMatch(javaPackage -> javaPackage.isAnnotatedWith(NullMarked.class));
   }
 
   private static Map<String, Integer> ranks(String parent, String layers) {

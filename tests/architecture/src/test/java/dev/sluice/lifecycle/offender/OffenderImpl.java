@@ -3,7 +3,7 @@ package dev.sluice.lifecycle.offender;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 
-/** Deliberately violates the purity and naming rules. Never executed. */
+/** Deliberately violates the purity rules. Never executed. */
 final class OffenderImpl {
 
   private OffenderImpl() {}

@@ -4,7 +4,7 @@ import dev.sluice.localcluster.LocalCluster;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Deliberately violates the runtime, dependency and naming rules. Never executed. */
+/** Deliberately violates the runtime and dependency rules. Never executed. */
 final class OffendingHandler {
 
   private static final AtomicInteger COUNT = new AtomicInteger();
