@@ -2,6 +2,7 @@ package dev.sluice.app.cli;
 
 import dev.sluice.app.cli.proxy.ConnectionsCommand;
 import dev.sluice.app.cli.proxy.DrainCommand;
+import dev.sluice.app.cli.proxy.LogLevelCommand;
 import dev.sluice.app.cli.proxy.ProxyCommand;
 import dev.sluice.app.cli.proxy.ProxyConfigOption;
 import dev.sluice.app.cli.proxy.ReloadCommand;
@@ -51,6 +52,7 @@ public final class CommandLineFactory {
         .addSubcommand(new SchemaCommand(terminal))
         .addSubcommand(new StatusCommand(terminal))
         .addSubcommand(new ConnectionsCommand(terminal))
+        .addSubcommand(new LogLevelCommand(terminal))
         .addSubcommand(new ReloadCommand(terminal))
         .addSubcommand(new DrainCommand(terminal))
         .addSubcommand(new StartCommand(terminal))
@@ -117,10 +119,8 @@ public final class CommandLineFactory {
             || e instanceof IOException
             || e instanceof UncheckedIOException;
     terminal.err().println(expected ? e.getMessage() : "Unexpected error: " + e);
-    if (debug) {
+    if (debug || !expected) {
       e.printStackTrace(terminal.err());
-    } else if (!expected) {
-      terminal.err().println("Run the command again with --debug to print the stack trace.");
     }
     return ExitStatus.FAILURE;
   }

@@ -20,6 +20,7 @@ import dev.sluice.proxy.cluster.ShutdownResult;
 import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.metrics.MetricDefinition;
 import dev.sluice.proxy.metrics.MetricDefinition.Label;
+import dev.sluice.proxy.net.UnexpectedErrors;
 import dev.sluice.takeover.TakeOverClient;
 import dev.sluice.takeover.TakeOverException;
 import dev.sluice.takeover.TakeOverServer;
@@ -206,11 +207,11 @@ public final class ProxyServer implements AutoCloseable {
       client.complete(proxy, management);
     } catch (TakeOverException e) {
       management.stopAccepting();
-      var _ =
+      UnexpectedErrors.watch(
           proxy
               .takeOver()
               .closeListeners()
-              .whenComplete((_, _) -> proxy.stop("the take-over failed", Duration.ZERO));
+              .whenComplete((_, _) -> proxy.stop("the take-over failed", Duration.ZERO)));
       awaitShutdown();
       throw e;
     }
@@ -263,7 +264,7 @@ public final class ProxyServer implements AutoCloseable {
   }
 
   private void reloadOnHangUp() {
-    var _ = started.thenRun(() -> reloader.reloadFile("SIGHUP"));
+    UnexpectedErrors.watch(started.thenRun(() -> reloader.reloadFile("SIGHUP")));
   }
 
   /**

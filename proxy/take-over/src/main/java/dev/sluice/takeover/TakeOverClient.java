@@ -6,6 +6,7 @@ import dev.sluice.proxy.TakeOverControl;
 import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.net.Transport;
+import dev.sluice.proxy.net.UnexpectedErrors;
 import dev.sluice.proxy.tls.AppliedCrls;
 import dev.sluice.proxy.upstream.BrokerHealth;
 import dev.sluice.takeover.TakeOverMessage.MessageType;
@@ -258,8 +259,9 @@ public final class TakeOverClient implements AutoCloseable {
     try {
       return stage.toCompletableFuture().get(PREPARE_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     } catch (ExecutionException e) {
-      var cause = e.getCause();
-      throw new TakeOverException(String.valueOf((cause == null ? e : cause).getMessage()));
+      var cause = Objects.requireNonNullElse(e.getCause(), e);
+      UnexpectedErrors.logStackTrace(cause);
+      throw new TakeOverException(String.valueOf(cause.getMessage()));
     } catch (TimeoutException _) {
       throw new TakeOverException(
           "The virtual clusters did not initialize within " + PREPARE_TIMEOUT.toSeconds() + "s.");

@@ -4,6 +4,7 @@ import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.TakeOverControl;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.net.Transport;
+import dev.sluice.proxy.net.UnexpectedErrors;
 import dev.sluice.takeover.TakeOverMessage.MessageType;
 import io.netty.channel.unix.FileDescriptor;
 import io.netty.channel.unix.Socket;
@@ -95,6 +96,7 @@ public final class TakeOverServer implements AutoCloseable {
       if (socket != null) {
         SocketDescriptors.close(socket);
       }
+      UnexpectedErrors.logStackTrace(e);
       LOG.atWarn().log("This process cannot be replaced with --take-over: {}", e.getMessage());
       return;
     }
@@ -263,6 +265,9 @@ public final class TakeOverServer implements AutoCloseable {
       connection.send(TakeOverMessage.refused(reason));
     } catch (IOException | OutOfMemoryError _) {
       // The new process fails when it finds the connection closed.
+    }
+    if (!(failure instanceof TakeOverException)) {
+      UnexpectedErrors.logStackTrace(failure);
     }
     LOG.atWarn()
         .log(

@@ -5,6 +5,7 @@ import dev.sluice.app.http.HttpServers;
 import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.lifecycle.Readiness;
 import dev.sluice.proxy.Proxy;
+import dev.sluice.proxy.net.UnexpectedErrors;
 import dev.sluice.proxy.tls.AppliedCrls;
 import dev.sluice.takeover.ManagementEndpoint;
 import io.javalin.Javalin;
@@ -86,7 +87,10 @@ public final class ManagementServer implements ManagementEndpoint, AutoCloseable
     long intervalMs = TrafficHistory.INTERVAL.toMillis();
     var _ =
         server.trafficSampler.scheduleWithFixedDelay(
-            server::sampleTraffic, intervalMs, intervalMs, TimeUnit.MILLISECONDS);
+            UnexpectedErrors.guard(server::sampleTraffic),
+            intervalMs,
+            intervalMs,
+            TimeUnit.MILLISECONDS);
     return server;
   }
 

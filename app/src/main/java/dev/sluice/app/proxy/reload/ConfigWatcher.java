@@ -1,6 +1,7 @@
 package dev.sluice.app.proxy.reload;
 
 import dev.sluice.app.proxy.reload.ReloadResult.Disposition;
+import dev.sluice.proxy.net.UnexpectedErrors;
 import dev.sluice.proxy.reload.ClusterChange;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
 import java.time.Duration;
@@ -113,7 +114,7 @@ public final class ConfigWatcher implements AutoCloseable {
 
     private void run(String trigger, long start, Duration retryDelay) {
       if (reloader.isWatchEnabled()) {
-        var _ =
+        UnexpectedErrors.watch(
             action
                 .apply(trigger)
                 .thenAccept(
@@ -125,7 +126,7 @@ public final class ConfigWatcher implements AutoCloseable {
                                 retryDelay.toMillis(),
                                 TimeUnit.MILLISECONDS);
                       }
-                    });
+                    }));
       }
     }
 

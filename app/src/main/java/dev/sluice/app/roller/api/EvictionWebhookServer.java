@@ -229,7 +229,9 @@ public final class EvictionWebhookServer implements AutoCloseable {
       sslContextFactory.reload(factory -> factory.setSslContext(context));
       LOG.atInfo().log("Reloaded the webhook certificate");
     } catch (Exception e) {
-      LOG.atWarn().log("Keeping the previous webhook certificate. {}", e.getMessage());
+      LOG.atWarn()
+          .setCause(e instanceof RuntimeException ? e : null)
+          .log("Keeping the previous webhook certificate. {}", e.getMessage());
     }
   }
 

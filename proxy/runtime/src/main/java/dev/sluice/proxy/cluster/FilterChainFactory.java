@@ -7,6 +7,7 @@ import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.filter.DefaultFilterKafkaClient;
 import dev.sluice.proxy.filter.FilterChain;
 import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.proxy.net.UnexpectedErrors;
 import dev.sluice.proxy.upstream.UpstreamCluster;
 import java.util.ArrayList;
 
@@ -36,6 +37,10 @@ final class FilterChainFactory {
         entries.add(createEntry(config, context, kafkaClient));
       } catch (Exception | Error e) {
         new FilterChain(entries).close();
+        if (!(e
+            instanceof IllegalArgumentException)) { // With this, a factory rejects its settings.
+          UnexpectedErrors.logStackTrace(e);
+        }
         throw initializationFailure(config, e);
       }
     }

@@ -431,6 +431,11 @@ public final class VirtualCluster {
     }
     boolean close = restart.equals(Optional.of(RestartMode.CLOSE_CONNECTIONS));
     var decision = SwitchDecision.choose(generations.get(current), generations.get(next), close);
+    LOG.atDebug()
+        .addKeyValue("virtualCluster", lifecycle().name())
+        .addKeyValue("generation", next)
+        .addKeyValue("mode", decision.mode())
+        .log("Prepared the new configuration: {}", decision.message());
     restarting = restart.isPresent();
     return handle(
         new LifecycleEvent.SwitchRequested(

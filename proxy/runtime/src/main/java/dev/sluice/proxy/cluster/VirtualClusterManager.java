@@ -20,8 +20,8 @@ import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.drain.DrainReport;
 import dev.sluice.proxy.listener.ListenerRegistries;
-import dev.sluice.proxy.net.ControlExecutor;
 import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.proxy.net.UnexpectedErrors;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -348,12 +348,7 @@ public final class VirtualClusterManager {
               "Reporting unready and serving for another {} (shutdown.delay) before shutting down",
               DurationFormat.format(delay));
       var _ =
-          proxy
-              .controlExecutor()
-              .schedule(
-                  () -> ControlExecutor.runGuarded(this::shutdown),
-                  delay.toMillis(),
-                  TimeUnit.MILLISECONDS);
+          proxy.controlExecutor().schedule(this::shutdown, delay.toMillis(), TimeUnit.MILLISECONDS);
     }
   }
 
@@ -384,7 +379,8 @@ public final class VirtualClusterManager {
     for (var cluster : clusters.values()) {
       var deadline = Collections.min(List.of(cluster.drainDeadline(), hardLimit));
       cluster.handle(new LifecycleEvent.ShutdownRequested(deadline));
-      var _ = cluster.activeDrainReport().thenAccept(report -> report.ifPresent(this::onDrained));
+      UnexpectedErrors.watch(
+          cluster.activeDrainReport().thenAccept(report -> report.ifPresent(this::onDrained)));
     }
     maybeCompleteStartupOrShutdown();
   }
@@ -398,6 +394,7 @@ public final class VirtualClusterManager {
         clusters.values().stream()
             .map(cluster -> cluster.whenReleased().toCompletableFuture())
             .toArray(CompletableFuture<?>[]::new);
-    var _ = CompletableFuture.allOf(released).whenComplete((_, _) -> onShutdownComplete.run());
+    UnexpectedErrors.watch(
+        CompletableFuture.allOf(released).whenComplete((_, _) -> onShutdownComplete.run()));
   }
 }

@@ -32,6 +32,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.spi.LoggingEventBuilder;
 
 /**
  * A client connection together with the broker connection that serves it, as its generation and the
@@ -45,7 +48,8 @@ import org.jspecify.annotations.Nullable;
  * event loop.
  */
 public final class ClientConnection implements ConnectionOwner, GracefulClose.Listener {
-  private final long id;
+
+  private static final Logger LOG = LoggerFactory.getLogger(ClientConnection.class);
   private final long connectedAtMs;
   private final GatewayEndpoint endpoint;
   private final ConnectionState state;
@@ -70,7 +74,6 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
       AcceptedConnection accepted) {
     this.registry = registry;
     this.endpoint = endpoint;
-    id = registry.context().proxy().connectionIds().getAsLong();
     connectedAtMs = registry.context().proxy().clock().millis();
     state = new ConnectionState(registry.context(), endpoint, accepted, this);
     path = new ForwardingPath(state);
@@ -80,6 +83,11 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
 
   /** Applies the limits and the trust settings. Returns false if a limit closed the connection. */
   boolean admit() {
+    state
+        .withLogKeys(LOG.atDebug())
+        .addKeyValue("gateway", endpoint.gateway().name())
+        .addKeyValue("port", state.localPort())
+        .log("Accepted connection");
     if (!setup.acquirePermit()) {
       return false;
     }
@@ -107,8 +115,9 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
     return path.clientInfo().identity();
   }
 
-  public String virtualCluster() {
-    return state.context().name();
+  /** See {@link ConnectionState#withLogKeys}. */
+  public LoggingEventBuilder withLogKeys(LoggingEventBuilder event) {
+    return state.withLogKeys(event);
   }
 
   public ClientRoute route() {
@@ -123,7 +132,7 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
     var nodeId = state.nodeId();
     var client = path.clientInfo();
     return new ConnectionInfo(
-        id,
+        state.id(),
         state.remoteAddress(),
         client.identity(),
         client.clientId(),
@@ -263,14 +272,14 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
 
   /** Predicts what a generation and its trust settings would do to this connection. */
   public ConnectionImpact predict(TrustPolicy policy, Successor successor) {
-    return findDistrust(policy)
-        .or(
-            () ->
-                policy.endpoints().successorOf(endpoint).isEmpty()
-                    ? Optional.of(endpoint.gateway() + " is removed")
-                    : Optional.empty())
-        .map(ConnectionImpact::disconnect)
-        .orElseGet(() -> decide(successor));
+    var distrust = findDistrust(policy);
+    if (distrust.isPresent()) {
+      return ConnectionImpact.disconnect(distrust.get());
+    }
+    if (policy.endpoints().successorOf(endpoint).isEmpty()) {
+      return ConnectionImpact.disconnect(endpoint.gateway() + " is removed");
+    }
+    return decide(successor);
   }
 
   /**
@@ -321,6 +330,11 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
 
   @Override
   public void onServed() {
+    state
+        .withLogKeys(LOG.atDebug())
+        .addKeyValue("clientId", path.clientInfo().clientId())
+        .addKeyValue("software", identity().softwareName().orElse(""))
+        .log("Served the first request");
     registry.onFirstResponse(this);
   }
 
@@ -369,6 +383,13 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
     end(false, expectsResponses ? path.inFlight().size() : 0);
     setup.releasePermit();
     registry.onClosed(this, cause);
+    state
+        .withLogKeys(LOG.atDebug())
+        .addKeyValue("cause", cause.label())
+        .addKeyValue("inFlight", path.closer().inFlightCount())
+        .addKeyValue("requestBytes", state.requestBytes())
+        .addKeyValue("responseBytes", state.responseBytes())
+        .log("Connection ended");
   }
 
   // Visible for testing.
@@ -385,6 +406,7 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
 
     @Override
     public void onSwitched() {
+      state.withLogKeys(LOG.atDebug()).log("Switched to the new configuration");
       var previous = registry;
       registry = next;
       next.onSwitchedIn(ClientConnection.this);
@@ -396,6 +418,7 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
 
     @Override
     public void onSwitchFailed(DrainDeadline deadline) {
+      state.withLogKeys(LOG.atDebug()).log("Cannot keep the connection after all");
       markClosing();
       if (!registry.onSwitchFailed(ClientConnection.this)) {
         closeBy(deadline);

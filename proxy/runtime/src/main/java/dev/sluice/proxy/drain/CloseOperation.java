@@ -66,9 +66,8 @@ public final class CloseOperation {
   private static void maybeLogIncomplete(ClientConnection connection, DrainCounts counts) {
     if (!counts.hasCompletedEverything()) {
       var info = connection.info();
-      LOG.atWarn()
-          .addKeyValue("virtualCluster", connection.virtualCluster())
-          .addKeyValue("client", info.address())
+      connection
+          .withLogKeys(LOG.atWarn())
           .addKeyValue("clientId", info.clientId())
           .addKeyValue("lostRequests", counts.lostRequests())
           .log("Connection {} closed before its requests completed", info.id());

@@ -80,6 +80,12 @@ public final class DrainManager {
    */
   public void start(DrainOperation.Scope scope, Instant deadline, Runnable onDrained) {
     publishReport(activeDrain);
+    LOG.atDebug()
+        .addKeyValue("virtualCluster", virtualCluster)
+        .addKeyValue(
+            "connections", scope.registries().stream().mapToInt(ConnectionRegistry::size).sum())
+        .addKeyValue("deadline", deadline)
+        .log("Started to {}", scope.next() == null ? "drain" : "retire the previous configuration");
 
     // Replaced in one write, so that other threads never see a gap between the two drains.
     activeDrain =
@@ -115,6 +121,10 @@ public final class DrainManager {
   public void tightenDeadline(Instant deadline) {
     var drain = activeDrain;
     if (drain != null) {
+      LOG.atDebug()
+          .addKeyValue("virtualCluster", virtualCluster)
+          .addKeyValue("deadline", deadline)
+          .log("Moved the deadline of the drain");
       drain.tightenDeadline(proxy.clock().instant(), deadline);
     }
   }

@@ -18,6 +18,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Empties one or more generations. Each connection is switched to the next generation or closed, as
@@ -27,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DrainOperation
     implements ConnectionRegistry.DrainListener, ConnectionRegistry.ReconnectListener {
+
+  private static final Logger LOG = LoggerFactory.getLogger(DrainOperation.class);
 
   /**
    * The connections to drain and their destination.
@@ -101,7 +105,14 @@ public final class DrainOperation
     if (connection.isClosing()) {
       return scope.outlivesDeadline(); // Then it may take its time.
     }
-    if (!connection.decide(scope.successor()).keepsConnection()) {
+    var impact = connection.decide(scope.successor());
+    connection
+        .withLogKeys(LOG.atDebug())
+        .log(
+            "Will {} the connection: {}",
+            impact.keepsConnection() ? "keep" : "close",
+            impact.reason());
+    if (!impact.keepsConnection()) {
       return false;
     }
     connection.switchTo(

@@ -1,6 +1,7 @@
 package dev.sluice.proxy.listener;
 
 import dev.sluice.proxy.net.SocketChannels;
+import dev.sluice.proxy.net.UnexpectedErrors;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.SocketChannel;
@@ -57,6 +58,7 @@ final class PendingConnectionHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable failure) {
+    UnexpectedErrors.logStackTrace(failure);
     ctx.close();
   }
 

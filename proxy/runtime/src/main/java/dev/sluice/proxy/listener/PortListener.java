@@ -4,6 +4,7 @@ import static dev.sluice.proxy.net.NettyFutures.then;
 
 import dev.sluice.proxy.net.AcceptedConnection;
 import dev.sluice.proxy.net.DiscardHandler;
+import dev.sluice.proxy.net.UnexpectedErrors;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
@@ -287,6 +288,8 @@ final class PortListener {
             empty.setSuccess(null);
           }
         };
-    bound.eventLoop().schedule(check, BACKLOG_CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
+    bound
+        .eventLoop()
+        .schedule(UnexpectedErrors.guard(check), BACKLOG_CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
   }
 }

@@ -11,6 +11,7 @@ import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyProtocolHeaderReader;
 import dev.sluice.proxy.net.SetupMemoryHandler;
 import dev.sluice.proxy.net.SocketChannels;
+import dev.sluice.proxy.net.UnexpectedErrors;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -221,6 +222,7 @@ final class SniRoutingHandler extends AbstractSniHandler<Void> {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable failure) {
+      UnexpectedErrors.logStackTrace(failure);
       reject(
           SniRejectReason.BAD_HANDSHAKE, SocketChannels.describe(SocketChannels.unwrap(failure)));
       ctx.close();

@@ -1,10 +1,12 @@
 package dev.sluice.proxy.net;
 
+import io.netty.util.concurrent.ScheduledFuture;
 import io.netty.util.concurrent.SingleThreadEventExecutor;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -37,6 +39,12 @@ public final class ControlExecutor extends SingleThreadEventExecutor {
   /** Like {@link #supply}, for an asynchronous task. */
   public <T> CompletionStage<T> compose(Supplier<CompletionStage<T>> task) {
     return supply(task).thenCompose(Function.identity());
+  }
+
+  /** Guards the task, because nobody reads the future of a timer. */
+  @Override
+  public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
+    return super.schedule(() -> runGuarded(task), delay, unit);
   }
 
   @Override

@@ -49,6 +49,7 @@ public final class DiscardHandler extends ChannelInboundHandlerAdapter {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable failure) {
+    UnexpectedErrors.logStackTrace(failure);
     ctx.close(); // A peer that receives EOF while it is sending may reset the connection.
   }
 }

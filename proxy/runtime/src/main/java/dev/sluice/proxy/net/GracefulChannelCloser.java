@@ -192,7 +192,8 @@ public final class GracefulChannelCloser {
   }
 
   private void scheduleWhileOpen(long delayMs, Runnable task) {
-    var timer = channel.eventLoop().schedule(task, delayMs, TimeUnit.MILLISECONDS);
+    var timer =
+        channel.eventLoop().schedule(UnexpectedErrors.guard(task), delayMs, TimeUnit.MILLISECONDS);
     channel.closeFuture().addListener(_ -> timer.cancel(false));
   }
 }

@@ -74,6 +74,7 @@ public final class NettyFutures {
             var value = task.call();
             execute(executor, () -> result.trySuccess(value));
           } catch (Exception | Error e) {
+            UnexpectedErrors.logStackTrace(e);
             execute(executor, () -> result.tryFailure(e));
           }
         };
@@ -108,7 +109,8 @@ public final class NettyFutures {
   /** Runs the action after the delay, unless the future has completed by then. */
   public static void onTimeout(
       Future<?> future, EventExecutor executor, Duration delay, Runnable action) {
-    var timer = executor.schedule(action, delay.toMillis(), TimeUnit.MILLISECONDS);
+    var timer =
+        executor.schedule(UnexpectedErrors.guard(action), delay.toMillis(), TimeUnit.MILLISECONDS);
     future.addListener(_ -> timer.cancel(false));
   }
 
@@ -139,6 +141,7 @@ public final class NettyFutures {
             }
           });
     } catch (RuntimeException | OutOfMemoryError e) {
+      UnexpectedErrors.logStackTrace(e);
       result.tryFailure(e);
     }
   }

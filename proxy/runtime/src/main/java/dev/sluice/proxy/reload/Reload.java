@@ -17,6 +17,7 @@ import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.quiesce.ConnectionImpact;
 import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.proxy.net.UnexpectedErrors;
 import dev.sluice.proxy.reload.ClusterChange.Kind;
 import dev.sluice.proxy.reload.ReloadReport.ClusterReport;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
@@ -112,18 +113,23 @@ final class Reload {
   CompletionStage<ReloadReport> run() {
     warnings.forEach(warning -> LOG.atWarn().log("{}", warning));
     for (var change : plan.changes()) {
+      LOG.atDebug()
+          .addKeyValue("virtualCluster", change.name())
+          .addKeyValue("change", change.kind().label())
+          .addKeyValue("waitsForPortsOf", change.portOwners())
+          .log("Planned the reload: {}", change.message());
       if (change.kind() == Kind.UNCHANGED) {
         resultOf(change.name()).complete(report(change, Outcome.UNCHANGED, change.message()));
       } else if (portSwap.isPresent()) {
         complete(report(change, Outcome.FAILED, portSwap.get()));
       } else {
         clusters.cluster(change.name()).ifPresent(cluster -> cluster.setReserved(true));
-        var _ =
+        UnexpectedErrors.watch(
             allOf(change.portOwners().stream().map(this::resultOf).toList())
                 .thenCompose(
                     _ -> clusters.isShuttingDown() ? resultOf(change.name()) : apply(change))
                 .exceptionally(error -> onUnexpectedError(change, error))
-                .thenAccept(this::complete);
+                .thenAccept(this::complete));
       }
     }
     return allOf(results.values())
@@ -157,6 +163,7 @@ final class Reload {
 
   /** Changes one virtual cluster. Its state may differ from the plan's, if it has had to wait. */
   private CompletionStage<ClusterReport> apply(ClusterChange change) {
+    LOG.atDebug().addKeyValue("virtualCluster", change.name()).log("Applying the reload");
     if (change.kind() == Kind.ADDED) {
       return add(change);
     }

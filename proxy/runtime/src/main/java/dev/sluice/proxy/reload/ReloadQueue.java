@@ -5,6 +5,7 @@ import dev.sluice.proxy.cluster.VirtualCluster;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.proxy.net.UnexpectedErrors;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
 import dev.sluice.proxy.tls.FileReference;
 import java.nio.file.Path;
@@ -19,12 +20,16 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs one {@link Reload} at a time. At most one waits, and a newer request supersedes it. Use only
  * on the control thread.
  */
 public final class ReloadQueue {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ReloadQueue.class);
 
   private record Request(
       List<VirtualClusterConfig> configs, CompletableFuture<ReloadReport> result) {}
@@ -47,7 +52,7 @@ public final class ReloadQueue {
   public ReloadQueue(VirtualClusterManager clusters, ProxyContext proxy) {
     this.clusters = clusters;
     this.proxy = proxy;
-    var _ = clusters.whenShuttingDown().thenRun(this::onShutdown);
+    UnexpectedErrors.watch(clusters.whenShuttingDown().thenRun(this::onShutdown));
   }
 
   /** Queues a reload. The stage completes on the control thread. */
@@ -58,6 +63,10 @@ public final class ReloadQueue {
     }
     var request = new Request(configs, new CompletableFuture<>());
     waiting = request;
+    LOG.atDebug()
+        .addKeyValue("waitsForReload", running != null)
+        .addKeyValue("waitsForTakeOver", !resumed.isDone())
+        .log("Queued a reload");
     startNext();
     return request.result();
   }
@@ -90,7 +99,7 @@ public final class ReloadQueue {
     }
     applyRemovals(request.configs()); // The previous reload may have added a virtual cluster.
     running = new Reload(clusters, clusters.clusters().values(), request.configs(), proxy);
-    var _ =
+    UnexpectedErrors.watch(
         running
             .run()
             .thenAccept(
@@ -100,7 +109,7 @@ public final class ReloadQueue {
                   running = null;
                   request.result().complete(report);
                   startNext();
-                });
+                }));
   }
 
   /**

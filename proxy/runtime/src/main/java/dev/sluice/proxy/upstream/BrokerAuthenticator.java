@@ -9,6 +9,7 @@ import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.login.BrokerLogin;
 import dev.sluice.proxy.login.JaasLogin;
 import dev.sluice.proxy.net.NettyFutures;
+import dev.sluice.proxy.net.UnexpectedErrors;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -201,6 +202,7 @@ public final class BrokerAuthenticator {
     if (result.isDone()) {
       return;
     }
+    UnexpectedErrors.logStackTrace(cause);
     boolean rejected = cause instanceof LoginRejectedException;
     var message =
         (rejected ? "%s rejected the login in %s: %s" : "cannot log in to %s with %s: %s")

@@ -6,6 +6,7 @@ import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.protocol.FrameValidator;
 import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.proxy.net.SocketChannels;
+import dev.sluice.proxy.net.UnexpectedErrors;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
@@ -113,6 +114,7 @@ public final class BrokerClient {
           },
           result);
     } catch (RuntimeException | OutOfMemoryError e) {
+      UnexpectedErrors.logStackTrace(e);
       result.tryFailure(e);
     }
     return result;
@@ -243,6 +245,7 @@ public final class BrokerClient {
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
       fail(SocketChannels.unwrap(cause));
+      UnexpectedErrors.logStackTrace(cause);
     }
   }
 }

@@ -12,6 +12,7 @@ import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.SocketChannels;
 import dev.sluice.proxy.net.SocketDefaults;
 import dev.sluice.proxy.net.TlsContexts;
+import dev.sluice.proxy.net.UnexpectedErrors;
 import dev.sluice.proxy.net.VerifiedSession;
 import dev.sluice.proxy.tls.SslContextLoader;
 import dev.sluice.proxy.upstream.StaggeredAttempts.Attempt;
@@ -202,6 +203,7 @@ public final class BrokerConnector {
                 maybeHandshake(
                     endpoint, address, jdkEngine, (SocketChannel) connectFuture.channel(), result);
               } catch (RuntimeException | OutOfMemoryError e) {
+                UnexpectedErrors.logStackTrace(e);
                 connectFuture.channel().close();
                 result.tryFailure(e);
               }
@@ -283,6 +285,7 @@ public final class BrokerConnector {
   private static final class HandshakeFailureHandler extends ChannelInboundHandlerAdapter {
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable failure) {
+      UnexpectedErrors.logStackTrace(failure);
       SocketChannels.forceClose((SocketChannel) ctx.channel());
     }
 

@@ -13,6 +13,7 @@ import dev.sluice.proxy.net.HostResolver;
 import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.SocketChannels;
+import dev.sluice.proxy.net.UnexpectedErrors;
 import dev.sluice.proxy.upstream.SharedProbes.Run;
 import dev.sluice.proxy.upstream.StaggeredAttempts.Attempt;
 import io.netty.channel.Channel;
@@ -150,7 +151,9 @@ final class BrokerProber {
     Promise<Responder> result = probeLoop.newPromise();
     var attempt = probeAny(bootstrapServers);
     Runnable fallBack = () -> PromiseNotifier.cascade(false, probeAny(all), result);
-    var timer = probeLoop.schedule(fallBack, FALLBACK_DELAY_MS, TimeUnit.MILLISECONDS);
+    var timer =
+        probeLoop.schedule(
+            UnexpectedErrors.guard(fallBack), FALLBACK_DELAY_MS, TimeUnit.MILLISECONDS);
     attempt.addListener(
         _ -> {
           boolean fallbackPending = timer.cancel(false);

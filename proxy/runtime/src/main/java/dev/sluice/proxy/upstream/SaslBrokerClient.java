@@ -10,6 +10,7 @@ import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.protocol.MetadataProbeCodec.ClusterMetadata;
 import dev.sluice.proxy.login.ClientProperties;
 import dev.sluice.proxy.net.SocketChannels;
+import dev.sluice.proxy.net.UnexpectedErrors;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
@@ -119,6 +120,7 @@ final class SaslBrokerClient implements AutoCloseable {
                 } catch (CredentialsRejectedException e) {
                   throw e;
                 } catch (Throwable t) {
+                  UnexpectedErrors.logStackTrace(t);
                   throw new IOException(server + ": " + credentials.describe(t));
                 }
               });
@@ -145,8 +147,7 @@ final class SaslBrokerClient implements AutoCloseable {
       throw timedOut();
     }
     var server = route.endpoint();
-    var current = selector == null ? logIn() : selector;
-    selector = current;
+    var current = selector();
     try {
       // TLS and Kerberos take the host name from the address.
       var named =
@@ -190,8 +191,7 @@ final class SaslBrokerClient implements AutoCloseable {
     if (closed) {
       throw new IOException("the client is closed");
     }
-    var current = selector == null ? logIn() : selector;
-    selector = current;
+    var current = selector();
     var socket = new InetSocketAddress(address, server.port());
     var id = socket.toString();
     try {
@@ -205,8 +205,16 @@ final class SaslBrokerClient implements AutoCloseable {
       throw e;
     } catch (IOException | MalformedFrameException | RuntimeException e) {
       current.close(id);
+      UnexpectedErrors.logStackTrace(e);
       throw new IOException(server + ": " + credentials.describe(e));
     }
+  }
+
+  private Selector selector() throws CredentialsRejectedException {
+    if (selector == null) {
+      selector = logIn();
+    }
+    return selector;
   }
 
   private Selector logIn() throws CredentialsRejectedException {
@@ -222,6 +230,7 @@ final class SaslBrokerClient implements AutoCloseable {
           credentials.newChannelBuilder(),
           new LogContext("[Discovery] "));
     } catch (RuntimeException | LinkageError e) {
+      UnexpectedErrors.logStackTrace(e);
       throw rejected("the login failed", e);
     }
   }

@@ -1,5 +1,6 @@
 package dev.sluice.proxy.upstream;
 
+import dev.sluice.proxy.net.UnexpectedErrors;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
@@ -63,7 +64,9 @@ final class StaggeredAttempts<T> {
     var future = run(attempts.get(started.size()));
     started.add(future);
     if (started.size() < attempts.size()) {
-      timer = eventLoop.schedule(this::startNext, DELAY_MS, TimeUnit.MILLISECONDS);
+      timer =
+          eventLoop.schedule(
+              UnexpectedErrors.guard(this::startNext), DELAY_MS, TimeUnit.MILLISECONDS);
     }
     future.addListener(_ -> onComplete(future));
   }
@@ -75,6 +78,7 @@ final class StaggeredAttempts<T> {
     try {
       return attempt.action().get();
     } catch (RuntimeException | OutOfMemoryError e) {
+      UnexpectedErrors.logStackTrace(e);
       return eventLoop.newFailedFuture(e);
     }
   }

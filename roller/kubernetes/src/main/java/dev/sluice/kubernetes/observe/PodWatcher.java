@@ -151,8 +151,11 @@ public final class PodWatcher implements AutoCloseable {
     private Map<String, String> listVersions(Map<String, String> fallback) {
       try {
         return versions(api.list(Pod.class, selection.labelSelector()));
-      } catch (KubernetesApiException | RuntimeException _) {
+      } catch (KubernetesApiException _) {
         return fallback; // Polling and the informer already report API failures.
+      } catch (RuntimeException e) {
+        LOG.atWarn().setCause(e).log("Unexpected error while listing the pods");
+        return fallback;
       }
     }
 

@@ -244,6 +244,20 @@ final class LoginProxy implements AutoCloseable {
     }
   }
 
+  /** Runs a command against this proxy, and returns its output. It must succeed. */
+  String run(String command, String argument) throws Exception {
+    try (var sluice = SluiceProcess.start(command, argument, "--management-url", managementUrl())) {
+      assertThat(sluice.awaitExit()).as(sluice.output()).isZero();
+      return sluice.output();
+    }
+  }
+
+  /** Waits for a text in the log, and returns the whole log. */
+  String awaitLog(String text) {
+    requireNonNull(process).awaitOutput(text);
+    return process.output();
+  }
+
   String dryRun() throws Exception {
     return call("POST", "/api/v1/reload?dryRun=true");
   }

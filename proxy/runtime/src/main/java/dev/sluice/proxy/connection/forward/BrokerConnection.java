@@ -18,6 +18,7 @@ import dev.sluice.proxy.net.DiscardHandler;
 import dev.sluice.proxy.net.GracefulChannelCloser;
 import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.SocketChannels;
+import dev.sluice.proxy.net.UnexpectedErrors;
 import dev.sluice.proxy.upstream.BrokerClient;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -144,7 +145,7 @@ public final class BrokerConnection {
     Future<Channel> delayed = state.eventLoop().newPromise();
     connectFuture = delayed;
     delayedConnect = delayed;
-    var _ = barrier.thenRunAsync(() -> endDelay(delayed), state.eventLoop());
+    UnexpectedErrors.watch(barrier.thenRunAsync(() -> endDelay(delayed), state.eventLoop()));
   }
 
   private void endDelay(Future<Channel> delayed) {
@@ -158,7 +159,12 @@ public final class BrokerConnection {
     var delayed = delayedConnect;
     if (delayed != null && delayed.equals(connectFuture)) {
       var _ =
-          state.eventLoop().schedule(() -> endDelay(delayed), timeoutNanos, TimeUnit.NANOSECONDS);
+          state
+              .eventLoop()
+              .schedule(
+                  UnexpectedErrors.guard(() -> endDelay(delayed)),
+                  timeoutNanos,
+                  TimeUnit.NANOSECONDS);
     }
   }
 
@@ -206,6 +212,7 @@ public final class BrokerConnection {
 
   /** Opens a channel with a generation's settings, and logs in if the client's login is known. */
   public Future<Channel> open(SharedConnectionContext context) {
+    state.withLogKeys(LOG.atDebug()).log("Connecting to {}", target());
     var cluster = context.upstream();
     var login = clientInfo.loginIn(context.logins());
     var attempt =
@@ -312,6 +319,11 @@ public final class BrokerConnection {
     initializer.accept(channel);
     upstream = new BrokerChannel(channel, filterRequests, closer);
     reads.attachBroker(channel, filterRequests::hasPendingRequests);
+    state
+        .withLogKeys(LOG.atDebug())
+        .addKeyValue("broker", channel.remoteAddress())
+        .addKeyValue("localAddress", channel.localAddress())
+        .log("Connected to the broker");
   }
 
   /** Gracefully closes a channel that has been replaced, discarding further responses. */
@@ -445,10 +457,11 @@ public final class BrokerConnection {
         state
             .eventLoop()
             .schedule(
-                () -> {
-                  maybeLogBacklog(Duration.ofNanos(timeoutNanos));
-                  processed.complete(null);
-                },
+                UnexpectedErrors.guard(
+                    () -> {
+                      maybeLogBacklog(Duration.ofNanos(timeoutNanos));
+                      processed.complete(null);
+                    }),
                 timeoutNanos,
                 TimeUnit.NANOSECONDS);
     upstream
@@ -465,9 +478,8 @@ public final class BrokerConnection {
   /** Logs a warning unless the connection is still open only because its client is idle. */
   private void maybeLogBacklog(Duration timeout) {
     if (state.isClientInputClosed() || pendingAcksZero > 0) {
-      LOG.atWarn()
-          .addKeyValue("virtualCluster", state.context().name())
-          .addKeyValue("client", state.remoteAddress())
+      state
+          .withLogKeys(LOG.atWarn())
           .addKeyValue("clientId", clientInfo.clientId())
           .log(
               "The broker did not process all acks=0 requests of a drained connection within {}; records that the producer sends after reconnecting may be reordered",

@@ -203,10 +203,7 @@ public final class ConnectionCloser implements CloseController {
 
   private void logFailure(Throwable failure) {
     if (failure instanceof IOException) {
-      LOG.atDebug()
-          .addKeyValue("virtualCluster", state.context().name())
-          .setCause(failure)
-          .log("Connection reset");
+      state.withLogKeys(LOG.atDebug()).setCause(failure).log("Connection reset");
     } else {
       state
           .context()
@@ -214,9 +211,7 @@ public final class ConnectionCloser implements CloseController {
           .tryAcquire(DisconnectCause.FAILED)
           .ifPresent(
               suppressed ->
-                  LogRateLimiter.withSuppressed(suppressed, LOG.atError())
-                      .addKeyValue("virtualCluster", state.context().name())
-                      .addKeyValue("client", state.remoteAddress())
+                  LogRateLimiter.withSuppressed(suppressed, state.withLogKeys(LOG.atError()))
                       .setCause(failure)
                       .log("Closed connection after an internal error"));
     }
@@ -262,18 +257,16 @@ public final class ConnectionCloser implements CloseController {
   }
 
   private void maybeLogClose(DisconnectCause cause, String reason, @Nullable Throwable failure) {
+    var suppressed = state.context().logLimiter().tryAcquire(cause);
+    var event =
+        suppressed.isPresent()
+            ? LogRateLimiter.withSuppressed(suppressed.getAsLong(), LOG.atWarn())
+            : LOG.atDebug();
     state
-        .context()
-        .logLimiter()
-        .tryAcquire(cause)
-        .ifPresent(
-            suppressed ->
-                LogRateLimiter.withSuppressed(suppressed, LOG.atWarn())
-                    .addKeyValue("virtualCluster", state.context().name())
-                    .addKeyValue("client", state.remoteAddress())
-                    .addKeyValue("cause", cause.label())
-                    .setCause(failure)
-                    .log("Closed connection: {}", reason));
+        .withLogKeys(event)
+        .addKeyValue("cause", cause.label())
+        .setCause(failure)
+        .log("Closed connection: {}", reason);
   }
 
   /** Closes the client channel immediately, discarding pending writes. */

@@ -105,7 +105,6 @@ public abstract sealed class ConnectionQuiescer implements TrafficInterceptor
     }
     try {
       var step = advance(snapshot());
-      LOG.trace("Connection of {} is in state {}", connection.remoteAddress(), step.state());
       if (isActive()) {
         timer =
             connection
@@ -118,6 +117,17 @@ public abstract sealed class ConnectionQuiescer implements TrafficInterceptor
       }
     } catch (RuntimeException | Error e) {
       path.closer().onClientError(e);
+    }
+  }
+
+  /** Logs the state machine's next state, unless only its times differ. */
+  final void logTransition(String operation, Object from, Object to) {
+    if (LOG.isDebugEnabled() && from.getClass() != to.getClass()) {
+      connection
+          .withLogKeys(LOG.atDebug())
+          .addKeyValue("state", to.getClass().getSimpleName())
+          .addKeyValue("inFlight", path.inFlight().size())
+          .log("{} connection", operation);
     }
   }
 

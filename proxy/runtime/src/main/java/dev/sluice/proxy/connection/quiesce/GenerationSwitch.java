@@ -105,9 +105,8 @@ public final class GenerationSwitch extends ConnectionQuiescer {
 
   private void onConnectComplete(Future<?> attempt) {
     if (!attempt.isSuccess()) {
-      LOG.atDebug()
-          .addKeyValue("virtualCluster", connection.context().name())
-          .addKeyValue("client", connection.remoteAddress())
+      connection
+          .withLogKeys(LOG.atDebug())
           .setCause(attempt.cause())
           .log("Cannot connect to a broker with the new configuration");
     }
@@ -123,6 +122,7 @@ public final class GenerationSwitch extends ConnectionQuiescer {
   Step<?> advance(ConnectionSnapshot snapshot) {
     boolean connecting = newBroker != null && !newBroker.isDone();
     var step = state.advance(snapshot, connecting);
+    logTransition("Switching", state, step.state());
     state = step.state();
     var channel = usableNewBroker();
     // Decided again each time, because the client may have logged in since the switch began.

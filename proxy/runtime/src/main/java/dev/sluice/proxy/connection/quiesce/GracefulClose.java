@@ -85,6 +85,7 @@ public final class GracefulClose extends ConnectionQuiescer {
     if (next.equals(state)) {
       return;
     }
+    logTransition("Closing", state, next);
     state = next;
     switch (next) {
       case CloseState.ReadsStopped _ -> path.reads().stopAtFrameBoundary();

@@ -28,6 +28,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Learns the identity of a client from its TLS session and its SASL exchanges.
@@ -39,6 +41,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe; use only on the connection's event loop.
  */
 final class ClientAuthentication {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ClientAuthentication.class);
 
   /**
    * The maximum size of a SASL request, and of any request before authentication. The largest real
@@ -210,6 +214,12 @@ final class ClientAuthentication {
   }
 
   void admit() {
+    if (LOG.isDebugEnabled()) {
+      state
+          .withLogKeys(LOG.atDebug())
+          .addKeyValue("principal", identity().principal().orElse(""))
+          .log("Admitted the client");
+    }
     state.setAuthenticated(true);
     permit.onAuthenticated();
   }

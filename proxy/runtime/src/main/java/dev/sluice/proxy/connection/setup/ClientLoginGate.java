@@ -20,6 +20,7 @@ import dev.sluice.proxy.login.SaslServerExchange;
 import dev.sluice.proxy.login.SaslServerExchange.Outcome;
 import dev.sluice.proxy.login.VerifiedClient;
 import dev.sluice.proxy.metrics.DisconnectCause;
+import dev.sluice.proxy.net.UnexpectedErrors;
 import io.netty.buffer.ByteBuf;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -168,9 +169,8 @@ final class ClientLoginGate {
     onGenerationChanged();
     state.owner().onClientVerified(); // A newer generation may have removed the client.
     if (!state.isClosing()) {
-      LOG.atDebug()
-          .addKeyValue("virtualCluster", state.context().name())
-          .addKeyValue("client", state.remoteAddress())
+      state
+          .withLogKeys(LOG.atDebug())
           .log(
               "Accepted {} with the login {}",
               client.principal(),
@@ -336,11 +336,12 @@ final class ClientLoginGate {
     state
         .eventLoop()
         .schedule(
-            () ->
-                respond(
-                    request,
-                    response,
-                    () -> state.close(DisconnectCause.AUTHENTICATION_FAILED, null)),
+            UnexpectedErrors.guard(
+                () ->
+                    respond(
+                        request,
+                        response,
+                        () -> state.close(DisconnectCause.AUTHENTICATION_FAILED, null))),
             FAILURE_DELAY_MS,
             TimeUnit.MILLISECONDS);
   }

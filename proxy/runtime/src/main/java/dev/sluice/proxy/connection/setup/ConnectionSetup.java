@@ -16,6 +16,8 @@ import dev.sluice.proxy.net.SocketChannels;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Takes a connection from accept to the point where its requests are simply forwarded.
@@ -34,6 +36,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe; use only on the connection's event loop.
  */
 public final class ConnectionSetup implements SetupStages {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ConnectionSetup.class);
   private final ForwardingPath path;
   private final ConnectionState state;
   private final ConnectionPermit permit;
@@ -98,6 +102,7 @@ public final class ConnectionSetup implements SetupStages {
               handshake -> {
                 if (handshake.isSuccess()) {
                   path.timeouts().onTlsHandshakeCompleted();
+                  state.withLogKeys(LOG.atDebug()).log("Completed the TLS handshake");
                   checkTrust.run();
                 }
               });

@@ -13,6 +13,7 @@ import java.net.InetSocketAddress;
 import java.util.Objects;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.spi.LoggingEventBuilder;
 
 /**
  * The values that all parts of a {@link ForwardingPath} read, and their way to report upwards.
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConnectionState {
 
+  private final long id;
   private final SocketChannel clientChannel;
   private final int localPort;
   private final IdentitySource identitySource;
@@ -48,6 +50,7 @@ public final class ConnectionState {
       GatewayEndpoint endpoint,
       AcceptedConnection accepted,
       ConnectionOwner owner) {
+    this.id = context.proxy().connectionIds().getAsLong();
     this.owner = owner;
     this.identitySource = context.config().identitySource(endpoint.gateway().config());
     this.clientChannel = accepted.channel();
@@ -56,6 +59,18 @@ public final class ConnectionState {
     this.context = context;
     this.gateway = endpoint.gateway();
     this.remoteAddress = accepted.remoteAddress();
+  }
+
+  public long id() {
+    return id;
+  }
+
+  /** Adds the keys by which an operator finds all log lines of this connection. */
+  public LoggingEventBuilder withLogKeys(LoggingEventBuilder event) {
+    return event
+        .addKeyValue("virtualCluster", context.name())
+        .addKeyValue("connection", id)
+        .addKeyValue("client", remoteAddress);
   }
 
   public ConnectionOwner owner() {

@@ -2,6 +2,7 @@ package dev.sluice.roller.cluster.client;
 
 import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.snapshot.Observed;
+import java.io.UncheckedIOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -15,9 +16,12 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.kafka.common.errors.IllegalSaslStateException;
 import org.apache.kafka.common.errors.SslAuthenticationException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs probes concurrently on virtual threads with a shared deadline.
@@ -26,6 +30,8 @@ import org.apache.kafka.common.errors.SslAuthenticationException;
  * same key is pending.
  */
 public final class ParallelProbeRunner implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ParallelProbeRunner.class);
 
   private static final int MAX_MESSAGE_CHARS = 300;
 
@@ -96,6 +102,12 @@ public final class ParallelProbeRunner implements AutoCloseable {
       return Observed.missing("timed out after " + PlannerMessageFormat.duration(timeout));
     } catch (ExecutionException e) {
       inFlight.remove(key, future);
+      var cause = e.getCause();
+      if ((cause instanceof RuntimeException || cause instanceof Error)
+          && !(cause instanceof KafkaException || cause instanceof UncheckedIOException)) {
+        // Only at debug level, because every observation repeats it and reports its message.
+        LOG.debug("Unexpected error in probe {}", key, cause);
+      }
       String message = errorMessage(e);
       permanentErrors.onFailure(key, e, message, clock.instant());
       return Observed.missing(message);

@@ -1,0 +1,45 @@
+package dev.sluice.app.cli.proxy;
+
+import dev.sluice.app.cli.client.ManagementClientOptions;
+import dev.sluice.app.console.ExitStatus;
+import dev.sluice.app.console.Terminal;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** Implements {@code sluice log-level}. */
+@Command(
+    name = "log-level",
+    description =
+        "Change the log level of a running proxy until it exits. Libraries keep their level.",
+    footer = {"", "Examples:", "  sluice log-level debug", "  sluice log-level reset"})
+public final class LogLevelCommand implements Callable<Integer> {
+
+  enum Level {
+    debug,
+    reset
+  }
+
+  private final Terminal terminal;
+
+  @Parameters(
+      paramLabel = "LEVEL",
+      description = "debug, or reset for the level with which the proxy started.")
+  private Level level = Level.reset;
+
+  @Mixin private final ManagementClientOptions management = new ManagementClientOptions();
+
+  public LogLevelCommand(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    try (var client = management.createClient(terminal)) {
+      var result = client.post("/api/v1/log-level?level=" + level);
+      terminal.out().println("The log level is " + result.path("level").asText() + ".");
+    }
+    return ExitStatus.SUCCESS;
+  }
+}
