@@ -1,10 +1,10 @@
 package dev.sluice.bench;
 
 import dev.sluice.bench.process.OwnedProcess;
-import dev.sluice.bench.scenario.RequestEncoder;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.config.LocalClusterConfig;
 import dev.sluice.localcluster.ports.FreePorts;
+import dev.sluice.localcluster.ports.KafkaSockets;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -136,7 +136,7 @@ public final class AbuseBenchmark {
   private static ByteBuffer apiVersionsRequest() {
     var request =
         new ApiVersionsRequestData().setClientSoftwareName("bench").setClientSoftwareVersion("1");
-    return RequestEncoder.encode(request, (short) 3);
+    return ByteBuffer.wrap(KafkaSockets.encode(request, (short) 3, 0));
   }
 
   private static void repeatUntilInterrupted(Attack attack, int port) {

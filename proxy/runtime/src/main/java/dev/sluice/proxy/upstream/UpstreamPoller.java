@@ -23,7 +23,6 @@ import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
-import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -154,11 +153,6 @@ final class UpstreamPoller implements AutoCloseable {
 
   private <T extends ApiMessage> T call(
       Server server, ApiMessage request, short version, T response) throws IOException {
-    var header =
-        new RequestHeaderData()
-            .setRequestApiKey(request.apiKey())
-            .setRequestApiVersion(version)
-            .setClientId("sluice-switchover");
     var api = ApiKeys.forId(request.apiKey());
     var _ =
         client()
@@ -166,8 +160,7 @@ final class UpstreamPoller implements AutoCloseable {
                 server.endpoint(),
                 server.address(),
                 allocator ->
-                    MessageCodec.encode(
-                        header, api.requestHeaderVersion(version), request, version, allocator),
+                    MetadataProbeCodec.encode(request, version, "sluice-switchover", allocator),
                 frame ->
                     MessageCodec.decodeResponse(
                         frame, api.responseHeaderVersion(version), response, version));

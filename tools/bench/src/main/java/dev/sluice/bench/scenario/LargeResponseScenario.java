@@ -8,6 +8,7 @@ import dev.sluice.bench.process.BenchCluster;
 import dev.sluice.bench.process.ProxyLauncher;
 import dev.sluice.bench.process.ProxyVariant;
 import dev.sluice.bench.process.RunningProxy;
+import dev.sluice.localcluster.ports.KafkaSockets;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -157,6 +158,6 @@ public record LargeResponseScenario(
         new FetchRequestData()
             .setSessionEpoch(FetchMetadata.INITIAL_EPOCH)
             .setTopics(List.of(topic));
-    return RequestEncoder.encode(request, ApiKeys.FETCH.latestVersion(false)).array();
+    return KafkaSockets.encode(request, ApiKeys.FETCH.latestVersion(false), 0);
   }
 }

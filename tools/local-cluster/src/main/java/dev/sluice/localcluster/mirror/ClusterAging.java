@@ -1,10 +1,9 @@
 package dev.sluice.localcluster.mirror;
 
 import dev.sluice.localcluster.LocalCluster;
-import java.io.DataInputStream;
+import dev.sluice.localcluster.ports.KafkaSockets;
 import java.io.IOException;
 import java.net.Socket;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -24,10 +23,7 @@ import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
-import org.apache.kafka.common.requests.AbstractResponse;
-import org.apache.kafka.common.requests.InitProducerIdRequest;
-import org.apache.kafka.common.requests.InitProducerIdResponse;
-import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.utils.Utils;
 
@@ -137,14 +133,7 @@ public final class ClusterAging {
   /** Returns -1 while the broker waits for its next block of IDs. */
   private static long takeProducerId(Socket socket) throws IOException {
     var data = new InitProducerIdRequestData().setTransactionalId(null).setTransactionTimeoutMs(1);
-    var request = new InitProducerIdRequest.Builder(data).build((short) 1);
-    var header = new RequestHeader(request.apiKey(), request.version(), "aging", 0);
-    var body = request.serializeWithHeader(header);
-    var frame = ByteBuffer.allocate(Integer.BYTES + body.remaining()).putInt(body.remaining());
-    socket.getOutputStream().write(frame.put(body).array());
-    var in = new DataInputStream(socket.getInputStream());
-    var response =
-        AbstractResponse.parseResponse(ByteBuffer.wrap(in.readNBytes(in.readInt())), header);
-    return ((InitProducerIdResponse) response).data().producerId();
+    return ((InitProducerIdResponseData) KafkaSockets.exchange(socket, data, (short) 1, 0))
+        .producerId();
   }
 }
