@@ -18,7 +18,6 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -190,10 +189,15 @@ final class LogComparison {
       if (from.start() == from.end()) {
         starts.add(to.end());
       }
-      Optional.ofNullable(sameTime.get(partition)).map(Position::offset).ifPresent(starts::add);
+      var atSameTime = sameTime.get(partition);
+      if (atSameTime != null) {
+        starts.add(atSameTime.offset());
+      }
       starts.add(to.start());
-      Optional.ofNullable(byNewest.get(partition))
-          .ifPresent(delta -> starts.add(from.start() - delta));
+      var delta = byNewest.get(partition);
+      if (delta != null) {
+        starts.add(from.start() - delta);
+      }
       starts.add(to.end() - (from.end() - from.start()));
       guesses.put(
           partition,

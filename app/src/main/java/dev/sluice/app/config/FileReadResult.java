@@ -7,7 +7,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Optional;
+import java.util.Objects;
 
 /** The content of a configuration file, or the reason it could not be read. */
 public sealed interface FileReadResult {
@@ -32,7 +32,7 @@ public sealed interface FileReadResult {
       }
       var bytes = ByteBuffer.wrap(Files.readAllBytes(file));
       var text = StandardCharsets.UTF_8.newDecoder().decode(bytes).toString();
-      return new Text(text, Optional.ofNullable(file.toAbsolutePath().getParent()).orElse(file));
+      return new Text(text, Objects.requireNonNullElse(file.toAbsolutePath().getParent(), file));
     } catch (CharacterCodingException _) {
       return unreadable("file is not valid UTF-8");
     } catch (IOException _) {

@@ -98,7 +98,8 @@ final class ScalarBinder {
   }
 
   private static Optional<URI> parseUrl(ConfigNode node) {
-    return Optional.of(URI.create(text(node))).filter(url -> url.getHost() != null);
+    var url = URI.create(text(node));
+    return url.getHost() == null ? Optional.empty() : Optional.of(url);
   }
 
   private static Optional<Path> parsePath(ConfigNode node) {

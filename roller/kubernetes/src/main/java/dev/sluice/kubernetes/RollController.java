@@ -198,14 +198,12 @@ public final class RollController {
       health.reportLeading("idle: no action required");
       return;
     }
-    var options =
-        unfinished
-            .filter(_ -> !journal.isHalted())
-            .map(
-                roll ->
-                    RollOptions.of(roll.request().reason(), roll.request().nodeIds())
-                        .withResume(RollOptions.Resume.ALWAYS))
-            .orElseGet(() -> RollOptions.of(Optional.empty(), Set.of()));
+    var options = RollOptions.of(Optional.empty(), Set.of());
+    if (unfinished.isPresent() && !journal.isHalted()) {
+      var request = unfinished.get().request();
+      options =
+          RollOptions.of(request.reason(), request.nodeIds()).withResume(RollOptions.Resume.ALWAYS);
+    }
     health.reportLeading("rolling");
     var outcome = roller.run(options);
     LOG.atInfo().addKeyValue("outcome", outcome.message()).log("Roll ended");
@@ -238,15 +236,14 @@ public final class RollController {
     public void onDecision(Observation observation, RollDecision decision) {
       boolean resolved =
           journal.haltSnapshot().filter(halt -> halt.isResolved(decision)).isPresent();
+      var message = journal.haltMessage();
+      if (message.isEmpty() || resolved || decision instanceof RollDecision.Halt) {
+        delegate.onDecision(observation, decision);
+        return;
+      }
+      var reason = new HaltReason.Unresolved(message.get().replaceFirst("^halted: ", ""));
       delegate.onDecision(
-          observation,
-          journal
-              .haltMessage()
-              .filter(_ -> !resolved && !(decision instanceof RollDecision.Halt))
-              .map(message -> new HaltReason.Unresolved(message.replaceFirst("^halted: ", "")))
-              .<RollDecision>map(
-                  reason -> new RollDecision.Halt(decision.time(), decision.nodes(), reason))
-              .orElse(decision));
+          observation, new RollDecision.Halt(decision.time(), decision.nodes(), reason));
     }
   }
 

@@ -465,11 +465,13 @@ final class ChangeVerifier {
         isCatchingUp()
             ? node.checks().lag().map(ReplicaLag::fetched).orElse(earlier.fetched())
             : earlier.fetched();
-    // A failed observation says nothing about whether the check still fails.
-    Optional<Instant> failingSince =
-        result instanceof CheckResult.Failing
-            ? Optional.of(earlier.failingSince().orElse(now))
-            : earlier.failingSince().filter(_ -> state instanceof NodeState.Unknown);
+    Optional<Instant> failingSince = Optional.empty();
+    if (result instanceof CheckResult.Failing) {
+      failingSince = Optional.of(earlier.failingSince().orElse(now));
+    } else if (state instanceof NodeState.Unknown) {
+      // A failed observation says nothing about whether the check still fails.
+      failingSince = earlier.failingSince();
+    }
     Optional<Instant> watched = earlier.watch().map(Progress.Watch::process);
     if (watched.isEmpty() && inEffect && serving) {
       watched = process;

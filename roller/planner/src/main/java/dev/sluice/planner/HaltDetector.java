@@ -96,14 +96,14 @@ final class HaltDetector {
   private Optional<HaltReason> checkRestartLoop(NodeAssessment node) {
     NodeHistory nodeHistory = history.forNode(node.nodeId());
     // A halt resets the attempts, after which the same reason may be tried once more.
-    List<RestartReason> lastRestartReasons =
-        nodeHistory
-            .pendingRestart()
-            .filter(_ -> node.change() instanceof NodeChange.Accepted)
-            .or(nodeHistory::lastRestart)
-            .filter(_ -> !nodeHistory.attempts().restarts().isEmpty())
-            .map(Restart::reasons)
-            .orElse(List.of());
+    if (nodeHistory.attempts().restarts().isEmpty()) {
+      return Optional.empty();
+    }
+    Optional<Restart> lastRestart =
+        node.change() instanceof NodeChange.Accepted
+            ? nodeHistory.pendingRestart().or(nodeHistory::lastRestart)
+            : nodeHistory.lastRestart();
+    List<RestartReason> lastRestartReasons = lastRestart.map(Restart::reasons).orElse(List.of());
     if (isSkipped(node)
         || !(node.requiredAction()
             instanceof RequiredAction.Restart(List<RestartReason> reasons))) {

@@ -90,7 +90,7 @@ final class HealthTracker {
 
   private ClusterHealth baseline(PartitionTable table) {
     Optional<ClusterHealth> fixed =
-        history.health().baseline().filter(_ -> history.lastActionAt().isPresent());
+        history.lastActionAt().isPresent() ? history.health().baseline() : Optional.empty();
     if (fixed.isEmpty()) {
       return health(table, partition -> !dependsOnUnverifiedNode(partition));
     }

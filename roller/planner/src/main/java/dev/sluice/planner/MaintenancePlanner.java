@@ -2,6 +2,7 @@ package dev.sluice.planner;
 
 import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.history.MaintenanceState;
 import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RollHistory;
@@ -86,7 +87,8 @@ public final class MaintenancePlanner {
               .map(NodeMaintenance::remaining)
               .orElseGet(() -> restartSteps(state, nodeId, rollbackCause.isPresent()));
       boolean stopping = steps.getFirst().stopsNode();
-      var restart = after.forNode(nodeId).pendingRestart().filter(_ -> stopping);
+      Optional<Restart> restart =
+          stopping ? after.forNode(nodeId).pendingRestart() : Optional.empty();
       var node =
           new NodeMaintenance(
               nodeId,
@@ -267,11 +269,11 @@ public final class MaintenancePlanner {
   private NodeMaintenance startCommand(NodeMaintenance node) {
     boolean startsNode =
         node.step() == MaintenanceStep.START || node.step() == MaintenanceStep.RESTART;
-    return planner
-        .configRejection()
-        .filter(_ -> startsNode)
-        .map(rejection -> node.failed(now, "cannot run: " + rejection.message()))
-        .orElseGet(() -> node.started(now));
+    var rejection = planner.configRejection();
+    if (startsNode && rejection.isPresent()) {
+      return node.failed(now, "cannot run: " + rejection.get().message());
+    }
+    return node.started(now);
   }
 
   private NodeMaintenance alreadyRestarted(NodeMaintenance node) {

@@ -240,13 +240,13 @@ final class NextStepPlanner {
           Collections.min(
               List.of(
                   policy.timeouts().restartProgressTimeout(), policy.timeouts().blockedTimeout()));
-      return findAccessError()
-          .or(
-              () ->
-                  Optional.<HaltReason>of(new HaltReason.ClusterDegraded(regressions))
-                      .filter(_ -> blockedFor().compareTo(timeout) >= 0))
-          .map(this::halt)
-          .orElseGet(() -> waitFor(new WaitReason.ClusterDegraded(regressions)));
+      Optional<HaltReason> accessError = findAccessError();
+      if (accessError.isPresent()) {
+        return halt(accessError.get());
+      }
+      return blockedFor().compareTo(timeout) >= 0
+          ? halt(new HaltReason.ClusterDegraded(regressions))
+          : waitFor(new WaitReason.ClusterDegraded(regressions));
     }
     if (rollingBack) {
       return new RollDecision.Halt(snapshot.now(), nodes, rolledBack());
@@ -508,11 +508,9 @@ final class NextStepPlanner {
     for (NodeAssessment node : batches.stream().flatMap(List::stream).toList()) {
       List<BlockReason> reasons = new ArrayList<>();
       // A node that is down harms nobody by starting, and the lock may depend on it.
-      obstacles
-          .lockFailure()
-          .filter(_ -> !node.isConfirmedDown())
-          .map(BlockReason.LockNotHeld::new)
-          .ifPresent(reasons::add);
+      if (!node.isConfirmedDown()) {
+        obstacles.lockFailure().map(BlockReason.LockNotHeld::new).ifPresent(reasons::add);
+      }
       // A node that became the active controller during its beforeStop hook keeps its turn.
       if (stage == RollStage.ACTIVE_CONTROLLER
           && !history.maintenance().awaitsBatch(node.nodeId())) {
@@ -684,14 +682,12 @@ final class NextStepPlanner {
     safety
         .outages(targetNodes)
         .forEach(outage -> warnings.add(new AvailabilityWarning.ExpectedOutage(outage)));
-    safety
-        .partitions()
-        .filter(_ -> targetNodes.stream().anyMatch(NodeAssessment::isBroker))
-        .map(PartitionSafety::reducedMarginCount)
-        .filter(count -> count > 0)
-        .ifPresent(
-            count ->
-                warnings.add(new AvailabilityWarning.MarginReduced(count, policy.minIsrMargin())));
+    if (targetNodes.stream().anyMatch(NodeAssessment::isBroker)) {
+      int count = safety.partitions().map(PartitionSafety::reducedMarginCount).orElse(0);
+      if (count > 0) {
+        warnings.add(new AvailabilityWarning.MarginReduced(count, policy.minIsrMargin()));
+      }
+    }
     return warnings;
   }
 
@@ -708,25 +704,24 @@ final class NextStepPlanner {
     return waitFor(new WaitReason.OutOfWindow(opening));
   }
 
+  private Optional<HaltReason> findFailingCheck() {
+    if (blocked.stream().noneMatch(node -> node.reason() instanceof BlockReason.Unverifiable)) {
+      return Optional.empty();
+    }
+    Duration timeout = policy.timeouts().checkTimeout();
+    var failure = ClientChecks.findCanaryFailure(snapshot, timeout);
+    if (failure.isEmpty() && blockedFor().compareTo(timeout) >= 0) {
+      failure = findHookFailure();
+    }
+    return failure.map(HaltReason.CheckFailsBeforeChange::new);
+  }
+
   private RollDecision waitOrHalt() {
-    Optional<HaltReason> futile =
-        findAccessError()
-            .filter(_ -> !mayBeFailingNode())
-            .or(() -> findRefusal(blocked))
-            .or(
-                () ->
-                    ClientChecks.findCanaryFailure(snapshot, policy.timeouts().checkTimeout())
-                        .or(
-                            () ->
-                                blockedFor().compareTo(policy.timeouts().checkTimeout()) < 0
-                                    ? Optional.empty()
-                                    : findHookFailure())
-                        .filter(
-                            _ ->
-                                blocked.stream()
-                                    .anyMatch(
-                                        node -> node.reason() instanceof BlockReason.Unverifiable))
-                        .map(HaltReason.CheckFailsBeforeChange::new));
+    Optional<HaltReason> accessError = findAccessError();
+    if (accessError.isPresent() && !mayBeFailingNode()) {
+      return halt(accessError.get());
+    }
+    Optional<HaltReason> futile = findRefusal(blocked).or(this::findFailingCheck);
     if (futile.isPresent()) {
       return halt(futile.get());
     }

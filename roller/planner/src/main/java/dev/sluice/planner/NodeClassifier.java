@@ -225,8 +225,9 @@ final class NodeClassifier {
     return new NodeState.Recovering(
         logs,
         segments,
-        Optional.of(stalledFor)
-            .filter(time -> time.compareTo(timeouts.restartProgressTimeout()) >= 0));
+        stalledFor.compareTo(timeouts.restartProgressTimeout()) >= 0
+            ? Optional.of(stalledFor)
+            : Optional.empty());
   }
 
   /**

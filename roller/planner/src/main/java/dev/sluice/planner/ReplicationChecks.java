@@ -58,11 +58,9 @@ final class ReplicationChecks {
     this.node = node;
     this.change = change;
     this.table =
-        snapshot
-            .partitions()
-            .toOptional()
-            .filter(_ -> node.isBroker())
-            .orElse(PartitionTable.EMPTY);
+        node.isBroker()
+            ? snapshot.partitions().toOptional().orElse(PartitionTable.EMPTY)
+            : PartitionTable.EMPTY;
     table.forEach(this::count);
   }
 

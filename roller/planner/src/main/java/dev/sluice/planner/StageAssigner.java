@@ -61,10 +61,12 @@ final class StageAssigner {
   }
 
   private Instant failedRestartTime(NodeAssessment node) {
+    if (!node.needsRepair()) {
+      return Instant.MIN;
+    }
     return history
         .forNode(node.nodeId())
         .pendingRestart()
-        .filter(_ -> node.needsRepair())
         .map(Restart::startedAt)
         .orElse(Instant.MIN);
   }

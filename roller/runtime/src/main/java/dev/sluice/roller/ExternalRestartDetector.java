@@ -32,7 +32,7 @@ final class ExternalRestartDetector {
             });
     boolean recent = Duration.between(lastDetectedAt, snapshot.now()).compareTo(cooldown) < 0;
     return snapshot.withObstacles(
-        snapshot.obstacles().withConcurrentRoll(lastRestartMessage.filter(_ -> recent)));
+        snapshot.obstacles().withConcurrentRoll(recent ? lastRestartMessage : Optional.empty()));
   }
 
   private void recordStartTime(int nodeId, Instant startedAt, Instant now, RollHistory history) {

@@ -109,14 +109,10 @@ public sealed interface JournalEntry {
           .removeIf(
               node -> node.getValue().equals(before.forNode(node.getKey()).withoutProgress()));
       // Until the first action, the baseline follows the cluster.
-      Optional<ClusterHealth> baseline =
-          after
-              .health()
-              .baseline()
-              .filter(
-                  _ ->
-                      after.lastActionAt().isPresent()
-                          && !after.health().baseline().equals(before.health().baseline()));
+      Optional<ClusterHealth> baseline = after.health().baseline();
+      if (after.lastActionAt().isEmpty() || baseline.equals(before.health().baseline())) {
+        baseline = Optional.empty();
+      }
       return changed.isEmpty()
               && baseline.isEmpty()
               && after.lastActionAt().equals(before.lastActionAt())

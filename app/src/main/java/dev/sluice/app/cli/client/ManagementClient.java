@@ -57,8 +57,11 @@ public final class ManagementClient implements AutoCloseable {
     this.token = token;
     this.customTrust = customTrust;
     var builder = HttpClient.newBuilder().connectTimeout(CONNECT_TIMEOUT);
-    tls.or(() -> isPlaintext(baseUrl) ? Optional.of(emptySslContext()) : Optional.empty())
-        .ifPresent(builder::sslContext);
+    if (tls.isPresent()) {
+      builder.sslContext(tls.get());
+    } else if (isPlaintext(baseUrl)) {
+      builder.sslContext(emptySslContext());
+    }
     this.http = builder.build();
   }
 

@@ -223,11 +223,11 @@ public final class RollProgressPrinter implements RollListener {
             ? Optional.ofNullable(steps.get(node.nodeId()))
             : Optional.<MaintenanceStep>empty();
     boolean recovering = node.state() instanceof NodeState.Recovering;
-    var status =
-        prefix(node.nodeId())
-            + step.filter(_ -> !recovering)
-                .map(current -> "running the " + current.description())
-                .orElse(node.isReady() ? "waiting for it to stop" : node.stateMessage());
+    var activity = node.isReady() ? "waiting for it to stop" : node.stateMessage();
+    if (step.isPresent() && !recovering) {
+      activity = "running the " + step.get().description();
+    }
+    var status = prefix(node.nodeId()) + activity;
     var longWait = recovering ? "recovery" : "";
     if (node.isSoaking()
         || (node.state() instanceof NodeState.CatchingUp(var check, _, long seconds)

@@ -155,16 +155,15 @@ final class RollRunCommand implements Callable<Integer> {
                 + runner.platformName()
                 + options.reason().map(" (%s)"::formatted).orElse(""));
     runner.verifyPlatform(options);
-    var earlier = runner.unfinishedRoll().filter(_ -> !starter.hasRecordedRequest());
+    var earlier = runner.unfinishedRoll();
+    if (starter.hasRecordedRequest()) {
+      earlier = Optional.empty();
+    }
     var resumed = earlier.filter(roll -> options.resumes(roll.request()));
-    earlier
-        .filter(_ -> options.noResume())
-        .flatMap(RollNotices::abandoning)
-        .ifPresent(terminal.err()::println);
-    earlier
-        .filter(_ -> options.noResume())
-        .flatMap(RollNotices::acceptingLoss)
-        .ifPresent(terminal.err()::println);
+    if (options.noResume()) {
+      earlier.flatMap(RollNotices::abandoning).ifPresent(terminal.err()::println);
+      earlier.flatMap(RollNotices::acceptingLoss).ifPresent(terminal.err()::println);
+    }
     if (!yes && ConfirmationPrompt.isAvailable()) {
       confirm(runner, options, starter.hasStartedNodes());
     }
@@ -190,10 +189,10 @@ final class RollRunCommand implements Callable<Integer> {
               && !starter.hasStartedNodes()
               && tracker.status().stream()
                   .allMatch(current -> current.report().batches().isEmpty());
-      var notice =
-          resumed
-              .map(RollNotices::reportScope)
-              .or(() -> unchanged ? Optional.of(RollNotices.unchanged(options)) : Optional.empty());
+      var notice = resumed.map(RollNotices::reportScope);
+      if (notice.isEmpty() && unchanged) {
+        notice = Optional.of(RollNotices.unchanged(options));
+      }
       int status =
           execution.printOutcome(outcome, tracker.status().orElseThrow(), notice, terminal);
       if (status == ExitStatus.SUCCESS) {

@@ -10,7 +10,6 @@ import dev.sluice.switchover.SwitchoverSummary;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -41,11 +40,15 @@ final class SwitchoverStatusCommand implements Callable<Integer> {
       lines.add(
           "Switchover of %s: %s"
               .formatted(session.file().virtualCluster(), progress.phase().replace('_', ' ')));
-      Optional.ofNullable(progress.mirrorLag())
-          .ifPresent(lag -> lines.add("Mirror lag: about " + count(lag, "record")));
-      Optional.ofNullable(progress.fencedTopics())
-          .ifPresent(fenced -> lines.add("Fenced on the source: " + count(fenced, "topic")));
-      Optional.ofNullable(progress.error()).ifPresent(lines::add);
+      if (progress.mirrorLag() != null) {
+        lines.add("Mirror lag: about " + count(progress.mirrorLag(), "record"));
+      }
+      if (progress.fencedTopics() != null) {
+        lines.add("Fenced on the source: " + count(progress.fencedTopics(), "topic"));
+      }
+      if (progress.error() != null) {
+        lines.add(progress.error());
+      }
       var rows = new ArrayList<>(List.of(List.of("INSTANCE", "PHASE", "SERVING", "ERROR")));
       for (var instance : session.instances()) {
         var view = json.withArrayProperty("instances").addObject().put("url", instance.name());

@@ -80,6 +80,6 @@ record FilterSection(
             ? setting.validate(value.get())
             : Optional.of(setting.kind().description());
     expected.ifPresent(node::reject);
-    return value.filter(_ -> expected.isEmpty());
+    return expected.isEmpty() ? value : Optional.empty();
   }
 }

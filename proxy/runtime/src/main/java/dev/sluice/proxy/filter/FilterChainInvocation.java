@@ -187,8 +187,10 @@ public final class FilterChainInvocation {
 
   /** Returns a filter's patch, unless it has none or {@link #takePatcher} has taken it. */
   private Optional<FetchResponsePatcher.Patch> findPatch(int index) {
-    return Optional.ofNullable(
-            index < firstPatchedFilter ? contexts.get(index).responsePatch() : null)
+    if (index >= firstPatchedFilter) {
+      return Optional.empty();
+    }
+    return Optional.ofNullable(contexts.get(index).responsePatch())
         .map(patch -> new FetchResponsePatcher.Patch(chain.entry(index).config(), patch));
   }
 

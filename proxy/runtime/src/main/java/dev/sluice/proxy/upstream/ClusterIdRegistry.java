@@ -127,9 +127,11 @@ public final class ClusterIdRegistry {
 
   /** Returns a warning if the configuration gives clients another Kafka cluster. */
   public synchronized Optional<String> changeWarning(VirtualClusterConfig config) {
+    if (config.switchover().isPresent() || config.map().isPresent()) {
+      return Optional.empty();
+    }
     return config
         .clusterId()
-        .filter(_ -> config.switchover().isEmpty() && config.map().isEmpty())
         .flatMap(
             next ->
                 find(config)

@@ -125,9 +125,11 @@ final class ResourceMapper {
       if (pod.get("metadata") instanceof Map<?, ?> metadata
           && metadata.get("name") instanceof String name) {
         podLabels.put(name, toStringMap(metadata.get("labels")));
-        Optional.ofNullable(
-                toStringMap(metadata.get("annotations")).get(Annotations.STRIMZI_REVISION))
-            .ifPresent(revision -> revisions.put(name, revision));
+        String revision =
+            toStringMap(metadata.get("annotations")).get(Annotations.STRIMZI_REVISION);
+        if (revision != null) {
+          revisions.put(name, revision);
+        }
       }
     }
     ObjectMeta metadata = podSet.getMetadata();

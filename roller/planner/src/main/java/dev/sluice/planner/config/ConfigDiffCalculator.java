@@ -111,18 +111,17 @@ final class ConfigDiffCalculator {
         .forEach(
             (key, entry) -> {
               if (!entry.sensitive() && isDynamic(key) && !catalog.mayBeSecret(key)) {
-                Optional.ofNullable(storedValue(key, Source.DYNAMIC_BROKER))
-                    .ifPresent(
-                        value ->
-                            stored.add(
-                                new ConfigOperation.Set(
-                                    key, ConfigUpdateMode.PER_BROKER, value, false)));
-                Optional.ofNullable(storedValue(key, Source.DYNAMIC_CLUSTER))
-                    .ifPresent(
-                        value ->
-                            stored.add(
-                                new ConfigOperation.Set(
-                                    key, ConfigUpdateMode.CLUSTER_WIDE, value, false)));
+                String perBroker = storedValue(key, Source.DYNAMIC_BROKER);
+                if (perBroker != null) {
+                  stored.add(
+                      new ConfigOperation.Set(key, ConfigUpdateMode.PER_BROKER, perBroker, false));
+                }
+                String clusterWide = storedValue(key, Source.DYNAMIC_CLUSTER);
+                if (clusterWide != null) {
+                  stored.add(
+                      new ConfigOperation.Set(
+                          key, ConfigUpdateMode.CLUSTER_WIDE, clusterWide, false));
+                }
               }
             });
     return stored;

@@ -178,9 +178,9 @@ public record NodeHistory(
     }
     // A node whose repair did not begin is still broken.
     Optional<Restart> restart =
-        step.restart()
-            .filter(_ -> !step.awaitsBatch())
-            .or(() -> pendingRestart().filter(Restart::isRepair));
+        step.restart().isPresent() && !step.awaitsBatch()
+            ? step.restart()
+            : pendingRestart().filter(Restart::isRepair);
     if (restart.isEmpty()) {
       return pendingRestart().isEmpty()
           ? this

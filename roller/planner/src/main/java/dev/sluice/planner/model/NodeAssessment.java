@@ -118,10 +118,10 @@ public record NodeAssessment(
   /** Describes the state in a clause, with the check that keeps the node from being ready. */
   public String stateMessage() {
 
-    return failedCheck
-        .filter(_ -> !(state instanceof NodeState.Faulty))
-        .map("failing a check: %s"::formatted)
-        .orElseGet(state::message);
+    if (failedCheck.isPresent() && !(state instanceof NodeState.Faulty)) {
+      return "failing a check: " + failedCheck.get();
+    }
+    return state.message();
   }
 
   /** Describes the required action, and says so if the roll excludes the node. */

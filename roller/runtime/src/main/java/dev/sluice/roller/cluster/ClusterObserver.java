@@ -233,23 +233,19 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
   private PartitionProbe.Scope partitionScope(
       ClusterSnapshot snapshot, Collection<Node> brokers, RollHistory history) {
     Map<Integer, ReplicationProbe> probes = new HashMap<>();
-    history
-        .nodes()
-        .forEach(
-            (id, node) ->
-                Optional.ofNullable(snapshot.nodes().get(id))
-                    .flatMap(status -> status.platform().toOptional())
-                    .filter(
-                        process ->
-                            node.pendingRestart()
-                                .filter(restart -> restart.hasReplacedProcess(process))
-                                .isPresent())
-                    .ifPresent(
-                        process ->
-                            probes.put(
-                                id,
-                                replicationProbes.computeIfAbsent(
-                                    Map.entry(id, process.since()), _ -> new ReplicationProbe()))));
+    for (int id : history.nodes().keySet()) {
+      NodeStatus status = snapshot.nodes().get(id);
+      var restart = history.forNode(id).pendingRestart();
+      if (status != null
+          && restart.isPresent()
+          && status.platform() instanceof Observed.Known<PlatformStatus>(var process, _)
+          && restart.get().hasReplacedProcess(process)) {
+        probes.put(
+            id,
+            replicationProbes.computeIfAbsent(
+                Map.entry(id, process.since()), _ -> new ReplicationProbe()));
+      }
+    }
     replicationProbes.keySet().removeIf(key -> !probes.containsKey(key.getKey()));
     // A failed node may refuse to answer, and its own settings end with its rollback.
     Set<Integer> respondingIds =

@@ -127,8 +127,9 @@ public record DiscoveredNodes(List<RollNode> nodes, Map<Integer, String> unmanag
         Optional.ofNullable(topology.brokers().get(id)).filter(node -> !node.isEmpty());
     Optional<String> savedHost = saved.flatMap(RollNode::host);
     Optional<String> controllerHost =
-        Optional.ofNullable(topology.controllerHosts().get(id))
-            .filter(_ -> roles.contains(NodeRole.CONTROLLER));
+        roles.contains(NodeRole.CONTROLLER)
+            ? Optional.ofNullable(topology.controllerHosts().get(id))
+            : Optional.empty();
     // A combined node keeps the host of its client listener while it is down.
     Optional<String> host =
         roles.contains(NodeRole.BROKER)

@@ -106,9 +106,9 @@ final class NodeConfigComparer {
         .map(
             desired ->
                 new StartupConfig(
-                    desired
-                        .voterIds()
-                        .or(() -> Optional.of(Set.<Integer>of()).filter(_ -> votersChange)),
+                    votersChange && desired.voterIds().isEmpty()
+                        ? Optional.of(Set.of())
+                        : desired.voterIds(),
                     ConfigDiff.destructiveOnPeers(desired, peers, catalog)))
         .orElse(StartupConfig.UNCHANGED);
   }

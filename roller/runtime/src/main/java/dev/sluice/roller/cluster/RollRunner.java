@@ -221,8 +221,8 @@ public final class RollRunner {
     var cancellation = new RollCancellation();
     try (var _ = store.lock(cancellation::cancel);
         var journal = store.openJournal()) {
-      var owner = store.kafkaLockOwner().filter(_ -> !options.noLock());
-      if (owner.isEmpty()) {
+      var owner = store.kafkaLockOwner();
+      if (owner.isEmpty() || options.noLock()) {
         return runLocked(options, listener, startCallback, journal, cancellation);
       }
       try (var lock =

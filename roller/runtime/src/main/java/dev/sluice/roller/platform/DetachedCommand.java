@@ -150,10 +150,9 @@ final class DetachedCommand {
     List<ProcessHandle> processes = new ArrayList<>();
     for (String line : readRun().stream().skip(1).toList()) {
       long pid = Long.parseLong(line.split(" ", 2)[0]);
-      identity(pid)
-          .filter(line::equals)
-          .flatMap(_ -> ProcessHandle.of(pid))
-          .ifPresent(processes::add);
+      if (identity(pid).equals(Optional.of(line))) {
+        ProcessHandle.of(pid).ifPresent(processes::add);
+      }
     }
     return processes;
   }

@@ -192,8 +192,8 @@ public final class ExecPlatform implements Platform {
     if (node.address().isPresent() || !Files.exists(addressFile(node))) {
       return node;
     }
-    Optional<String> address =
-        Optional.of(Files.readString(addressFile(node))).filter(text -> !text.isEmpty());
+    String saved = Files.readString(addressFile(node));
+    Optional<String> address = saved.isEmpty() ? Optional.empty() : Optional.of(saved);
     return new RollNode(node.id(), node.roles(), address, node.host(), node.rack());
   }
 

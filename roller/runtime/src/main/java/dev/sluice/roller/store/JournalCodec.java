@@ -24,7 +24,6 @@ import dev.sluice.planner.history.NodeHistory;
 import dev.sluice.roller.JournalEntry;
 import java.io.IOException;
 import java.time.Instant;
-import java.util.Optional;
 
 /** Converts journal entries and managed configs to and from single lines of JSON. Thread-safe. */
 public final class JournalCodec {
@@ -82,8 +81,11 @@ public final class JournalCodec {
 
   private static <T> T read(String json, Class<T> type) throws IOException {
     try {
-      return Optional.ofNullable(MAPPER.readValue(json, type))
-          .orElseThrow(() -> new IOException("the value is null"));
+      T value = MAPPER.readValue(json, type);
+      if (value == null) {
+        throw new IOException("the value is null");
+      }
+      return value;
     } catch (JsonProcessingException e) {
       throw new IOException(e.getOriginalMessage(), e);
     }

@@ -55,10 +55,13 @@ record AdvertisedListener(
     endpoints.forEach(
         (name, endpoint) -> {
           boolean inVoterList = !advertised.containsKey(name) && controllerNames.indexOf(name) == 0;
-          MatchResult address = voter(config, nodeId).filter(_ -> inVoterList).orElse(endpoint);
+          MatchResult address = inVoterList ? voter(config, nodeId).orElse(endpoint) : endpoint;
           SecurityProtocol protocol = protocol(config, name);
           String mechanismsKey =
               "listener.name." + name.toLowerCase(Locale.ROOT) + ".sasl.enabled.mechanisms";
+          if (!config.containsKey(mechanismsKey)) {
+            mechanismsKey = "sasl.enabled.mechanisms";
+          }
           listeners.add(
               new AdvertisedListener(
                   name,
@@ -67,14 +70,9 @@ record AdvertisedListener(
                       : address.group("host"),
                   Integer.parseInt(address.group("port")),
                   protocol,
-                  split(
-                          config,
-                          config.containsKey(mechanismsKey)
-                              ? mechanismsKey
-                              : "sasl.enabled.mechanisms")
-                      .stream()
-                      .findFirst()
-                      .filter(_ -> protocol.name.startsWith("SASL")),
+                  protocol.name.startsWith("SASL")
+                      ? split(config, mechanismsKey).stream().findFirst()
+                      : Optional.empty(),
                   controllerNames.contains(name)));
         });
     return listeners;

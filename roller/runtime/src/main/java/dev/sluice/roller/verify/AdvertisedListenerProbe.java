@@ -177,11 +177,11 @@ final class AdvertisedListenerProbe {
         connection
             .send(new DescribeClusterRequest.Builder(request), DescribeClusterResponse.class)
             .data();
-    return describe(Errors.forCode(response.errorCode()))
-        .or(
-            () ->
-                Optional.of("cluster " + response.clusterId() + " answers")
-                    .filter(_ -> !response.clusterId().equals(target.clusterId())));
+    var error = describe(Errors.forCode(response.errorCode()));
+    if (error.isEmpty() && !response.clusterId().equals(target.clusterId())) {
+      return Optional.of("cluster " + response.clusterId() + " answers");
+    }
+    return error;
   }
 
   /** No response names the node that sends it, but a node refuses to describe another's configs. */

@@ -61,8 +61,10 @@ final class CertificateInspector extends X509ExtendedTrustManager {
     if (now.isAfter(notAfter)) {
       return Optional.of(subject + " expired at " + notAfter);
     }
-    return Optional.of(subject + " is not valid before " + notBefore)
-        .filter(_ -> now.isBefore(notBefore));
+    if (now.isBefore(notBefore)) {
+      return Optional.of(subject + " is not valid before " + notBefore);
+    }
+    return Optional.empty();
   }
 
   /** With the certificate as its own trust anchor, only the JDK's host name check remains. */

@@ -212,8 +212,10 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
     if (canary.isPresent()) {
       return canary.get().statuses(node.id());
     }
+    if (!node.isBroker()) {
+      return List.of();
+    }
     return settings.canaries().stream()
-        .filter(_ -> node.isBroker())
         .map(
             client ->
                 new CanaryStatus(

@@ -91,12 +91,10 @@ final class ListenerMonitor implements AutoCloseable {
             && !history.forNode(node.id()).isReplacing(Optional.of(process.since()))
             && isDue(node.id(), change, snapshot.now())) {
           Optional<List<ListenerProperty>> expected =
-              change
-                  .map(pending -> pending.baseline().listeners())
-                  .or(
-                      () ->
-                          Optional.of(List.<ListenerProperty>of())
-                              .filter(_ -> policy.skippedNodes().contains(node.id())));
+              change.map(pending -> pending.baseline().listeners());
+          if (change.isEmpty() && policy.skippedNodes().contains(node.id())) {
+            expected = Optional.of(List.of());
+          }
           targets.add(new AdvertisedListenerProbe.Target(clusterId, node, expected));
         }
       }
