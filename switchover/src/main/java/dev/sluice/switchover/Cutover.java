@@ -548,10 +548,7 @@ public final class Cutover {
     for (var topic : parties.target().settings(committed.targetOverrides().keySet()).entrySet()) {
       var name = topic.getKey();
       var overrides = committed.targetOverrides().getOrDefault(name, Map.of());
-      var values = new TreeMap<String, Optional<String>>();
-      TopicSettings.COPYING.keySet().stream()
-          .filter(topic.getValue()::isCopying)
-          .forEach(key -> values.put(key, Optional.ofNullable(overrides.get(key))));
+      var values = topic.getValue().endCopying(overrides);
       var copyId = Objects.requireNonNull(map.topics().get(name)).targetId();
       if (!values.isEmpty() && topics.containsKey(name) && topics.get(name).id().equals(copyId)) {
         changes.put(name, values);

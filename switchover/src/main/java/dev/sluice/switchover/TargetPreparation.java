@@ -195,10 +195,7 @@ final class TargetPreparation {
               created.contains(name) || known.filter(Preparation.Copy::created).isPresent(),
               copy.remember(known.map(Preparation.Copy::ownSettings))));
 
-      var values = new TreeMap<String, Optional<String>>();
-      TopicSettings.COPYING.forEach((key, value) -> values.put(key, Optional.of(value)));
-      values.keySet().removeIf(copy::isCopying);
-      original.findLackingIn(copy).forEach(key -> values.put(key, Optional.of(original.get(key))));
+      var values = original.startCopying(copy);
       if (!values.isEmpty()) {
         changes.put(name, values);
       }

@@ -116,9 +116,11 @@ record TopicSettings(Map<String, String> values, Set<String> overridden) {
     var own = new TreeMap<String, String>();
     var set = new TreeSet<String>();
     for (var key : COPYING.keySet()) {
-      var known = earlier.filter(_ -> isCopying(key)).orElse(this);
+      var known = earlier.isPresent() && isCopying(key) ? earlier.get() : this;
       own.put(key, known.get(key));
-      known.override(key).ifPresent(_ -> set.add(key));
+      if (known.override(key).isPresent()) {
+        set.add(key);
+      }
     }
     return new TopicSettings(own, set);
   }
@@ -142,6 +144,28 @@ record TopicSettings(Map<String, String> values, Set<String> overridden) {
           .ifPresent(value -> overrides.put(key, value));
     }
     return overrides;
+  }
+
+  /** Returns the changes that prepare this topic's copy for the mirror. */
+  Map<String, Optional<String>> startCopying(TopicSettings copy) {
+    var changes = new TreeMap<String, Optional<String>>();
+    COPYING.forEach((key, value) -> changes.put(key, Optional.of(value)));
+    changes.keySet().removeIf(copy::isCopying);
+    findLackingIn(copy).forEach(key -> changes.put(key, Optional.of(get(key))));
+    return changes;
+  }
+
+  /**
+   * Returns the changes that remove the settings for copying from this copy.
+   *
+   * @param overrides see {@link #afterMove}
+   */
+  Map<String, Optional<String>> endCopying(Map<String, String> overrides) {
+    var changes = new TreeMap<String, Optional<String>>();
+    COPYING.keySet().stream()
+        .filter(this::isCopying)
+        .forEach(key -> changes.put(key, Optional.ofNullable(overrides.get(key))));
+    return changes;
   }
 
   /** Returns the other important keys for which the copy of this topic has a weaker value. */

@@ -2,8 +2,8 @@ package dev.sluice.switchover;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.switchover.LogComparison.PartitionOffset;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,10 +12,13 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -25,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LogComparisonPropertyTest {
 
   private static final int SEEDS = 4_000;
+  private static final String RESUMES = "a group resumes at its first uncommitted record";
   private static final TopicPartition PARTITION = InMemoryLog.PARTITION;
 
   /** A committed record, whose number is unique. */
@@ -47,14 +51,36 @@ class LogComparisonPropertyTest {
     LATE_MIRROR
   }
 
+  /** A faulty translation of a group's commit. Each is correct on a log without gaps. */
+  enum Mutant {
+    NONE,
+    USES_LAST_DELTA,
+    USES_FIRST_DELTA,
+    DOES_NOT_PROBE_BETWEEN_CHECKPOINTS,
+    RESUMES_AFTER_PREVIOUS_OFFSET
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void shouldAcceptExactlyCompleteCopiesAndResumeGroupsExactly(boolean since) throws Exception {
     int accepted = 0;
     for (int seed = 0; seed < SEEDS; seed++) {
-      accepted += new Example(seed, since).check() ? 1 : 0;
+      accepted += new Example(seed, since).check(Mutant.NONE) ? 1 : 0;
     }
     assertThat(accepted).isBetween(SEEDS / 4, SEEDS * 3 / 4);
+  }
+
+  @ParameterizedTest
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+  void shouldDetectMutant(Mutant mutant) {
+    assertThatThrownBy(
+            () -> {
+              for (int seed = 0; seed < SEEDS; seed++) {
+                var _ = new Example(seed, false).check(mutant);
+              }
+            })
+        .isInstanceOf(AssertionError.class)
+        .hasMessageContaining(RESUMES);
   }
 
   private static final class Example {
@@ -155,7 +181,7 @@ class LogComparisonPropertyTest {
       }
     }
 
-    boolean check() throws Exception {
+    boolean check(Mutant mutant) throws Exception {
       write();
       if (random.nextBoolean()) {
         compact();
@@ -186,19 +212,37 @@ class LogComparisonPropertyTest {
         assertThat((long) read(first).size()).as(name).isEqualTo(source.end() - sourceStart);
         return true;
       }
-      assertReads(first, originals);
+      assertReads(name, first, originals);
       assertThat(state(read(first))).as(name).isEqualTo(state(originals));
       for (long offset = sourceStart; offset <= source.end(); offset++) {
         long commit = offset;
-        var position = new PartitionOffset(PARTITION, commit);
-        long located = Objects.requireNonNull(comparison.locate(List.of(position)).get(position));
+        long located =
+            switch (mutant) {
+              case NONE -> translate(commit, comparison);
+              case USES_LAST_DELTA -> Math.max(first, commit - cursor.delta());
+              case USES_FIRST_DELTA -> Math.min(copies.size(), commit - sourceStart + first);
+              case DOES_NOT_PROBE_BETWEEN_CHECKPOINTS ->
+                  cursor.locate(commit).orElse(Math.max(first, commit - cursor.delta()));
+              case RESUMES_AFTER_PREVIOUS_OFFSET ->
+                  commit == sourceStart
+                      ? first
+                      : Math.min(copies.size(), translate(commit - 1, comparison) + 1);
+            };
         var unread = originals.stream().filter(entry -> entry.offset() >= commit).toList();
-        assertReads((int) located, unread);
+        assertReads(name + ": " + RESUMES, (int) located, unread);
         assertThat(read((int) Math.max(first, commit - cursor.delta())))
             .as("%s, with the map", name)
             .containsAll(unread);
       }
       return true;
+    }
+
+    private static long translate(long commit, LogComparison comparison) throws Exception {
+      var group =
+          new GroupOffsets.Group(
+              GroupType.CLASSIC, false, Set.of(), Map.of(PARTITION, new OffsetAndMetadata(commit)));
+      var offsets = GroupOffsets.translate(Map.of("g", group), comparison).firstEntry().getValue();
+      return Objects.requireNonNull(offsets.get(PARTITION)).offset();
     }
 
     private List<Entry> read(int offset) {
@@ -207,15 +251,15 @@ class LogComparisonPropertyTest {
     }
 
     /** A compacted topic's copy may still have old values. */
-    private void assertReads(int offset, List<Entry> expected) {
+    private void assertReads(String claim, int offset, List<Entry> expected) {
       if (compacted && fault != Fault.NONE) {
-        assertThat(read(offset)).as(name).containsAll(expected);
+        assertThat(read(offset)).as(claim).containsAll(expected);
       } else if (compacted) {
         assertThat(read(offset).stream().filter(originals::contains).toList())
-            .as(name)
+            .as(claim)
             .isEqualTo(expected);
       } else {
-        assertThat(read(offset)).as(name).isEqualTo(expected);
+        assertThat(read(offset)).as(claim).isEqualTo(expected);
       }
     }
 

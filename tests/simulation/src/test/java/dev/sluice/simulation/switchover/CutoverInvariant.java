@@ -3,7 +3,11 @@ package dev.sluice.simulation.switchover;
 import dev.sluice.simulation.InvariantViolation;
 import java.util.function.Supplier;
 
-/** The invariants checked by the simulation of a switchover. */
+/**
+ * The invariants checked by the simulation of a switchover. The decisions about groups' offsets and
+ * topics' settings need Kafka's classes, so their mutants are in {@code LogComparisonPropertyTest}
+ * and {@code TopicSettingsPropertyTest}.
+ */
 enum CutoverInvariant {
   /** Once the target may accept a client's write, no broker of the source would accept one. */
   ONE_WRITABLE_CLUSTER,
