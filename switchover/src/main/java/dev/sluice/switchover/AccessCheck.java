@@ -1,8 +1,8 @@
 package dev.sluice.switchover;
 
-import dev.sluice.lifecycle.switchover.CutoverState;
 import dev.sluice.lifecycle.switchover.LoginReport;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -12,10 +12,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourceType;
 
 /** Decides whether the clients can log in and work on the target, and says what is not verified. */
 final class AccessCheck {
@@ -27,22 +28,18 @@ final class AccessCheck {
   /** Makes every instance that maps logins try them on the target. */
   static AccessCheck run(SwitchoverParties parties, Situation situation)
       throws IOException, InterruptedException {
-    var users = new TreeMap<String, List<String>>();
-    situation
-        .source()
-        .scramUsers()
-        .orElse(Map.of())
-        .forEach(
-            (user, mechanisms) ->
-                users.put(user, mechanisms.stream().map(ScramMechanism::mechanismName).toList()));
-    var request =
-        new LoginReport.Request(
-            List.copyOf(situation.source().topology().topics().keySet()), users);
     var mapping =
         situation.instances().stream()
             .filter(ProxyInstance.Description::mapsLogins)
             .map(ProxyInstance.Description::name)
             .toList();
+    if (mapping.isEmpty()) {
+      return new AccessCheck(situation, Map.of());
+    }
+    var request =
+        toRequest(
+            situation,
+            ClusterFacts.deniesByDefault(parties.source(), situation.source().topology()));
     var reports = new ConcurrentSkipListMap<String, LoginReport>();
     parties.onInstances(
         instance ->
@@ -53,6 +50,41 @@ final class AccessCheck {
               return true;
             });
     return new AccessCheck(situation, reports);
+  }
+
+  static LoginReport.Request toRequest(Situation situation, boolean deniesByDefault) {
+    var source = situation.source();
+    var users = new TreeMap<String, List<String>>();
+    source
+        .scramUsers()
+        .orElse(Map.of())
+        .forEach(
+            (user, mechanisms) ->
+                users.put(user, mechanisms.stream().map(ScramMechanism::mechanismName).toList()));
+    var prefix = situation.scope().prefix();
+    var acls = new ArrayList<LoginReport.Acl>();
+    for (var acl : source.acls().orElse(Set.of())) {
+      var name = acl.pattern().name();
+      if (acl.pattern().resourceType() != ResourceType.CLUSTER
+          && (name.startsWith(prefix) || prefix.startsWith(name) || name.equals("*"))) {
+        acls.add(
+            new LoginReport.Acl(
+                acl.pattern().resourceType().name(),
+                name,
+                acl.pattern().patternType() == PatternType.PREFIXED,
+                acl.entry().principal(),
+                acl.entry().host(),
+                acl.entry().operation().name(),
+                acl.entry().permissionType() != AclPermissionType.DENY));
+      }
+    }
+    return new LoginReport.Request(
+        List.copyOf(source.topology().topics().keySet()),
+        List.copyOf(source.groups().keySet()),
+        List.copyOf(situation.transactions().keySet()),
+        users,
+        acls,
+        deniesByDefault);
   }
 
   private static LoginReport ask(ProxyInstance instance, LoginReport.Request request)
@@ -105,13 +137,11 @@ final class AccessCheck {
       }
       report.refusals().forEach(it -> refusals.add("Instance " + instance.name() + ": " + it));
       warnings.addAll(report.warnings());
-      if (report.trialMs() > CutoverState.FENCE_LIMIT.toMillis() / 3) {
-        warnings.add(
-            "Instance %s took %d ms to try the logins. An attempt repeats that, and aborts unless it can also pause the clients and stop the mirror within %ds."
-                .formatted(
-                    instance.name(), report.trialMs(), CutoverState.FENCE_LIMIT.toSeconds()));
+      for (var login : report.logins()) {
+        logins.add(
+            "%s has %d of the %d permissions that its clients need."
+                .formatted(login.name(), login.granted(), login.needed()));
       }
-      report.logins().forEach(this::checkOperations);
       report.logins().stream()
           .filter(LoginReport.Login::samePrincipal)
           .forEach(it -> unchanged.add(it.name()));
@@ -120,31 +150,7 @@ final class AccessCheck {
       compareAcls(unchanged, acl -> isFor(acl, unchanged));
     }
     warnings.add(
-        "Not verified on the target: quotas, and that a login with a new name may use the topics, groups and transactional IDs that its clients need.");
-  }
-
-  private void checkOperations(LoginReport.Login login) {
-    if (login.operations().isEmpty()) {
-      (login.inUse() ? refusals : warnings)
-          .add(
-              "Login %s may do nothing with the topics that move. Grant it access on the target."
-                  .formatted(login.name()));
-    } else if (login.operations().containsKey("UNKNOWN")) {
-      warnings.add(
-          "Not verified: what login %s may do, which the target does not report."
-              .formatted(login.name()));
-    } else {
-      var counts = new TreeMap<>(Map.of("READ", 0, "WRITE", 0));
-      counts.putAll(login.operations());
-      logins.add(
-          "%s may %s of the %d topics on the target."
-              .formatted(
-                  login.name(),
-                  counts.entrySet().stream()
-                      .map(it -> it.getKey() + " " + it.getValue())
-                      .collect(Collectors.joining(", ")),
-                  situation.source().topology().topics().size()));
-    }
+        "Not verified on the target: quotas, and a renamed login's access to the cluster itself, to groups' settings, and to topics, groups and transactional IDs that do not exist yet.");
   }
 
   private void checkPassedThrough() {

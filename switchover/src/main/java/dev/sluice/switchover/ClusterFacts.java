@@ -16,6 +16,7 @@ import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.NodeApiVersions;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
+import org.apache.kafka.clients.admin.ListConfigResourcesOptions;
 import org.apache.kafka.clients.admin.ProducerState;
 import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
@@ -26,6 +27,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.kafka.common.errors.SecurityDisabledException;
 import org.apache.kafka.common.errors.TransactionalIdNotFoundException;
@@ -130,6 +132,50 @@ record ClusterFacts(
                     .collect(
                         toMap(Map.Entry::getKey, replica -> replica.getValue().size(), Math::max)))
         .filter(sizes -> !sizes.isEmpty() || topology.topics().isEmpty());
+  }
+
+  /** Lists all topics, also those that ACLs hide, if the cluster offers that (KIP-1142). */
+  static Optional<Set<String>> listAllTopics(KafkaCluster cluster)
+      throws IOException, InterruptedException {
+    return cluster
+        .callIfOffered(
+            "list all topics",
+            admin ->
+                admin
+                    .listConfigResources(
+                        Set.of(ConfigResource.Type.TOPIC), new ListConfigResourcesOptions())
+                    .all()
+                    .get()
+                    .stream()
+                    .map(ConfigResource::name)
+                    .collect(toSet()))
+        .filter(topics -> !topics.isEmpty());
+  }
+
+  /**
+   * Returns whether a resource without ACLs is known to be closed. A broker hides the values of its
+   * authorizer's settings, but lists those that are set. Seeing {@code super.users} proves that.
+   */
+  static boolean deniesByDefault(KafkaCluster cluster, Topology topology)
+      throws InterruptedException {
+    var brokers =
+        topology.brokers().stream()
+            .map(it -> new ConfigResource(ConfigResource.Type.BROKER, it.idString()))
+            .toList();
+    try {
+      var configs =
+          cluster.call(
+              "read the brokers' settings",
+              "DescribeConfigs on Cluster",
+              admin -> admin.describeConfigs(brokers).all().get().values());
+      return configs.stream()
+          .allMatch(
+              it ->
+                  it.get("super.users") != null
+                      && it.get("allow.everyone.if.no.acl.found") == null);
+    } catch (IOException _) {
+      return false;
+    }
   }
 
   /** Describes the transactional IDs with the prefix. */

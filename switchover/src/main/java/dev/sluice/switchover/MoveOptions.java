@@ -10,10 +10,6 @@ import java.util.Optional;
  * @param since earlier records are only counted, unless a group has yet to read them
  * @param acceptedGaps the topics whose records may get other offsets before a gap
  * @param stoppedTransactionalIds prefixes
- * @param acceptHiddenTopics whether to move although hidden topics cannot be looked for
  */
 public record MoveOptions(
-    Optional<Instant> since,
-    TopicPatterns acceptedGaps,
-    List<String> stoppedTransactionalIds,
-    boolean acceptHiddenTopics) {}
+    Optional<Instant> since, TopicPatterns acceptedGaps, List<String> stoppedTransactionalIds) {}

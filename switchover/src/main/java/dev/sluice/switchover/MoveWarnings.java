@@ -78,10 +78,6 @@ final class MoveWarnings {
     var topics = situation.topics();
     var scope = situation.scope();
     var extra = new TreeSet<>(topics.extraTopics());
-    if (situation.hiddenTopics().isEmpty()) {
-      warnings.add(
-          "Not verified: that no topic of the source is hidden from the command's principal.");
-    }
     if (!topics.leftovers().isEmpty()) {
       warnings.add(
           "The target still has %d fenced topics that these clients have left in an earlier move. 'run' asks before it deletes them. It copies the current ones, unless they are excluded."

@@ -71,8 +71,8 @@ final class Refusals {
     refusals.checkPartitions(situation);
     refusals.checkProducers(situation, options);
     refusals.refuseIf(
-        situation.hiddenTopics().isEmpty() && !options.acceptHiddenTopics(),
-        "The source does not offer DescribeLogDirs, so a topic that is hidden from the command's principal would stay behind unnoticed. Make sure that it may describe every topic that moves, and set acceptHiddenTopics: true.");
+        situation.hiddenTopics().isEmpty(),
+        "The source offers neither DescribeLogDirs nor ListConfigResources, so a topic that is hidden from the command's principal would stay behind unnoticed. Grant it Describe and DescribeConfigs on Cluster. ListConfigResources needs Kafka 4.1.");
     refusals.checkApis(situation);
     refusals.found.addAll(ofGroups(situation.source().groups(), situation.target().groups()));
     return List.copyOf(refusals.found);
@@ -346,7 +346,10 @@ final class Refusals {
         // Every broker answers ApiVersions, whatever its version. With logins, the proxy answers
         // SASL.
         if (use.apiKey() != ApiKeys.API_VERSIONS.id && !(sasl && instance.mapsLogins())) {
-          var api = Optional.of(use.apiKey()).filter(ApiKeys::hasId).map(ApiKeys::forId);
+          Optional<ApiKeys> api =
+              ApiKeys.hasId(use.apiKey())
+                  ? Optional.of(ApiKeys.forId(use.apiKey()))
+                  : Optional.empty();
           boolean translated =
               api.filter(key -> SwitchoverFilterFactory.translates(key, use.version())).isPresent();
           refuseIf(

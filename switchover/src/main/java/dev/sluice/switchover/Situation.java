@@ -15,7 +15,7 @@ import org.apache.kafka.common.TopicPartition;
  * @param source about the topics that move
  * @param target about their copies
  * @param hiddenTopics the source's topics that would move, but that the principal cannot see;
- *     absent if the source withholds its log directories
+ *     absent if the source has no way to list them
  * @param changedLeftovers those that accept writes again, or have grown
  * @param transactions those of the source, by transactional ID
  * @param openOnTarget those of these IDs that have an open transaction on the target

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
@@ -89,10 +90,13 @@ final class SituationReader {
 
     var sizes = ClusterFacts.readSizes(parties.source(), moving);
     var stored =
-        sizes.orElse(Map.of()).keySet().stream()
-            .map(TopicPartition::topic)
-            .collect(Collectors.toSet());
-    var hidden = new TreeSet<>(stored);
+        sizes.isPresent()
+            ? Optional.of(
+                sizes.get().keySet().stream()
+                    .map(TopicPartition::topic)
+                    .collect(Collectors.toSet()))
+            : ClusterFacts.listAllTopics(parties.source());
+    var hidden = new TreeSet<String>(stored.orElse(Set.of()));
     hidden.removeIf(topic -> !scope.moves(topic) || moving.topics().containsKey(topic));
     var changed = new TreeSet<>(topics.leftovers().keySet());
     if (!changed.isEmpty()) {
@@ -104,7 +108,7 @@ final class SituationReader {
     }
     // Looking for a transaction coordinator would create its topic.
     var transactions =
-        sizes.isEmpty() || stored.contains(Topic.TRANSACTION_STATE_TOPIC_NAME)
+        sizes.isEmpty() || stored.orElseThrow().contains(Topic.TRANSACTION_STATE_TOPIC_NAME)
             ? ClusterFacts.readTransactions(parties.source(), prefix)
             : Map.<String, TransactionDescription>of();
 
@@ -133,7 +137,7 @@ final class SituationReader {
             topics,
             facts.getFirst().withEmptyPartitionsCommitted(),
             facts.getLast(),
-            sizes.isPresent() ? Optional.of(hidden) : Optional.empty(),
+            stored.isPresent() ? Optional.of(hidden) : Optional.empty(),
             changed,
             transactions,
             ClusterFacts.findOpenTransactions(parties.target(), transactions.keySet()),

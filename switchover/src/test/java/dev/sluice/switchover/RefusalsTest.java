@@ -142,7 +142,7 @@ class RefusalsTest {
 
   private boolean allowGaps;
   private boolean listsLogDirs = true;
-  private boolean acceptHiddenTopics;
+
   private boolean mapsLogins;
   private final Map<String, LoginReport> reports = new HashMap<>();
 
@@ -211,22 +211,15 @@ class RefusalsTest {
               test.transaction(TransactionState.EMPTY);
               test.openOnTarget.add("payments");
             }),
-        new Case("set acceptHiddenTopics", test -> test.listsLogDirs = false),
-        new Case(
-            "Topic known is hidden",
-            test -> {
-              test.acceptHiddenTopics = true;
-              test.hidden.add("known");
-            }),
+        new Case("neither DescribeLogDirs nor", test -> test.listsLogDirs = false),
         new Case("proxy-1: rejected", test -> test.report(LoginReport.refused("rejected"))),
         new Case(
             "has tried no logins",
-            test -> test.report(new LoginReport(List.of(), List.of(), List.of(), 0))),
-        new Case("Login key may do nothing", test -> test.mapAliceTo("key", Map.of())),
+            test -> test.report(new LoginReport(List.of(), List.of(), List.of()))),
         new Case(
             "READ for User:alice",
             test -> {
-              test.mapAliceTo("alice", Map.of("READ", 1));
+              test.mapAliceTo("alice");
               test.source.acls.add(acl(ResourceType.GROUP, "g", "alice"));
             }),
         new Case(
@@ -346,15 +339,9 @@ class RefusalsTest {
               test.stoppedIds.add("pay");
             }),
         new Case(
-            "acknowledged source without log directories",
-            test -> {
-              test.listsLogDirs = false;
-              test.acceptHiddenTopics = true;
-            }),
-        new Case(
             "ACLs, credentials and SASL versions of a user with another login",
             test -> {
-              test.mapAliceTo("key", Map.of("READ", 1));
+              test.mapAliceTo("key");
               test.source.acls.add(acl(ResourceType.TOPIC, TOPIC, "alice"));
               test.source.users.put("alice", Set.of(ScramMechanism.SCRAM_SHA_512));
               test.use(ApiKeys.SASL_HANDSHAKE, 0);
@@ -554,24 +541,27 @@ class RefusalsTest {
     target.listsAccess = false;
     assertThat(String.join("\n", new AccessCheck(situation(), reports).warnings()))
         .contains("ACLs, which the target does not list", "passwords", "PLAIN and OAuth", "quotas");
-
-    var logins =
-        List.of(
-            new LoginReport.Login("idle", false, false, Map.of()),
-            new LoginReport.Login("iam", false, true, Map.of("UNKNOWN", 1)),
-            new LoginReport.Login("key", false, true, Map.of("READ", 1)));
-    report(new LoginReport(List.of(), List.of(), logins, 9_000));
-    var access = new AccessCheck(situation(), reports);
-
-    assertThat(access.refusals()).isEmpty();
-    assertThat(String.join("\n", access.warnings()))
-        .contains("idle may do nothing", "what login iam may do", "took 9000 ms", "quotas");
-    assertThat(access.logins()).singleElement().asString().startsWith("key may READ 1, WRITE 0 of");
   }
 
-  private void mapAliceTo(String name, Map<String, Integer> operations) {
-    var login = new LoginReport.Login(name, name.equals("alice"), true, operations);
-    report(new LoginReport(List.of(), List.of(), List.of(login), 0));
+  @Test
+  void shouldTellInstancesWhatMovesAndWhichAclsApply() {
+    prefix = "ord";
+    source.groups.put("ord-readers", group(false, 1));
+    transaction(TransactionState.EMPTY);
+    Stream.of("*", TOPIC, "billing")
+        .forEach(it -> source.acls.add(acl(ResourceType.TOPIC, it, "bob")));
+
+    var request = AccessCheck.toRequest(situation(), true);
+
+    assertThat(request.topics()).containsExactly(TOPIC);
+    assertThat(request.groups()).containsExactly("ord-readers");
+    assertThat(request.transactionalIds()).containsExactly("payments");
+    assertThat(request.acls()).extracting(LoginReport.Acl::name).containsOnly("*", TOPIC);
+  }
+
+  private void mapAliceTo(String name) {
+    var login = new LoginReport.Login(name, name.equals("alice"), 1, 1);
+    report(new LoginReport(List.of(), List.of(), List.of(login)));
   }
 
   private void report(LoginReport report) {
@@ -585,8 +575,7 @@ class RefusalsTest {
     var gaps = new TopicPatterns(allowGaps ? List.of("ord*") : List.of("other"));
     return Stream.of(
             Refusals.ofCopy(situation),
-            Refusals.ofMove(
-                situation, new MoveOptions(Optional.empty(), gaps, stoppedIds, acceptHiddenTopics)),
+            Refusals.ofMove(situation, new MoveOptions(Optional.empty(), gaps, stoppedIds)),
             new AccessCheck(situation, reports).refusals(),
             Refusals.ofLogs(logs, gaps),
             Refusals.ofTopology(situation.source().topology(), situation.target().topology(), map))

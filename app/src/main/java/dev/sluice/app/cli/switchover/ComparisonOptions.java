@@ -26,8 +26,7 @@ final class ComparisonOptions {
     return new MoveOptions(
         Optional.ofNullable(since),
         new TopicPatterns(file.acceptGaps()),
-        file.stoppedTransactionalIds(),
-        file.acceptHiddenTopics());
+        file.stoppedTransactionalIds());
   }
 
   /** Accepts a time, or how long ago it was. */

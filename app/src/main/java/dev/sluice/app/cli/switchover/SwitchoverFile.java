@@ -30,7 +30,6 @@ public record SwitchoverFile(
     List<String> excludedTopics,
     List<String> acceptGaps,
     List<String> stoppedTransactionalIds,
-    boolean acceptHiddenTopics,
     MirrorControl mirror) {
 
   /** The source or the target. */
@@ -89,7 +88,7 @@ public record SwitchoverFile(
                 .validate(document, directory, _ -> false)
                 .bind(SwitchoverFile.class);
     document.issues().sorted().forEach(issues);
-    return file.filter(_ -> !document.issues().hasErrors());
+    return document.issues().hasErrors() ? Optional.empty() : file;
   }
 
   /** Omits the values, because a URL may contain a password. */

@@ -99,10 +99,14 @@ final class ManagementRoutes {
     }
   }
 
-  /** Rejects chunked and oversized bodies. Only the reload route reads its body. */
+  /**
+   * Rejects chunked and oversized bodies. A configuration, and the topics and ACLs of a login
+   * check, can be large.
+   */
   private static void checkBody(Context ctx) {
-    int maxBytes =
-        ctx.path().equals(ReloadRoutes.RELOAD_PATH) ? ReloadRoutes.MAX_BODY_BYTES : MAX_BODY_BYTES;
+    boolean large =
+        ctx.path().equals(ReloadRoutes.RELOAD_PATH) || ctx.path().endsWith("/switchover/logins");
+    int maxBytes = large ? ReloadRoutes.MAX_BODY_BYTES : MAX_BODY_BYTES;
     if (ctx.header("Transfer-Encoding") != null) {
       discardBody(ctx);
       throw new ProblemException(

@@ -2,6 +2,7 @@ package dev.sluice.app.proxy.api;
 
 import static dev.sluice.app.http.HttpServers.respond;
 import static dev.sluice.app.proxy.api.ReloadRoutes.DRY_RUN;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.sluice.app.http.Json;
 import dev.sluice.app.http.ProblemException;
@@ -95,7 +96,8 @@ final class VirtualClusterRoutes {
   private static <T> T parseBody(Context ctx, Class<T> type, String schema) {
     T body;
     try {
-      body = Json.deserialize(ctx.body(), type);
+      // Unlike body(), this has no limit of its own below that of the route.
+      body = Json.deserialize(new String(ctx.bodyInputStream().readAllBytes(), UTF_8), type);
     } catch (IOException _) {
       body = null;
     }

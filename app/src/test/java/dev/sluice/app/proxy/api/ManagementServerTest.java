@@ -568,16 +568,25 @@ class ManagementServerTest {
   }
 
   @Test
+  void shouldNotRejectLoginCheckOfLargeClusterForItsSize() throws Exception {
+    var request =
+        HttpRequest.newBuilder(uri("/api/v1/virtual-clusters/orders/switchover/logins"))
+            .POST(BodyPublishers.ofString(" ".repeat(20_000)))
+            .build();
+
+    assertThat(http.send(request, BodyHandlers.ofString()).body()).contains("has no switchover");
+  }
+
+  @Test
   void shouldDocumentEveryFieldOfSwitchover() throws Exception {
     var apis = List.of(new SwitchoverJson.ApiUse((short) 0, (short) 9, "billing"));
     var copy = new SwitchoverJson.Copy(1, 2, 1, 1, "1 of 2", Instant.EPOCH);
     var switchover =
         new SwitchoverJson("ready", "source", "new", "a1", 0, apis, true, "No port.", copy);
     OpenApiValidator.validateBody("Switchover", Json.serialize(switchover));
-    var login = new LoginReport.Login("key", false, true, Map.of("READ", 1));
+    var login = new LoginReport.Login("key", false, 2, 1);
     OpenApiValidator.validateBody(
-        "LoginReport",
-        Json.serialize(new LoginReport(List.of("a"), List.of("b"), List.of(login), 1)));
+        "LoginReport", Json.serialize(new LoginReport(List.of("a"), List.of("b"), List.of(login))));
   }
 
   @Test

@@ -18,7 +18,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -139,7 +138,10 @@ public final class DryRun {
             }));
   }
 
-  /** Tries the logins of the switchover's target, and predicts whom they would not serve. */
+  /**
+   * Tries the logins of the switchover's target, and predicts whom they would not serve. An attempt
+   * needs a check without refusals.
+   */
   public CompletionStage<LoginReport> checkTargetLogins(LoginReport.Request request) {
     var generations = cluster.generations();
     var source = generations.find(cluster.lifecycle().generation());
@@ -154,14 +156,15 @@ public final class DryRun {
           LoginReport.refused(
               "Cannot try the logins, because the source of a switchover is not being served."));
     }
-    var config = cluster.config().onTarget(Optional.empty(), targetId);
+    var requested = cluster.config();
+    var config = requested.onTarget(Optional.empty(), targetId);
     if (config.logins().isEmpty()) {
       return CompletableFuture.completedFuture(
           LoginReport.refused(
               "The clients would lose their broker logins. Add logins to switchover.to, and reload."));
     }
     var gateways = config.gateways().stream().map(NodeAddressMapping::new).toList();
-    long start = System.nanoTime();
+
     // Without the serving generation, no login and no signing key counts as proven.
     var factory =
         new GenerationFactory(
@@ -176,13 +179,18 @@ public final class DryRun {
         NettyFutures.then(
             factory.start(),
             proxy.controlExecutor(),
-            target ->
-                checkClients(
-                    source.get(),
-                    target,
-                    request,
-                    TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start)));
-    return toStage(report)
+            target -> checkClients(source.get(), target, request));
+    var recorded =
+        NettyFutures.map(
+            report,
+            proxy.controlExecutor(),
+            it -> {
+              if (it.refusals().isEmpty()) {
+                cluster.switchover().onLoginsChecked(requested);
+              }
+              return it;
+            });
+    return toStage(recorded)
         .exceptionally(
             e ->
                 LoginReport.refused(
@@ -192,7 +200,7 @@ public final class DryRun {
 
   /** Releases the target's generation afterwards. */
   private Future<LoginReport> checkClients(
-      Generation source, Generation target, LoginReport.Request request, long trialMs) {
+      Generation source, Generation target, LoginReport.Request request) {
     var loop = proxy.workerGroup().next();
     var clients =
         cluster
@@ -213,7 +221,7 @@ public final class DryRun {
             loop,
             _ ->
                 new TargetLoginCheck(source, target, loop)
-                    .run(request, clients.stream().flatMap(Future::getNow).toList(), trialMs));
+                    .run(request, clients.stream().flatMap(Future::getNow).toList()));
     NettyFutures.whenDone(report, proxy.controlExecutor(), target::release);
     return report;
   }

@@ -92,8 +92,10 @@ final class GenerationFactory {
      * The process starts, or must follow a committed switchover. There is nothing to fall back on.
      */
     STARTUP,
-    /** Someone waits for a verdict on a reload, start, take-over or switchover. */
+    /** Someone waits for a verdict on a reload, start or take-over. */
     CHANGE,
+    /** A switchover's attempt; see {@link SwitchoverController#onLoginsChecked}. */
+    ATTEMPT,
     /** The filters and ports are omitted, so the generation must never serve. */
     DRY_RUN,
     /** A dry run for the target of a switchover that has no map yet. */
@@ -275,7 +277,7 @@ final class GenerationFactory {
       failIfPresent(await(() -> findDeparture(upstream)));
     }
 
-    if (!config.logins().isEmpty()) {
+    if (!config.logins().isEmpty() && purpose != Purpose.ATTEMPT) {
       begin("trying the logins, which needs every broker and the identity provider");
       verifyLogins(context);
     }

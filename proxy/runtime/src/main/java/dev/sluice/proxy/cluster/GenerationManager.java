@@ -143,15 +143,14 @@ public final class GenerationManager {
     boolean noFallback =
         (atStartup && previous.isEmpty())
             || (serving.isPresent() && resources.clusterIds().hasLeft(serving.get().config()));
+    var purpose = GenerationFactory.Purpose.CHANGE;
+    if (noFallback) {
+      purpose = GenerationFactory.Purpose.STARTUP;
+    } else if (config.hasMoved() && serving.filter(it -> !it.config().hasMoved()).isPresent()) {
+      purpose = GenerationFactory.Purpose.ATTEMPT;
+    }
     var factory =
-        new GenerationFactory(
-            number,
-            config,
-            gateways,
-            resources,
-            serving,
-            previous,
-            noFallback ? GenerationFactory.Purpose.STARTUP : GenerationFactory.Purpose.CHANGE);
+        new GenerationFactory(number, config, gateways, resources, serving, previous, purpose);
     preparing = factory;
     var result = factory.start();
 

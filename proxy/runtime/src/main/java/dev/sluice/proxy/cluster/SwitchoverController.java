@@ -85,6 +85,11 @@ final class SwitchoverController {
   /** Why the target's generation could not be prepared. */
   private volatile Optional<String> moveError = Optional.empty();
 
+  /**
+   * The last configuration whose target's logins have passed. It has the digests of their files.
+   */
+  private @Nullable VirtualClusterConfig checkedConfig;
+
   private volatile long unansweredBeforePause;
   private Instant nextMove = Instant.MIN;
   private InstancePhase loggedPhase = InstancePhase.READY;
@@ -145,6 +150,11 @@ final class SwitchoverController {
     return new SwitchoverMonitor(config, known, clusterIds, proxy);
   }
 
+  /** Lets attempts with this configuration pause. They have no time to check the logins again. */
+  void onLoginsChecked(VirtualClusterConfig config) {
+    checkedConfig = config;
+  }
+
   /** Called on event loops. */
   private boolean mayBeFenced() {
     var current = monitor;
@@ -178,6 +188,12 @@ final class SwitchoverController {
     }
     // Any other change is applied first, so that an abort can return to the drained generation.
     if (current.serve() == Serve.PAUSE && config.equals(current.config())) {
+      if (!config.switchover().get().logins().isEmpty() && !config.equals(checkedConfig)) {
+        return fail(
+            "login_failed",
+            "The logins of switchover.to have not been checked since the last start or change of the configuration. List this instance in 'instances', and repeat 'sluice switchover run'.",
+            proxy);
+      }
       return findUnexposed(current)
           .map(error -> fail("switchover_unexposed", error, proxy))
           .orElseGet(() -> check(config.onTarget(current.view().move()), clusterIds, proxy));

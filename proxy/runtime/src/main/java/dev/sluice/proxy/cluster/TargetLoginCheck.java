@@ -5,25 +5,34 @@ import dev.sluice.lifecycle.switchover.LoginReport;
 import dev.sluice.proxy.config.ClientPrincipal;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.IdentitySource;
+import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.connection.ConnectionInfo;
 import dev.sluice.proxy.login.BrokerLogin;
 import dev.sluice.proxy.login.ScramVerifier;
 import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.upstream.AccessProbes;
+import dev.sluice.proxy.upstream.Permission;
+import dev.sluice.proxy.upstream.PermissionProbe;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
 import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.acl.AclOperation;
 
 /**
- * Finds the clients of a switchover's source that the target's logins would not serve. The probes
- * run one at a time, because managed services limit the rate of new connections.
+ * Finds the clients of a switchover's source that the target's logins would not serve, or would
+ * allow less than the source does. The probes run one at a time, because managed services limit the
+ * rate of new connections.
  *
  * <p>Use an instance once, and only on its event loop.
  */
@@ -39,6 +48,8 @@ final class TargetLoginCheck {
   private final Set<String> lockedOut = new TreeSet<>();
   private final Set<String> unverified = new TreeSet<>();
   private final List<LoginReport.Login> logins = new ArrayList<>();
+  private final Set<String> judgedByAcls = new TreeSet<>();
+  private final Map<Optional<BrokerLogin>, Future<Set<Permission>>> sourceProbes = new HashMap<>();
   private Future<Boolean> probes;
 
   /** Creates a check of a target whose logins have passed their trial. */
@@ -49,7 +60,7 @@ final class TargetLoginCheck {
     this.probes = loop.newSucceededFuture(true);
   }
 
-  Future<LoginReport> run(LoginReport.Request request, List<ConnectionInfo> clients, long trialMs) {
+  Future<LoginReport> run(LoginReport.Request request, List<ConnectionInfo> clients) {
     for (var gateway : target.config().gateways()) {
       clients.stream()
           .filter(it -> it.gateway().equals(gateway.name()))
@@ -63,9 +74,12 @@ final class TargetLoginCheck {
     if (source.config().logins().isEmpty()) {
       checkPasswords(request.scramUsers());
     }
-    target.logins().all().forEach(login -> enqueue(() -> describe(login, request.topics())));
+    var access = NettyFutures.runBlocking("source-acls", loop, () -> new SourceAccess(request));
+    for (var login : target.logins().all()) {
+      enqueue(() -> NettyFutures.then(access, loop, it -> checkAccess(login, it)));
+    }
     return NettyFutures.map(
-        probes, loop, _ -> new LoginReport(List.copyOf(refusals), warnings(), logins, trialMs));
+        probes, loop, _ -> new LoginReport(List.copyOf(refusals), warnings(), logins));
   }
 
   private void enqueue(Supplier<Future<Boolean>> probe) {
@@ -194,25 +208,127 @@ final class TargetLoginCheck {
         });
   }
 
-  private Future<Boolean> describe(BrokerLogin login, List<String> topics) {
-    var clients = login.status().clients();
-    boolean samePrincipal =
-        login.status().principal().isPresent()
-            && clients.stream()
-                .map(
-                    client ->
-                        source
-                            .logins()
-                            .loginOf(client)
-                            .map(BrokerLogin::name)
-                            .orElse(client.name()))
-                .anyMatch(login.name()::equals);
-    boolean inUse = clients.stream().anyMatch(connected::contains);
-    return NettyFutures.map(
-        AccessProbes.countOperations(target.upstream(), login, topics, loop),
+  private Future<Boolean> checkAccess(BrokerLogin login, SourceAccess access) {
+    var needs = new HashMap<ClientPrincipal, List<SourceAccess.Need>>();
+    var wanted = new HashSet<Permission>();
+    var known = loop.newSucceededFuture(true);
+    for (var client : login.status().clients()) {
+      var found = NettyFutures.then(known, loop, _ -> findNeeds(client, access));
+      known =
+          NettyFutures.map(
+              found,
+              loop,
+              own -> {
+                needs.put(client, own);
+                own.forEach(need -> wanted.addAll(need.permissions()));
+                return true;
+              });
+    }
+    return NettyFutures.handle(
+        NettyFutures.then(
+            known,
+            loop,
+            _ -> PermissionProbe.run(target.upstream(), Optional.of(login), wanted, loop)),
         loop,
-        operations ->
-            logins.add(new LoginReport.Login(login.name(), samePrincipal, inUse, operations)));
+        probe -> {
+          if (probe.isSuccess()) {
+            var granted = probe.getNow();
+            needs.forEach((client, own) -> own.forEach(it -> require(it, granted, login, client)));
+            logins.add(
+                new LoginReport.Login(
+                    login.name(), keepsPrincipal(login), wanted.size(), granted.size()));
+          } else {
+            refusals.add(
+                "Cannot find out what login %s may do on the target: %s."
+                    .formatted(login.name(), probe.cause().getMessage()));
+          }
+          return loop.newSucceededFuture(true);
+        });
+  }
+
+  /** Asks the source itself, unless only the client has the credentials for that. */
+  private Future<List<SourceAccess.Need>> findNeeds(ClientPrincipal client, SourceAccess access) {
+    var login = source.logins().loginOf(client);
+    if (login.isEmpty() && !source.config().logins().isEmpty()) {
+      boolean sameIdentities =
+          target.config().gateways().stream()
+              .allMatch(
+                  it -> source.config().identitySource(it) == target.config().identitySource(it));
+      return loop.newSucceededFuture(
+          sameIdentities
+              ? List.of()
+              : access.unknown(
+                  "it has another identity there. To require less, list it in targetCluster.logins"));
+    }
+    if (login.isEmpty()
+        && (client.type() == ClientPrincipal.Type.USER
+            || client.type() == ClientPrincipal.Type.TOKEN_SUBJECT)) {
+      var needs = NettyFutures.runBlocking("source-acls", loop, () -> access.ofUser(client.name()));
+      return NettyFutures.map(
+          needs,
+          loop,
+          own -> {
+            if (own.stream().allMatch(it -> it.permissions().size() < access.all().size())) {
+              judgedByAcls.add(client.toString());
+            }
+            return own;
+          });
+    }
+    return NettyFutures.handle(
+        sourceProbes.computeIfAbsent(
+            login, _ -> PermissionProbe.run(source.upstream(), login, access.all(), loop)),
+        loop,
+        probe ->
+            loop.newSucceededFuture(
+                probe.isSuccess()
+                    ? List.of(new SourceAccess.Need(probe.getNow(), Optional.empty()))
+                    : access.unknown(
+                        "asking the source has failed: " + probe.cause().getMessage())));
+  }
+
+  private void require(
+      SourceAccess.Need need, Set<Permission> granted, BrokerLogin login, ClientPrincipal client) {
+    var missing = new TreeMap<String, Set<AclOperation>>();
+    for (var permission : need.permissions()) {
+      if (!granted.contains(permission)) {
+        missing
+            .computeIfAbsent(
+                permission.type() + " " + permission.name(),
+                _ -> EnumSet.noneOf(AclOperation.class))
+            .add(permission.operation());
+      }
+    }
+    var byOperations =
+        missing.entrySet().stream()
+            .collect(
+                Collectors.groupingBy(
+                    Map.Entry::getValue,
+                    Collectors.mapping(Map.Entry::getKey, Collectors.toList())));
+    var reason =
+        need.doubt()
+            .map(it -> "is assumed to have it on the source, because " + it)
+            .orElse("has it on the source");
+    byOperations.forEach(
+        (operations, resources) ->
+            refusals.add(
+                "Login %s lacks %s on %s. Grant that on the target: %s %s."
+                    .formatted(
+                        login.name(),
+                        operations.stream()
+                            .map(AclOperation::name)
+                            .collect(Collectors.joining(", ")),
+                        TruncatedListFormat.format(resources),
+                        client,
+                        reason)));
+  }
+
+  private boolean keepsPrincipal(BrokerLogin login) {
+    return login.status().principal().isPresent()
+        && login.status().clients().stream()
+            .map(
+                client ->
+                    source.logins().loginOf(client).map(BrokerLogin::name).orElse(client.name()))
+            .anyMatch(login.name()::equals);
   }
 
   private List<String> warnings() {
@@ -227,6 +343,12 @@ final class TargetLoginCheck {
       warnings.add(
           "Not verified: that the proxy accepts the same passwords or tokens as the source for "
               + String.join(", ", unverified)
+              + ".");
+    }
+    if (!judgedByAcls.isEmpty()) {
+      warnings.add(
+          "Not verified: that the source allows these clients no more than their ACLs do, because Kafka does not show super.users: "
+              + String.join(", ", judgedByAcls)
               + ".");
     }
     return warnings;

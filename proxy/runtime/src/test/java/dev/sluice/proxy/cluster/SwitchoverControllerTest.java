@@ -55,9 +55,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.requests.MetadataResponse;
+import org.apache.kafka.common.security.plain.PlainLoginModule;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -65,6 +68,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The source has broker 1 and the target broker 2. The proxy's clock moves only when told to. */
 class SwitchoverControllerTest {
@@ -201,6 +205,104 @@ class SwitchoverControllerTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldRequireOnTargetWhatSourceAllows(boolean sourceHasLogins, @TempDir Path dir)
+      throws Exception {
+    var login = login(ClientPrincipal.ANONYMOUS, dir);
+    var from =
+        ConfigOverrides.withLogins(
+            plain, Optional.empty(), sourceHasLogins ? List.of(login) : List.of());
+    int read = 1 << AclOperation.READ.code();
+    source.authorizedOperations = read | (1 << AclOperation.WRITE.code());
+    target.authorizedOperations = read;
+    try (var proxy = serving(withSwitchover(from, target, Optional.empty(), login))) {
+      assertThat(checkLogins(proxy).refusals())
+          .singleElement()
+          .asString()
+          .contains("lacks WRITE on TOPIC orders", "an anonymous client has it");
+
+      source.authorizedOperations = read;
+      assertThat(checkLogins(proxy).refusals()).isEmpty();
+
+      source.authorizedOperations = MetadataResponse.AUTHORIZED_OPERATIONS_OMITTED;
+      assertThat(checkLogins(proxy).refusals()).singleElement().asString().contains("is assumed");
+
+      target.authorizedOperations = MetadataResponse.AUTHORIZED_OPERATIONS_OMITTED;
+      assertThat(checkLogins(proxy).refusals()).singleElement().asString().contains("Cannot find");
+    }
+  }
+
+  @Test
+  void shouldPauseWithoutTryingLoginsAgain(@TempDir Path dir) throws Exception {
+    try (var proxy = serving(withTargetUser("app", dir))) {
+      assertThat(checkLogins(proxy).refusals()).isEmpty();
+      assertThat(target.logins.getAndSet(0)).isPositive();
+
+      start(1);
+      awaitPhase(proxy, InstancePhase.PAUSED);
+
+      assertThat(target.logins).hasValue(0);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldNotPauseWithLoginThatHasChangedSinceCheck(boolean reloaded, @TempDir Path dir)
+      throws Exception {
+    try (var proxy = serving(withTargetUser("app", dir))) {
+      assertThat(checkLogins(proxy).refusals()).isEmpty();
+      var changed = withTargetUser("other", dir);
+      if (reloaded) {
+        assertThat(reload(proxy, changed).outcome()).isEqualTo(Outcome.APPLIED);
+      }
+
+      start(1);
+
+      assertThat(awaitRefusalToPause(proxy))
+          .contains(reloaded ? "have not been checked" : "has changed since");
+    }
+  }
+
+  @Test
+  void shouldNotPauseAfterRefusedCheckButFollowCommit(@TempDir Path dir) throws Exception {
+    source.authorizedOperations = 1 << AclOperation.READ.code();
+    try (var proxy = serving(withTargetUser("app", dir))) {
+      assertThat(checkLogins(proxy).refusals()).isNotEmpty();
+
+      start(1);
+      assertThat(awaitRefusalToPause(proxy)).contains("have not been checked");
+
+      append("committed", 1);
+      await().until(() -> sync(proxy).serving() != Serve.SOURCE);
+      now = now.plusSeconds(2);
+      awaitPhase(proxy, InstancePhase.MOVED);
+    }
+  }
+
+  private static String awaitRefusalToPause(ProxyFixture proxy) {
+    var progress =
+        await()
+            .until(() -> sync(proxy), it -> it.error().isPresent() || it.serving() != Serve.SOURCE);
+    assertThat(progress.serving()).isEqualTo(Serve.SOURCE);
+    return progress.error().orElseThrow();
+  }
+
+  private VirtualClusterConfig withTargetUser(String user, Path dir) throws IOException {
+    var file =
+        Files.write(
+            dir.resolve("target.properties"),
+            List.of(
+                "sasl.mechanism=PLAIN",
+                "sasl.jaas.config=%s required username=%s password=secret;"
+                    .formatted(PlainLoginModule.class.getName(), user)));
+    return withSwitchover(
+        plain,
+        target,
+        Optional.empty(),
+        LoginConfig.read(List.of(ClientPrincipal.ANONYMOUS), file));
+  }
+
   @Test
   void shouldRefuseTargetThatDropsLogins(@TempDir Path dir) throws Exception {
     var mapped =
@@ -264,7 +366,10 @@ class SwitchoverControllerTest {
     return awaitResult(
         proxy
             .proxy()
-            .checkTargetLogins(NAME, new LoginReport.Request(List.of("orders"), Map.of())));
+            .checkTargetLogins(
+                NAME,
+                new LoginReport.Request(
+                    List.of("orders"), List.of(), List.of(), Map.of(), List.of(), true)));
   }
 
   @Test

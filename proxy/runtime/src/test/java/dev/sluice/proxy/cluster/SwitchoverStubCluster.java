@@ -19,6 +19,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -28,6 +29,8 @@ import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
+import org.apache.kafka.common.message.SaslAuthenticateResponseData;
+import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
@@ -53,9 +56,15 @@ final class SwitchoverStubCluster implements AutoCloseable {
   /** Each Produce request takes a permit before it is answered. */
   final Semaphore produceResponses = new Semaphore(0);
 
+  /** Counts the PLAIN logins, which all succeed. */
+  final AtomicInteger logins = new AtomicInteger();
+
   volatile String clusterId;
   volatile int nodeId;
   volatile boolean denyTopics;
+
+  /** What anyone may do with any topic, as Metadata encodes it. */
+  volatile int authorizedOperations;
 
   private final int port;
   private final StubBroker broker;
@@ -96,9 +105,24 @@ final class SwitchoverStubCluster implements AutoCloseable {
         var request = new MetadataRequestData(new ByteBufferAccessor(body), header.apiVersion());
         var names = request.topics().stream().map(topic -> topic.name()).toList();
         assertThat(names.isEmpty() || !request.allowAutoTopicCreation()).isTrue();
+        var response = metadata(names);
+        if (request.includeTopicAuthorizedOperations()) {
+          response.topics().forEach(it -> it.setTopicAuthorizedOperations(authorizedOperations));
+        }
+        client.write(
+            KafkaFrames.response(api, header.apiVersion(), header.correlationId(), response));
+      } else if (api == ApiKeys.SASL_HANDSHAKE) {
+        var response = new SaslHandshakeResponseData().setMechanisms(List.of("PLAIN"));
+        client.write(
+            KafkaFrames.response(api, header.apiVersion(), header.correlationId(), response));
+      } else if (api == ApiKeys.SASL_AUTHENTICATE) {
+        logins.incrementAndGet();
         client.write(
             KafkaFrames.response(
-                api, header.apiVersion(), header.correlationId(), metadata(names)));
+                api,
+                header.apiVersion(),
+                header.correlationId(),
+                new SaslAuthenticateResponseData()));
       } else if (header.clientId().equals("sluice-switchover")) {
         var request = new FetchRequestData(new ByteBufferAccessor(body), header.apiVersion());
         var topic = request.topics().getFirst();

@@ -189,7 +189,7 @@ final class SwitchoverLab implements AutoCloseable {
     return new ResourcePattern(type, prefix, PatternType.PREFIXED);
   }
 
-  private static AclBinding allow(String user, ResourcePattern resource, AclOperation operation) {
+  static AclBinding allow(String user, ResourcePattern resource, AclOperation operation) {
     return new AclBinding(
         resource, new AccessControlEntry("User:" + user, "*", operation, AclPermissionType.ALLOW));
   }

@@ -19,10 +19,22 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.spi.ToolProvider;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListTopicsOptions;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AccessControlEntryFilter;
+import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourcePatternFilter;
+import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -33,7 +45,8 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Moves SCRAM clients, whose passwords the operator does not know, to a cluster that has only PLAIN
- * and other user names. Both clusters deny admin APIs, as managed services do.
+ * and other user names. Both clusters deny admin APIs, as managed services do. On the source, alice
+ * is a super user, and batch has a few ACLs.
  */
 @Tag("acceptance")
 @ResourceLock(SwitchoverLab.LOCK)
@@ -41,6 +54,9 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 class SwitchoverLoginsIT {
   private static final String SCRAM_MODULE =
       "org.apache.kafka.common.security.scram.ScramLoginModule required";
+
+  /** The group and the transactional ID of user batch. */
+  private static final String BATCH = SwitchoverLab.TENANTS + "batch";
 
   /** Compiled against the brokers' class path. */
   private static final String AUTHORIZER =
@@ -60,7 +76,11 @@ class SwitchoverLoginsIT {
         public List<AuthorizationResult> authorize(AuthorizableRequestContext request, List<Action> actions) {
           return !request.principal().getName().equals("ANONYMOUS") && ApiKeys.forId(request.requestType()).name.matches(withheld)
               ? Collections.nCopies(actions.size(), AuthorizationResult.DENIED)
-              : super.authorize(request, actions);
+              : actions.stream()
+                  .map(it -> request.principal().getName().equals("operator") && it.resourcePattern().name().equals("hidden")
+                      ? AuthorizationResult.DENIED
+                      : super.authorize(request, List.of(it)).get(0))
+                  .toList();
         }
       }
       """;
@@ -78,7 +98,7 @@ class SwitchoverLoginsIT {
             .withClasspath(classpath)
             .withProperty("authorizer.class.name", "Withholding")
             .withProperty("withheld.apis", "DescribeLogDirs")
-            .withProperty("super.users", "User:ANONYMOUS;User:alice")
+            .withProperty("super.users", "User:ANONYMOUS;User:alice;User:operator")
             .withProperty("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-512")
             .withProperty(
                 "listener.name.client.scram-sha-512.sasl.jaas.config", SCRAM_MODULE + ";");
@@ -118,16 +138,15 @@ class SwitchoverLoginsIT {
           checkRefusals(scenario);
 
           importUsers();
-          mapTo(scenario, "alice, batch", SwitchoverLab.APP, SwitchoverLab.PASSWORD);
-          scenario.configure("acceptHiddenTopics: true");
+          checkMissingPermissions(scenario);
           scenario.prepare();
           var plan = scenario.tryPlan();
           output.append(plan.output());
           assertThat(plan.status()).as(plan.output()).isZero();
           assertThat(plan.json().path("logins").toString())
-              .containsPattern("app may .*READ [1-9], WRITE [1-9]");
+              .contains("discovery has 7 of the 7 permissions");
           assertThat(plan.json().path("warnings").toString())
-              .contains("after the move: user forgotten", "quotas", "is hidden");
+              .contains("after the move: user forgotten", "quotas", "super.users: user batch.");
           scenario.load().beginEvents();
           scenario.move();
           scenario.checkAfterMove();
@@ -146,20 +165,71 @@ class SwitchoverLoginsIT {
   }
 
   private void checkRefusals(SwitchoverScenario scenario) throws Exception {
-    mapTo(scenario, "alice", SwitchoverLab.APP, SwitchoverLab.PASSWORD + "-wrong");
-    assertThat(refusals(scenario, "plan")).contains("rejected the login in", "acceptHiddenTopics");
-
-    setPassword("batch", SwitchoverLab.PASSWORD + "-new");
-    mapTo(scenario, "alice, batch", SwitchoverLab.DISCOVERY, SwitchoverLab.PASSWORD);
+    var admin = lab.sourceAdmin();
+    getResult(admin.createTopics(List.of(new NewTopic("hidden", 1, (short) 1))).all());
+    mapTo(scenario, login("alice", SwitchoverLab.APP, SwitchoverLab.PASSWORD + "-wrong"));
     assertThat(refusals(scenario, "plan"))
-        .contains("The verifier of user batch", "Login discovery may do nothing")
-        .doesNotContain("user alice");
-    assertThat(SwitchoverLab.topics(lab.targetAdmin())).doesNotContain(scenario.topic());
+        .contains("rejected the login in", "Topic hidden is hidden");
+    getResult(admin.deleteTopics(List.of("hidden")).all());
 
-    scenario.configure("acceptHiddenTopics: true");
-    mapTo(scenario, "forgotten", SwitchoverLab.APP, SwitchoverLab.PASSWORD);
-    assertThat(refusals(scenario, "run")).contains("user alice is not in switchover.to.logins");
+    var offsets = Map.of(new TopicPartition(scenario.topic(), 0), new OffsetAndMetadata(0));
+    getResult(admin.alterConsumerGroupOffsets(BATCH, offsets).all());
+    getResult(admin.fenceProducers(List.of(BATCH)).all());
+    scenario.configure("stoppedTransactionalIds: [ " + BATCH + " ]");
+    setPassword("batch", SwitchoverLab.PASSWORD + "-new");
+    mapTo(scenario, login("batch", SwitchoverLab.OPERATOR, SwitchoverLab.PASSWORD));
+    assertThat(refusals(scenario, "plan"))
+        .contains("The verifier of user batch", "user alice is not in switchover.to.logins")
+        .doesNotContain("Login operator", "login operator");
+    assertThat(
+            getResult(
+                lab.targetAdmin().listTopics(new ListTopicsOptions().listInternal(true)).names()))
+        .as("after all probes")
+        .doesNotContain(scenario.topic(), "__transaction_state");
+    assertThat(getResult(lab.targetAdmin().listGroups().all()))
+        .noneMatch(it -> it.groupId().equals(BATCH));
+  }
+
+  /** Ends with logins that have what they need, which for batch is no more than its ACLs. */
+  private void checkMissingPermissions(SwitchoverScenario scenario) throws Exception {
+    var topic = new ResourcePattern(ResourceType.TOPIC, scenario.topic(), PatternType.LITERAL);
+    var group = new ResourcePattern(ResourceType.GROUP, BATCH, PatternType.LITERAL);
+    var id = new ResourcePattern(ResourceType.TRANSACTIONAL_ID, BATCH, PatternType.LITERAL);
+    // Leaves alice's groups without any ACL, which must not count as open to batch.
+    var groupAcls = new ResourcePatternFilter(ResourceType.GROUP, null, PatternType.ANY);
+    getResult(
+        lab.sourceAdmin()
+            .deleteAcls(List.of(new AclBindingFilter(groupAcls, AccessControlEntryFilter.ANY)))
+            .all());
+    allow(lab.sourceAdmin(), "batch", AclOperation.WRITE, topic, id);
+    allow(lab.sourceAdmin(), "batch", AclOperation.ALL, group);
+    allow(lab.targetAdmin(), SwitchoverLab.DISCOVERY, AclOperation.DESCRIBE, topic, group, id);
+    mapTo(
+        scenario,
+        login("alice", SwitchoverLab.APP, SwitchoverLab.PASSWORD),
+        login("batch", SwitchoverLab.DISCOVERY, SwitchoverLab.PASSWORD));
+
+    assertThat(refusals(scenario, "run"))
+        .contains(
+            "Login discovery lacks WRITE on TOPIC "
+                + scenario.topic()
+                + ", TRANSACTIONAL_ID "
+                + BATCH,
+            "Login discovery lacks READ, DELETE on GROUP " + BATCH,
+            "Login app lacks WRITE, DESCRIBE on TRANSACTIONAL_ID " + BATCH,
+            "user alice is assumed");
     assertThat(scenario.instances().serving()).containsOnly("source");
+
+    allow(lab.targetAdmin(), SwitchoverLab.DISCOVERY, AclOperation.WRITE, topic, id);
+    allow(lab.targetAdmin(), SwitchoverLab.DISCOVERY, AclOperation.ALL, group);
+    allow(lab.targetAdmin(), SwitchoverLab.APP, AclOperation.WRITE, id);
+  }
+
+  private static void allow(
+      Admin admin, String user, AclOperation operation, ResourcePattern... resources)
+      throws Exception {
+    var acls = Stream.of(resources).map(it -> SwitchoverLab.allow(user, it, operation)).toList();
+    getResult(admin.createAcls(acls).all());
   }
 
   private String refusals(SwitchoverScenario scenario, String command) throws Exception {
@@ -188,16 +258,18 @@ class SwitchoverLoginsIT {
     scenario.load().awaitProgress("finish");
   }
 
-  private void mapTo(SwitchoverScenario scenario, String users, String login, String password)
-      throws Exception {
+  private String login(String user, String login, String password) throws Exception {
     var file =
         Files.write(
-            dir.resolve("login.properties"),
+            dir.resolve(user + ".properties"),
             lab.clientConfig(login).entrySet().stream()
                 .map(it -> it.toString().replace(SwitchoverLab.PASSWORD, password))
                 .toList());
-    var to =
-        targetWith("logins: [ { users: [ %s ], propertiesFile: '%s' } ]".formatted(users, file));
+    return "{ users: [ %s ], propertiesFile: '%s' }".formatted(user, file);
+  }
+
+  private void mapTo(SwitchoverScenario scenario, String... logins) throws Exception {
+    var to = targetWith("logins: [ " + String.join(", ", logins) + " ]");
     scenario
         .instances()
         .configure(lab.source(), authentication() + "\n    switchover: { to: " + to + " }");
