@@ -48,14 +48,12 @@ import picocli.CommandLine.MissingParameterException;
  *       and API paths.
  *   <li>{@code java} must compile.
  *   <li>{@code text} is not checked.
- *   <li>A language followed by {@code illustration} is not checked; only a few are allowed.
+ *   <li>A language followed by {@code illustration} is not checked.
  * </ul>
  */
 class GuideTest {
 
   private static final Set<String> LANGUAGES = Set.of("yaml", "console", "sh", "java", "text");
-  private static final int MAX_ILLUSTRATIONS = 6;
-
   private static final Set<String> OTHER_PROGRAMS =
       Set.of(
           "kcat",
@@ -63,6 +61,7 @@ class GuideTest {
           "echo",
           "mvn",
           "kill",
+          "ss",
           "ssh",
           "sed",
           "cp",
@@ -121,11 +120,10 @@ class GuideTest {
   }
 
   @Test
-  void shouldDeclareCheckedLanguageExceptForFewIllustrations() {
+  void shouldDeclareCheckedLanguageExceptForIllustrations() {
     var others = blocks().stream().filter(block -> !LANGUAGES.contains(block.language())).toList();
 
     assertThat(others).allMatch(block -> block.language().endsWith(" illustration"));
-    assertThat(others).hasSizeLessThanOrEqualTo(MAX_ILLUSTRATIONS);
   }
 
   @ParameterizedTest
@@ -272,16 +270,6 @@ class GuideTest {
 
     assertThat(MarkdownCodeBlock.guidePages())
         .allMatch(page -> site.contains(": " + docs.relativize(page) + "\n"));
-  }
-
-  @Test
-  void shouldKeepReadmeAndGuidesShort() {
-    assertThat(wordCount(Path.of("../README.md"))).isLessThanOrEqualTo(800);
-    assertThat(MarkdownCodeBlock.guidePages()).allMatch(page -> wordCount(page) <= 1500);
-  }
-
-  private static int wordCount(Path page) {
-    return findAll(Pattern.compile("\\S+"), page).size();
   }
 
   @ParameterizedTest

@@ -4,10 +4,12 @@ import dev.sluice.app.config.ConfigNode;
 import dev.sluice.app.config.ConfigValueParser;
 import dev.sluice.app.proxy.config.ProxyFile.Shared;
 import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.config.ConfigKey;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.LocalAddresses;
+import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.tls.TlsConfig;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +23,8 @@ record GatewaySection(
     Optional<PortRouting> portIdentifiesNode,
     Optional<SniRouting> sniHostIdentifiesNode,
     Optional<TlsConfig> tls,
-    Optional<ProxyProtocolSection> proxyProtocol) {
+    Optional<ProxyProtocolSection> proxyProtocol,
+    @ConfigKey("bypass.bootstrapServers") List<Endpoint> bypassServers) {
 
   /** Returns the gateway and claims its ports, or returns empty if its address has an error. */
   Optional<GatewayConfig> toConfig(String clusterName, Shared shared) {
@@ -32,6 +35,7 @@ record GatewaySection(
         sniHostIdentifiesNode
             .map(sni -> sni.toConfig(name, clusterName))
             .or(() -> portIdentifiesNode.map(ports -> ports.toConfig(name)))
+            .map(gateway -> gateway.withBypassServers(bypassServers))
             .map(gateway -> withProxyProtocol(gateway.withTls(tls), shared.proxyProtocol()));
     tls.ifPresent(settings -> ServerTlsChecker.check(node.child("tls"), settings, config));
     if (config.isPresent()) {
@@ -41,6 +45,16 @@ record GatewaySection(
           .claimAll(section, config.get(), "virtual cluster " + clusterName + ", gateway " + name);
     }
     return config;
+  }
+
+  void checkBypass(VirtualClusterConfig cluster) {
+    for (var gateway : cluster.gateways()) {
+      if (gateway.name().equals(name) && gateway.isBypassed()) {
+        cluster
+            .findBypassObstacle(gateway)
+            .ifPresent(reason -> node.error("bypass", "cannot be used, because " + reason));
+      }
+    }
   }
 
   private GatewayConfig withProxyProtocol(

@@ -72,6 +72,9 @@ record VirtualClusterSection(
             authentication.map(AuthenticationSection::toConfig),
             target.map(TargetSection::readLogins).orElse(List.of()));
     target.ifPresent(section -> LoginChecker.check(node, section.node(), config));
+    if (target.isPresent()) {
+      gateways.forEach(gateway -> gateway.checkBypass(config));
+    }
     return config;
   }
 }

@@ -76,7 +76,9 @@ final class PostedCredentialsValidator {
       String key, FileReference file, VirtualClusterConfig target) {
     var rule = key + " only with the file, bootstrap servers and tls.trust";
     var trust = target.upstreamTls().map(PostedCredentialsValidator::trust);
-    return target.bootstrapServers().stream()
+    var bypassServers =
+        target.gateways().stream().flatMap(gateway -> gateway.bypassServers().stream());
+    return Stream.concat(target.bootstrapServers().stream(), bypassServers)
         .map(server -> new Use(rule, List.of(file.path().toAbsolutePath(), server, trust)));
   }
 

@@ -40,7 +40,7 @@ class ConfigRedactorTest {
   void shouldHideSecretInEveryPosition(String secret) throws IOException {
     var redacted = redact(secret, BUILT_IN);
 
-    assertThat(redacted.findValues("bootstrapServers")).hasSize(3);
+    assertThat(redacted.findValues("bootstrapServers")).hasSize(4);
     assertThat(redacted.toString()).doesNotContain("canary");
   }
 

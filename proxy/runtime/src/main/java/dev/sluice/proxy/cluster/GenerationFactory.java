@@ -6,6 +6,7 @@ import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.lifecycle.listener.ListenerKey;
 import dev.sluice.lifecycle.switchover.FenceLog;
 import dev.sluice.proxy.config.FilterConfig;
+import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.RoutingSnapshot;
@@ -36,6 +37,7 @@ import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.tls.PeerVerifier;
+import dev.sluice.proxy.upstream.BypassLookup;
 import dev.sluice.proxy.upstream.ClusterIdRegistry;
 import dev.sluice.proxy.upstream.ClusterIdentity;
 import dev.sluice.proxy.upstream.LoginTrial;
@@ -44,6 +46,7 @@ import dev.sluice.proxy.upstream.UpstreamCluster;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -79,7 +82,7 @@ final class GenerationFactory {
   /** How long to wait for the brokers, if the generation can serve without them. */
   private static final Duration DISCOVERY_TIMEOUT = Duration.ofSeconds(2);
 
-  /** The same for a new target, or a login while another generation or process serves. */
+  /** The same for a new target, a bypass, or a login while another generation or process serves. */
   private static final Duration LONG_DISCOVERY_TIMEOUT = Duration.ofSeconds(10);
 
   private static final Duration DEPARTURE_TIMEOUT = Duration.ofSeconds(5);
@@ -281,11 +284,56 @@ final class GenerationFactory {
       begin("trying the logins, which needs every broker and the identity provider");
       verifyLogins(context);
     }
+    for (var gateway : gateways) {
+      if (gateway.config().isBypassed()) {
+        begin("checking the brokers' client addresses");
+        bypass(gateway, upstream);
+      }
+    }
     // A revocation since the files were loaded has not reached this generation.
     var _ = tls.reloadCrls();
     var _ = logins.reloadUsers();
     var connections = new ConnectionRegistry(context, cluster.connectionLimiter());
     return new Generation(connections, endpoints, listenerKeys);
+  }
+
+  /** At startup, clients stay on the proxy if the addresses cannot be verified. */
+  private void bypass(NodeAddressMapping gateway, UpstreamCluster upstream) throws Exception {
+    var obstacle = config.findBypassObstacle(gateway.config());
+    if (obstacle.isEmpty() && serving.isPresent()) {
+      // A reload can restore a filter or a login only while the clients are still here.
+      var current = serving.get().config();
+      obstacle =
+          current
+              .findBypassObstacle(gateway.config())
+              .map(reason -> reason + "; change that in a separate reload first");
+    }
+    failIfPresent(obstacle.map(reason -> bypassRefused(gateway, reason)));
+    var servers = gateway.config().bypassServers();
+    try {
+      var addresses =
+          await(() -> toStage(BypassLookup.run(upstream, servers, proxy.workerGroup().next())));
+      LOG.atDebug()
+          .addKeyValue("virtualCluster", config.name())
+          .log("Verified the bypass addresses of {}: {}", gateway, addresses);
+      gateway.bypass(addresses);
+    } catch (IOException e) {
+      var refusal = bypassRefused(gateway, e.getMessage());
+      if (purpose != Purpose.STARTUP) {
+        throw refusal;
+      }
+      LOG.atWarn()
+          .addKeyValue("virtualCluster", config.name())
+          .log(
+              "{} Clients stay on the proxy; try again with 'sluice restart'.",
+              refusal.getMessage());
+    }
+  }
+
+  private static InitializationException bypassRefused(
+      NodeAddressMapping gateway, @Nullable String reason) {
+    return new InitializationException(
+        "bypass_refused", "Cannot bypass %s: %s.".formatted(gateway, reason));
   }
 
   /** At startup, one revoked login or an outage must not keep all other clients out. */
@@ -478,10 +526,14 @@ final class GenerationFactory {
     }
   }
 
+  private boolean hasBypass() {
+    return config.gateways().stream().anyMatch(GatewayConfig::isBypassed);
+  }
+
   private Duration discoveryTimeout() {
     boolean newTarget = previous.filter(routing -> routing.isTargetChanged(config)).isPresent();
     boolean login = previous.isPresent() && config.discoveryProperties().isPresent();
-    return newTarget || login ? LONG_DISCOVERY_TIMEOUT : DISCOVERY_TIMEOUT;
+    return newTarget || login || hasBypass() ? LONG_DISCOVERY_TIMEOUT : DISCOVERY_TIMEOUT;
   }
 
   /** The wait is limited, so that a virtual cluster that hangs does not fail this one. */
@@ -510,10 +562,12 @@ final class GenerationFactory {
     // Settings that are already in use are not the cause, and must not block an unrelated change.
     boolean sameSettings =
         serving.filter(current -> current.upstream().hasSameSettings(upstream)).isPresent();
-    return (sameSettings ? Optional.<InitializationException>empty() : tlsFailure(upstream))
-        .or(() -> rejection(upstream))
-        .filter(_ -> previous.isPresent())
-        .or(() -> upstream.findTargetError(previous, wasAnonymous));
+    var error =
+        sameSettings ? rejection(upstream) : tlsFailure(upstream).or(() -> rejection(upstream));
+    if (error.isPresent() && previous.isPresent()) {
+      return error;
+    }
+    return upstream.findTargetError(previous, wasAnonymous);
   }
 
   private boolean servesSameTopics(Generation current, UpstreamCluster upstream) {
@@ -521,6 +575,8 @@ final class GenerationFactory {
     boolean dropsAttempt =
         earlier.switchover().isPresent() && !earlier.hasMoved() && config.switchover().isEmpty();
     return !dropsAttempt
+        // A later check would come too late for clients that leave.
+        && !hasBypass()
         && earlier.mapId().equals(config.mapId())
         && earlier.topicPrefix().equals(config.topicPrefix())
         && current.clusterId().equals(upstream.clusterId())
@@ -588,9 +644,11 @@ final class GenerationFactory {
             .filter(current -> current.discoveryProperties().equals(config.discoveryProperties()))
             .filter(current -> current.bootstrapServers().equals(config.bootstrapServers()))
             .isPresent();
+    if (unchanged || !upstream.credentialsRejected()) {
+      return Optional.empty();
+    }
     return upstream
         .discoveryError()
-        .filter(_ -> upstream.credentialsRejected() && !unchanged)
         .map(
             cause ->
                 new InitializationException(

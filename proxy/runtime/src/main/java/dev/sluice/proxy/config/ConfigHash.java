@@ -98,7 +98,11 @@ public final class ConfigHash {
   private static List<?> settings(GatewayConfig gateway) {
     return List.of(
         gateway.name(),
-        gateway.advertisedBrokerAddressPattern(),
+        gateway.isBypassed()
+            ? List.of(
+                gateway.advertisedBrokerAddressPattern(),
+                gateway.bypassServers().stream().map(Object::toString).sorted().toList())
+            : gateway.advertisedBrokerAddressPattern(),
         gateway.trustedSenders().isEmpty()
             ? gateway.proxyProtocol()
             : List.of(gateway.proxyProtocol(), gateway.trustedSenders()),

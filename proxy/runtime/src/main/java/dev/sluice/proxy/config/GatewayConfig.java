@@ -22,6 +22,8 @@ import java.util.stream.Stream;
  * @param tls the TLS settings, or empty for plaintext
  * @param proxyProtocol whether connections start with a PROXY protocol header
  * @param trustedSenders the peers that may send that header; if empty, none may
+ * @param bypassServers addresses of the broker listener that is advertised in place of the gateway,
+ *     so that clients leave the proxy; usually empty
  */
 public record GatewayConfig(
     String name,
@@ -31,10 +33,12 @@ public record GatewayConfig(
     String advertisedBrokerAddressPattern,
     Optional<TlsConfig> tls,
     ProxyProtocol proxyProtocol,
-    List<IpRange> trustedSenders) {
+    List<IpRange> trustedSenders,
+    List<Endpoint> bypassServers) {
 
   public GatewayConfig {
     trustedSenders = List.copyOf(trustedSenders);
+    bypassServers = List.copyOf(bypassServers);
   }
 
   /** Creates a plaintext gateway without the PROXY protocol. */
@@ -52,6 +56,7 @@ public record GatewayConfig(
         advertisedBrokerAddressPattern,
         Optional.empty(),
         ProxyProtocol.DISABLED,
+        List.of(),
         List.of());
   }
 
@@ -193,7 +198,8 @@ public record GatewayConfig(
         advertisedBrokerAddressPattern,
         tls,
         proxyProtocol,
-        trustedSenders);
+        trustedSenders,
+        bypassServers);
   }
 
   /** Returns a copy with the given TLS settings. */
@@ -206,7 +212,8 @@ public record GatewayConfig(
         advertisedBrokerAddressPattern,
         newTls,
         proxyProtocol,
-        trustedSenders);
+        trustedSenders,
+        bypassServers);
   }
 
   /** Returns a copy with the given PROXY protocol settings. */
@@ -219,7 +226,37 @@ public record GatewayConfig(
         advertisedBrokerAddressPattern,
         tls,
         mode,
-        senders);
+        senders,
+        bypassServers);
+  }
+
+  /** Returns a copy with the given {@link #bypassServers}. */
+  public GatewayConfig withBypassServers(List<Endpoint> servers) {
+    return new GatewayConfig(
+        name,
+        bindAddress,
+        bootstrapAddress,
+        nodeRouting,
+        advertisedBrokerAddressPattern,
+        tls,
+        proxyProtocol,
+        trustedSenders,
+        servers);
+  }
+
+  public boolean isBypassed() {
+    return !bypassServers.isEmpty();
+  }
+
+  /** Returns whether the address is one at which the gateway may expose the node. */
+  public boolean isOwnAddress(int nodeId, Endpoint address) {
+    return address.host().equalsIgnoreCase(advertisedBrokerHost(nodeId))
+        && switch (nodeRouting) {
+          case NodeRouting.BySniHost(int port) -> address.port() == port;
+          case NodeRouting.ByPort ports ->
+              address.port() >= ports.advertisedStartPort()
+                  && address.port() < ports.advertisedStartPort() + nodePortCount();
+        };
   }
 
   /** Returns whether the gateway accepts a PROXY protocol header from a socket's peer. */

@@ -28,6 +28,7 @@ public final class NodeAddressMapping {
   private final SequencedMap<Integer, Integer> fixedPortsByNodeId = new LinkedHashMap<>();
   private final @Nullable NodePortAllocator allocator;
   private final Optional<SniHostPattern> sniHosts;
+  private volatile Map<Integer, Endpoint> bypassAddresses = Map.of();
 
   public NodeAddressMapping(GatewayConfig config) {
     this(config, List.of());
@@ -111,8 +112,19 @@ public final class NodeAddressMapping {
     return sniHosts.isPresent() ? nodeId >= 0 : portsByNodeId().containsKey(nodeId);
   }
 
+  /**
+   * Advertises these brokers' own addresses. Any other broker is still reached through the proxy.
+   */
+  public void bypass(Map<Integer, Endpoint> addresses) {
+    bypassAddresses = Map.copyOf(addresses);
+  }
+
   /** Returns the address advertised for a node, or null if the gateway does not expose it. */
   public @Nullable Endpoint advertisedAddress(int nodeId) {
+    var direct = bypassAddresses.get(nodeId);
+    if (direct != null) {
+      return direct;
+    }
     return switch (config.nodeRouting()) {
       case NodeRouting.BySniHost(int port) ->
           nodeId < 0 ? null : new Endpoint(sniHosts.orElseThrow().of(nodeId), port);

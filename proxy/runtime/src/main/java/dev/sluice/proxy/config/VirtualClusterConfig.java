@@ -160,6 +160,27 @@ public record VirtualClusterConfig(
     return authentication.isPresent() ? IdentitySource.SASL : IdentitySource.NONE;
   }
 
+  /** Returns what the clients of a gateway would lose by connecting to the brokers, if anything. */
+  public Optional<String> findBypassObstacle(GatewayConfig gateway) {
+    // Only a virtual cluster with a switchover can adopt a map while it runs.
+    if (switchover.isPresent()) {
+      return Optional.of("clients would not follow the switchover");
+    }
+    if (map.isPresent()) {
+      return Optional.of("clients would lose the offsets and topic IDs of targetCluster.map");
+    }
+    if (!filters.isEmpty()) {
+      return Optional.of("clients would skip filter '" + filters.getFirst().name() + "'");
+    }
+    if (!logins.isEmpty()) {
+      return Optional.of("clients would lose their broker logins");
+    }
+    if (gateway.tls().isPresent() != upstreamTls.isPresent()) {
+      return Optional.of("only one of the gateway and the target cluster uses TLS");
+    }
+    return Optional.empty();
+  }
+
   /** Returns what the filters put in front of the clients' topic names. */
   public String topicPrefix() {
     return prefixOf(filters);

@@ -464,6 +464,16 @@ final class BrokerDiscovery {
         parser);
   }
 
+  /** Reads the metadata of any listener with the discovery credentials, and records nothing. */
+  Future<ClusterMetadata> readMetadata(Channel channel) {
+    return send(
+        channel,
+        filterSaslClient,
+        MetadataProbeCodec::metadataRequest,
+        null,
+        MetadataProbeCodec::parse);
+  }
+
   private static <T> Future<T> send(
       Channel channel,
       @Nullable SaslBrokerClient client,

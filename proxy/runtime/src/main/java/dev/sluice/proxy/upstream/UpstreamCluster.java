@@ -191,8 +191,10 @@ public final class UpstreamCluster {
         config.clusterId().isPresent()
             || wasAnonymous
             || bootstrapServers.stream().allMatch(previous.orElseThrow()::isAddressOfTarget);
+    if (vouchedFor) {
+      return Optional.empty();
+    }
     return clusterId()
-        .filter(_ -> !vouchedFor)
         .flatMap(
             id ->
                 targetError(
@@ -477,6 +479,23 @@ public final class UpstreamCluster {
         });
   }
 
+  /** See {@link BrokerDiscovery#readMetadata}. A failure names the address. */
+  Future<ClusterMetadata> readMetadata(Endpoint address, EventLoop eventLoop) {
+    return then(
+        connector.connect(address, eventLoop),
+        eventLoop,
+        channel ->
+            recover(
+                discovery.readMetadata(channel).addListener(_ -> channel.close()),
+                eventLoop,
+                cause ->
+                    eventLoop.newFailedFuture(
+                        new IOException(
+                            "%s does not serve metadata with the tls and discovery settings of the target cluster (%s)"
+                                .formatted(address, cause.getMessage()),
+                            cause))));
+  }
+
   /** Connects to a bootstrap server, and fails if it belongs to another than the known cluster. */
   public Future<Channel> connectToOwnCluster(EventLoop eventLoop) {
     return then(
@@ -500,7 +519,9 @@ public final class UpstreamCluster {
                         ? verify(route, lookup.getNow())
                         : Optional.of(
                             "it does not report its cluster ID; check whether it requires SASL");
-                refusal.ifPresent(_ -> channel.close());
+                if (refusal.isPresent()) {
+                  channel.close();
+                }
                 return refusal.isPresent()
                     ? eventLoop.newFailedFuture(new IOException(refusal.get()))
                     : eventLoop.newSucceededFuture(channel);

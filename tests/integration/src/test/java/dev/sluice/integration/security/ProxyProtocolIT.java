@@ -156,7 +156,8 @@ class ProxyProtocolIT {
                 HAPROXY_HOST,
                 Optional.empty(),
                 mode,
-                List.of(IpRange.parse(HAPROXY_SOURCE_HOST).orElseThrow()))));
+                List.of(IpRange.parse(HAPROXY_SOURCE_HOST).orElseThrow()),
+                List.of())));
   }
 
   private record HaproxyProcess(Process process) implements AutoCloseable {

@@ -1,0 +1,204 @@
+package dev.sluice.proxy.upstream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import dev.sluice.filter.ApiSelector;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
+import dev.sluice.localcluster.ports.FreePorts;
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.protocol.MetadataProbeCodec;
+import dev.sluice.proxy.KafkaFrames;
+import dev.sluice.proxy.ProxyFixture;
+import dev.sluice.proxy.ProxyOperations;
+import dev.sluice.proxy.ScriptedFilter;
+import dev.sluice.proxy.StubBroker;
+import dev.sluice.proxy.TestLimits;
+import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.reload.ReloadReport.Outcome;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests a gateway that advertises the brokers' client listener instead of itself. */
+class BypassTest {
+
+  private static final String CLUSTER_ID = "own";
+
+  private final Listener proxyListener = new Listener();
+  private final Listener first = new Listener();
+  private final Listener second = new Listener();
+  private final int port = FreePorts.allocateRange(ProxyFixture.NODES + 1);
+  private final Endpoint unused = new Endpoint("127.0.0.1", FreePorts.allocate());
+  private final VirtualClusterConfig config =
+      ProxyFixture.clusterConfig(ProxyFixture.NAME, proxyListener.address(), port);
+
+  BypassTest() {
+    proxyListener.brokers = Map.of(1, proxyListener.address(), 2, proxyListener.address());
+    advertise(Map.of(1, first.address(), 2, second.address()));
+  }
+
+  @AfterEach
+  void tearDown() throws IOException {
+    for (var listener : List.of(proxyListener, first, second)) {
+      listener.stub.close();
+    }
+  }
+
+  @Test
+  void shouldAdvertiseClientListenerUntilBypassIsRemoved() throws Exception {
+    try (var proxy = start(config)) {
+      assertApplied(proxy, bypassed(unused, first.address()));
+      assertThat(advertised(proxy)).isEqualTo(first.brokers);
+
+      assertApplied(proxy, config);
+      assertAdvertisesItself(proxy);
+    }
+  }
+
+  @Test
+  void shouldServeBrokerThatWasDownDuringReload() throws Exception {
+    var all = proxyListener.brokers;
+    proxyListener.brokers = Map.of(1, proxyListener.address());
+    advertise(Map.of(1, first.address()));
+    try (var proxy = start(config)) {
+      assertApplied(proxy, bypassed(first.address()));
+      proxyListener.brokers = all;
+      assertThat(advertised(proxy)).isEqualTo(Map.of(1, first.address(), 2, proxy.node(2)));
+    }
+  }
+
+  @Test
+  void shouldRefuseMistypedBootstrapServer() throws Exception {
+    try (var proxy = start(config)) {
+      assertRefused(proxy, bypassed(unused), unused + ": connection refused");
+      assertRefused(proxy, bypassed(proxy.bootstrap()), "still advertises the proxy");
+      assertRefused(proxy, bypassed(proxyListener.address()), "the listener that the proxy uses");
+      first.clusterId = "other";
+      assertRefused(proxy, bypassed(first.address()), "does not belong to Kafka cluster own");
+    }
+  }
+
+  @Test
+  void shouldRefuseUnlessEveryBrokerRespondsAtItsAddress() throws Exception {
+    var next = bypassed(first.address());
+    try (var proxy = start(config)) {
+      second.clusterId = "other";
+      assertRefused(proxy, next, second.address() + " does not belong to Kafka cluster own");
+      advertise(Map.of(1, first.address()));
+      assertRefused(proxy, next, "broker 2 does not advertise that listener");
+      advertise(Map.of(1, first.address(), 2, unused));
+      assertRefused(proxy, next, unused + ": connection refused");
+      advertise(Map.of(1, first.address(), 2, proxy.node(2)));
+      assertRefused(proxy, next, "broker 2 still advertises the proxy");
+      advertise(Map.of(1, first.address(), 2, new Endpoint("localhost", proxy.node(2).port())));
+      assertRefused(proxy, next, "leads to a proxy or another listener");
+    }
+  }
+
+  @Test
+  void shouldRefuseUntilEarlierReloadHasRemovedFilter() throws Exception {
+    var filter = new ScriptedFilter(ApiSelector.NONE.withRequests(ApiKeys.PRODUCE));
+    var next = bypassed(first.address());
+    try (var proxy = start(ScriptedFilter.addTo(config, filter))) {
+      assertRefused(proxy, next, "in a separate reload");
+      assertApplied(proxy, config);
+      assertRefused(proxy, ScriptedFilter.addTo(next, filter), "clients would skip filter");
+      assertApplied(proxy, next);
+    }
+  }
+
+  @Test
+  void shouldBypassAtStartupOnlyIfAddressesAreVerified() throws Exception {
+    try (var proxy = start(bypassed(first.address()))) {
+      assertThat(advertised(proxy)).isEqualTo(first.brokers);
+    }
+    try (var proxy = start(bypassed(unused))) {
+      assertAdvertisesItself(proxy);
+      assertThat(proxy.log().atLeast(Level.WARN))
+          .anyMatch(line -> line.contains("Clients stay on the proxy"));
+    }
+  }
+
+  private void advertise(Map<Integer, Endpoint> brokers) {
+    first.brokers = brokers;
+    second.brokers = brokers;
+  }
+
+  private VirtualClusterConfig bypassed(Endpoint... servers) {
+    return config.withGateways(
+        List.of(config.gateways().getFirst().withBypassServers(List.of(servers))));
+  }
+
+  private static ProxyFixture start(VirtualClusterConfig cluster) {
+    var proxy =
+        ProxyFixture.start(
+            TestLimits.NETWORK, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster));
+    proxy.awaitServing(cluster.name());
+    return proxy;
+  }
+
+  private static void assertApplied(ProxyFixture proxy, VirtualClusterConfig next) {
+    var report = ProxyOperations.awaitResult(proxy.proxy().reload(List.of(next)));
+    assertThat(report.outcome()).as("%s", report).isEqualTo(Outcome.APPLIED);
+  }
+
+  private static void assertRefused(ProxyFixture proxy, VirtualClusterConfig next, String reason)
+      throws Exception {
+    var report = ProxyOperations.awaitResult(proxy.proxy().reload(List.of(next)));
+    assertThat(report.outcome()).as(reason).isEqualTo(Outcome.FAILED);
+    assertThat(report.clusters().getFirst().message()).contains("Cannot bypass gateway", reason);
+    assertAdvertisesItself(proxy);
+  }
+
+  private static void assertAdvertisesItself(ProxyFixture proxy) throws Exception {
+    assertThat(advertised(proxy)).isEqualTo(Map.of(1, proxy.node(1), 2, proxy.node(2)));
+  }
+
+  private static Map<Integer, Endpoint> advertised(ProxyFixture proxy) throws Exception {
+    short version = MetadataProbeCodec.VERSION;
+    try (var client = proxy.connect()) {
+      client.write(KafkaFrames.request(ApiKeys.METADATA, version, 1, new MetadataRequestData()));
+      var body = KafkaFrames.responseBody(ApiKeys.METADATA, version, client.readFrame());
+      return MetadataProbeCodec.brokers(new MetadataResponseData(body, version));
+    }
+  }
+
+  /** A broker listener that responds to every request with its metadata. */
+  private static final class Listener {
+    volatile String clusterId = CLUSTER_ID;
+    volatile Map<Integer, Endpoint> brokers = Map.of();
+    final StubBroker stub = new StubBroker(this::serve, client -> serve(client.write(metadata(0))));
+
+    Endpoint address() {
+      return stub.endpoint();
+    }
+
+    private void serve(TestSocket client) throws IOException {
+      for (var frame = client.tryReadFrame(); frame.isPresent(); frame = client.tryReadFrame()) {
+        client.write(metadata(KafkaFrames.correlationIdOfRequest(frame.get())));
+      }
+    }
+
+    private byte[] metadata(int correlationId) {
+      var body = new MetadataResponseData().setClusterId(clusterId);
+      brokers.forEach(
+          (id, address) ->
+              body.brokers()
+                  .add(
+                      new MetadataResponseBroker()
+                          .setNodeId(id)
+                          .setHost(address.host())
+                          .setPort(address.port())));
+      return KafkaFrames.response(
+          ApiKeys.METADATA, MetadataProbeCodec.VERSION, correlationId, body);
+    }
+  }
+}
