@@ -47,21 +47,24 @@
 
     <!-- Runtime dependencies -->
     <fabric8.version>8.0.0</fabric8.version>
-    <jackson.version>2.23.0</jackson.version>
-    <javalin.version>7.2.3</javalin.version>
+    <jackson.version>2.23.1</jackson.version>
+    <javalin.version>7.3.0</javalin.version>
+    <!-- Version 3 needs Jackson 3. -->
     <json-schema-validator.version>2.0.8</json-schema-validator.version>
-    <jetty.version>12.1.12</jetty.version>
-    <jose4j.version>0.9.6</jose4j.version>
+    <jetty.version>12.1.16</jetty.version>
+    <jose4j.version>0.9.7</jose4j.version>
     <jspecify.version>1.0.1</jspecify.version>
     <kafka.version>4.4.0</kafka.version>
-    <logback.version>1.5.38</logback.version>
-    <micrometer.version>1.17.2</micrometer.version>
-    <netty.version>4.2.18.Final</netty.version>
+    <logback.version>1.6.10</logback.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <netty.version>4.2.22.Final</netty.version>
     <picocli.version>4.7.7</picocli.version>
-    <snakeyaml.version>2.5</snakeyaml.version>
+    <snakeyaml.version>2.7</snakeyaml.version>
     <!-- The version that Micrometer uses. -->
-    <prometheus.version>1.7.0</prometheus.version>
+    <prometheus.version>1.10.0</prometheus.version>
+    <!-- The version that Kafka's brokers use, so that both read a pattern in the same way. -->
     <re2j.version>1.8</re2j.version>
+    <!-- The version that Jetty's EE10 modules implement. -->
     <servlet.version>6.0.0</servlet.version>
     <slf4j.version>2.0.20</slf4j.version>
     <uplot.version>1.6.30</uplot.version>
@@ -69,8 +72,8 @@
     <!-- Test dependencies -->
     <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
-    <bouncycastle.version>1.86</bouncycastle.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <jmh.version>1.37</jmh.version>
     <junit.version>6.1.3</junit.version>
 
@@ -230,6 +233,11 @@
       <dependency>
         <groupId>org.eclipse.jetty</groupId>
         <artifactId>jetty-util</artifactId>
+        <version>${jetty.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.eclipse.jetty.ee10</groupId>
+        <artifactId>jetty-ee10-servlet</artifactId>
         <version>${jetty.version}</version>
       </dependency>
       <dependency>
@@ -446,7 +454,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-toolchains-plugin</artifactId>
-        <version>3.2.0</version>
+        <version>3.3.0</version>
         <executions>
           <execution>
             <goals>
@@ -618,7 +626,7 @@
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>exec-maven-plugin</artifactId>
-            <version>3.6.3</version>
+            <version>3.6.4</version>
             <inherited>false</inherited>
             <executions>
               <execution>

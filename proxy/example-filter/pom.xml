@@ -44,7 +44,7 @@
         <!-- Selects JDK 25 or later if Maven runs on an older JDK. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-toolchains-plugin</artifactId>
-        <version>3.2.0</version>
+        <version>3.3.0</version>
         <executions>
           <execution>
             <goals>
