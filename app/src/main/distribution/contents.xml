@@ -21,6 +21,7 @@
       <includes>
         <include>LICENSE</include>
         <include>NOTICE</include>
+        <include>licenses/*</include>
       </includes>
     </fileSet>
     <fileSet>

@@ -19,6 +19,7 @@
       <includes>
         <include>LICENSE</include>
         <include>NOTICE</include>
+        <include>licenses/*</include>
       </includes>
     </fileSet>
     <fileSet>
