@@ -521,6 +521,18 @@
             </execution>
           </executions>
         </plugin>
+        <plugin>
+          <groupId>org.cyclonedx</groupId>
+          <artifactId>cyclonedx-maven-plugin</artifactId>
+          <version>2.9.3</version>
+          <configuration>
+            <outputName>sbom</outputName>
+            <outputFormat>json</outputFormat>
+            <outputReactorProjects>false</outputReactorProjects>
+            <includeProvidedScope>false</includeProvidedScope>
+            <skipAttach>true</skipAttach>
+          </configuration>
+        </plugin>
       </plugins>
     </pluginManagement>
 
@@ -579,7 +591,7 @@
   </build>
 
   <profiles>
-    <!-- Static analysis. In app, this profile also checks the licenses and writes the SBOM. -->
+    <!-- Static analysis. In app, this profile also checks the licenses. -->
     <profile>
       <id>checks</id>
       <build>

@@ -294,11 +294,22 @@
   </build>
 
   <profiles>
-    <!-- Builds the release archive. -->
+    <!-- Builds the release archive and its software bill of materials, target/sbom.json. -->
     <profile>
       <id>archive</id>
       <build>
         <plugins>
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>makeBom</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-assembly-plugin</artifactId>
@@ -336,29 +347,6 @@
                     <ignoredNonTestScopedDependency>io.netty:netty-transport-native-unix-common</ignoredNonTestScopedDependency>
                     <ignoredNonTestScopedDependency>org.apache.kafka:kafka-clients</ignoredNonTestScopedDependency>
                   </ignoredNonTestScopedDependencies>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-
-          <!-- Writes the software bill of materials to target/sbom.json. -->
-          <plugin>
-            <groupId>org.cyclonedx</groupId>
-            <artifactId>cyclonedx-maven-plugin</artifactId>
-            <version>2.9.3</version>
-            <executions>
-              <execution>
-                <id>sbom</id>
-                <goals>
-                  <goal>makeBom</goal>
-                </goals>
-                <phase>prepare-package</phase>
-                <configuration>
-                  <outputName>sbom</outputName>
-                  <outputFormat>json</outputFormat>
-                  <includeTestScope>false</includeTestScope>
-                  <includeProvidedScope>false</includeProvidedScope>
-                  <skipAttach>true</skipAttach>
                 </configuration>
               </execution>
             </executions>

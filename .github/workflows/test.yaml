@@ -1,4 +1,4 @@
-# Runs .ci/run for the CI and Acceptance workflows.
+# Runs .ci/run for the CI, Acceptance and Release workflows.
 name: Test
 
 on:
