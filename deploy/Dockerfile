@@ -3,9 +3,9 @@
 # Allow time for draining: docker stop --time 30 (at least network.proxy.shutdownTimeout plus 10 s).
 
 # Provides JDK 25 or later with jlink.
-ARG JDK_IMAGE=eclipse-temurin:25-jdk
+ARG JDK_IMAGE=eclipse-temurin:25.0.5.1_2-jdk-noble@sha256:c7eef3dfeb81468533ea48c67bddaa8c7ca916454259e4d0d734d12bcff8e125
 # Provides a POSIX shell and utilities, glibc, zlib and libstdc++.
-ARG BASE_IMAGE=debian:stable-slim
+ARG BASE_IMAGE=debian:trixie-20261123-slim@sha256:8aa5a7bf5a1955bddbe7d74fcdd0b91ab30e74362a8b73af672b0481b35b44a0
 
 FROM ${JDK_IMAGE} AS build
 COPY . /opt/sluice
