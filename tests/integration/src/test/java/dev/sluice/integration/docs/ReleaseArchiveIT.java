@@ -37,7 +37,11 @@ class ReleaseArchiveIT {
   private static final int BATCH_SIZE = 20;
 
   @TempDir private Path dir;
-  @TempDir private Path installDir;
+  private final Path installDir;
+
+  ReleaseArchiveIT(@TempDir Path parent) throws Exception {
+    installDir = Files.createDirectory(parent.resolve("path with spaces"));
+  }
 
   @Test
   void shouldProxyAndRollClusterAsInReadme() throws Exception {
@@ -76,7 +80,7 @@ class ReleaseArchiveIT {
 
     shell.runSuccessfully("cd '%s' && %s".formatted(installDir, example(INSTALL_GUIDE, "tar")));
 
-    assertThat(List.of("README", "LICENSE", "NOTICE"))
+    assertThat(List.of("README", "LICENSE", "NOTICE", "licenses/EPL-2.0.txt"))
         .allSatisfy(name -> assertThat(installDir.resolve(name)).isNotEmptyFile());
     assertThat(installDir.resolve("README"))
         .content()
@@ -85,6 +89,9 @@ class ReleaseArchiveIT {
             example(README, "sluice roll plan"),
             example(README, "sluice roll run"));
     assertThat(shell.run(installed("command -v sluice"))).startsWith(installDir.toString());
+
+    shell.runSuccessfully(installed("bin/warm-up"));
+    assertThat(installDir.resolve("lib")).isDirectoryContaining("glob:**/proxy-*.aot");
   }
 
   /** The writes also shorten the roll, which observes an idle broker for much longer. */
