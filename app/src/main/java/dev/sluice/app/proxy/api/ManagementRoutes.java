@@ -10,6 +10,8 @@ import dev.sluice.app.http.ManagementAuthorizer;
 import dev.sluice.app.http.Probes;
 import dev.sluice.app.http.ProblemException;
 import dev.sluice.app.http.QueryFlags;
+import dev.sluice.app.http.QueryParameters;
+import dev.sluice.app.logging.LogLevelSwitch;
 import dev.sluice.app.proxy.config.ManagementConfig;
 import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.lifecycle.Readiness;
@@ -58,6 +60,7 @@ final class ManagementRoutes {
   private final ConfigReloader reloader;
   private final TrafficHistory traffic;
   private final Supplier<String> scrape;
+  private final LogLevelSwitch logLevel = new LogLevelSwitch();
   private final ReentrantReadWriteLock stopResponses = new ReentrantReadWriteLock();
 
   ManagementRoutes(
@@ -91,6 +94,7 @@ final class ManagementRoutes {
     clusterRoutes.register(routes, CLUSTER_PATH);
     new ConnectionRoutes(proxy, clusterRoutes).register(routes, CLUSTER_PATH);
     routes.post("/api/v1/stop", this::stop);
+    routes.post("/api/v1/log-level", this::setLogLevel);
     new ReloadRoutes(reloader, authorizer).register(routes);
     routes.get("/openapi.json", ctx -> ctx.contentType(ContentType.JSON).result(openApi()));
     Dashboard.register(routes);
@@ -213,6 +217,12 @@ final class ManagementRoutes {
 
   private ProxyJson snapshot() {
     return ProxyJson.of(proxy, readiness(), reloader.activeSource());
+  }
+
+  private void setLogLevel(Context ctx) {
+    var query = new QueryParameters(ctx.queryParamMap(), "level");
+    boolean debug = query.oneOf("level", List.of("debug", "reset"), "").equals("debug");
+    respond(ctx, Map.of("level", logLevel.setDebug(debug)));
   }
 
   private void stop(Context ctx) throws IOException {

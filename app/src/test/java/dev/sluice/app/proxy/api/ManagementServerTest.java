@@ -66,6 +66,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.slf4j.LoggerFactory;
 
 /** Tests the management API with one serving virtual cluster and one whose port is in use. */
 class ManagementServerTest {
@@ -207,6 +208,26 @@ class ManagementServerTest {
 
     assertThat(clusterStatus("orders").at("/state").asText()).isEqualTo("serving");
     assertThat(clusterStatus("orders").at("/generation").asInt()).isEqualTo(1);
+  }
+
+  @Test
+  void shouldRaiseOnlyOwnLogLevelAndOnlyIfAuthorized() throws Exception {
+    var own = LoggerFactory.getLogger(ManagementServer.class);
+    var path = "/api/v1/log-level?level=";
+    assertThat(post(path + "debug", "Origin", "https://evil.example").statusCode()).isEqualTo(403);
+    assertThat(post(path + "debug&dryRun=true").statusCode()).isEqualTo(400);
+    assertThat(post(path + "trace").statusCode()).isEqualTo(400);
+    assertThat(own.isDebugEnabled()).isFalse();
+
+    try {
+      assertThat(json(post(path + "debug")).path("level").asText()).isEqualTo("debug");
+      assertThat(own.isDebugEnabled()).isTrue();
+      assertThat(List.of("org.apache.kafka.clients", "io.netty", "com.example.LoginModule"))
+          .noneMatch(library -> LoggerFactory.getLogger(library).isDebugEnabled());
+    } finally {
+      post(path + "reset");
+    }
+    assertThat(own.isDebugEnabled()).isFalse();
   }
 
   @Test
