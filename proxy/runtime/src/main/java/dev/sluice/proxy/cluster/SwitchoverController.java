@@ -29,6 +29,7 @@ import dev.sluice.proxy.metrics.SwitchoverMetrics;
 import dev.sluice.proxy.metrics.VirtualClusterMetrics;
 import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.proxy.net.UnexpectedErrors;
 import dev.sluice.proxy.net.VirtualClusterTimers;
 import dev.sluice.proxy.upstream.ClusterIdRegistry;
 import io.netty.util.concurrent.Future;
@@ -453,7 +454,7 @@ final class SwitchoverController {
         && !state.isReloading()
         && !cluster.isReserved()
         && !now.isBefore(nextMove)) {
-      var _ = cluster.reconfigure(current.config()).thenAccept(this::onMoveStarted);
+      UnexpectedErrors.watch(cluster.reconfigure(current.config()).thenAccept(this::onMoveStarted));
     }
     if (mustMove || serve == Serve.PAUSE) {
       timers.schedule(
@@ -467,7 +468,9 @@ final class SwitchoverController {
   private void onMoveStarted(TransitionResult result) {
     boolean failed = result.reason().code() == TransitionReason.Code.PREPARE_FAILED_NEXT_GENERATION;
     moveError =
-        cluster.lifecycle().lastFailure().filter(_ -> failed).map(InitializationFailure::cause);
+        failed
+            ? cluster.lifecycle().lastFailure().map(InitializationFailure::cause)
+            : Optional.empty();
     nextMove = failed ? proxy.clock().instant().plus(RETRY_INTERVAL) : Instant.MIN;
   }
 
