@@ -46,6 +46,7 @@ nav:
       - Limitations: limitations.md
   - Proxy:
       - Get started: proxy/getting-started.md
+      - Proxy running clients: proxy/adoption.md
       - Connect:
           - SASL: proxy/sasl.md
           - Broker credentials: proxy/logins.md
