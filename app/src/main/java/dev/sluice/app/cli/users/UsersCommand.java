@@ -229,11 +229,11 @@ public final class UsersCommand implements Runnable {
           .users()
           .forEach(
               (name, verifiers) -> {
-                if (current.wasRemoved(name)) {
+                if (current.wasRemoved(name, verifiers)) {
                   terminal
                       .err()
                       .println(
-                          "Skipped user %s, who was removed from %s. To give it access again, delete its line there and repeat the import."
+                          "Skipped user %s, because it or this password was removed from %s. To accept that password again, delete the user's 'removed' lines there and repeat the import."
                               .formatted(name, file));
                 } else if (!UsersFile.isValidName(name)) {
                   terminal

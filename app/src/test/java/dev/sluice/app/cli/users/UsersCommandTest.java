@@ -186,7 +186,7 @@ class UsersCommandTest {
   }
 
   @Test
-  void shouldNotImportUserWhoWasRemoved() throws Exception {
+  void shouldNotImportUserOrPasswordThatWasRemoved() throws Exception {
     var dump = write(logs("4.4"));
     run("import", dump);
     run("remove", "alice");
@@ -195,7 +195,15 @@ class UsersCommandTest {
     assertThat(run("import", "--replace", dump)).contains("exit 0", "Skipped user alice");
     assertThat(UsersFile.read(file).users()).doesNotContainKey("alice");
 
-    Files.writeString(file, Files.readString(file).replace("alice removed\n", ""));
+    add("newer", "alice");
+    add("newer", "admin", "--replace");
+    assertThat(run("import", "--replace", dump))
+        .contains("Skipped user alice", "Skipped user admin");
+    assertPassword("alice", "newer");
+    assertPassword("admin", "newer");
+
+    run("remove", "alice");
+    Files.writeString(file, Files.readString(file).replaceAll("alice removed .*\n", ""));
     assertThat(run("import", dump)).contains("Added user alice");
   }
 

@@ -8,16 +8,16 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.UUID;
 import java.util.regex.Pattern;
 
@@ -27,13 +27,14 @@ import java.util.regex.Pattern;
  * <pre>
  * decoy-key 6f1c...
  * alice SCRAM-SHA-512 salt=...,stored_key=...,server_key=...,iterations=4096
- * bob removed
+ * bob removed SALT
  * end
  * </pre>
  *
- * <p>The key makes all instances show the same salt for a user who does not exist. A removed user
- * keeps a line, so that an import does not restore it. The last line tells a removal from a file
- * that is half written, whose missing users would get an error that clients treat as fatal.
+ * <p>The key makes all instances show the same salt for a user who does not exist. A removed or
+ * replaced verifier keeps a line, so that an import does not restore it. The last line tells a
+ * removal from a file that is half written, whose missing users would get an error that clients
+ * treat as fatal.
  *
  * <p>Immutable.
  */
@@ -47,23 +48,36 @@ public final class UsersFile {
 
   private static final int MAX_NAME_BYTES = 255;
   private static final String END = "end";
-  private static final String REMOVED = " removed";
+  private static final String REMOVED = "removed";
   private static final Pattern KEY_LINE = Pattern.compile("decoy-key (\\S+)");
   private static final Pattern USER_LINE = Pattern.compile("(.+) (\\S+) (\\S+)");
 
   private final String decoyKey;
   private final SortedMap<String, List<ScramVerifier>> users = new TreeMap<>();
-  private final Set<String> removed = new TreeSet<>();
+  private final Set<Salt> removed = new LinkedHashSet<>();
 
-  private UsersFile(String decoyKey, Map<String, List<ScramVerifier>> users, Set<String> known) {
+  /** Identifies a verifier, because each password gets a new salt. */
+  private record Salt(String user, String base64) {
+    Salt(String user, ScramVerifier verifier) {
+      this(user, Base64.getEncoder().encodeToString(verifier.salt()));
+    }
+  }
+
+  private UsersFile(String decoyKey, Map<String, List<ScramVerifier>> users, Set<Salt> known) {
     removed.addAll(known);
-    removed.removeAll(users.keySet());
+    removed.removeAll(saltsOf(users));
     this.decoyKey = decoyKey;
     users.forEach(
         (name, verifiers) -> {
           check(name, verifiers);
           this.users.put(name, List.copyOf(verifiers));
         });
+  }
+
+  private static Set<Salt> saltsOf(Map<String, List<ScramVerifier>> users) {
+    var salts = new LinkedHashSet<Salt>();
+    users.forEach((name, verifiers) -> verifiers.forEach(it -> salts.add(new Salt(name, it))));
+    return salts;
   }
 
   /** Returns the content of a new file. */
@@ -95,18 +109,16 @@ public final class UsersFile {
       throw new IllegalArgumentException("its last line must be '" + END + "'");
     }
     String decoyKey = null;
-    var removed = new HashSet<String>();
+    var removed = new LinkedHashSet<Salt>();
     var users = new HashMap<String, List<ScramVerifier>>();
     for (int i = 0; i < lines.size() - 1; i++) {
       var line = lines.get(i);
       var key = KEY_LINE.matcher(line);
-      if (line.endsWith(REMOVED) && !line.startsWith("#")) {
-        removed.add(line.substring(0, line.length() - REMOVED.length()));
-      } else if (key.matches()) {
+      if (key.matches()) {
         decoyKey = key.group(1);
       } else if (!line.isEmpty() && !line.startsWith("#")) {
         try {
-          addLine(line, users);
+          addLine(line, users, removed);
         } catch (IllegalArgumentException e) {
           throw new IllegalArgumentException("in line %d, %s".formatted(i + 1, e.getMessage()));
         }
@@ -118,10 +130,15 @@ public final class UsersFile {
     return new UsersFile(decoyKey, users, removed);
   }
 
-  private static void addLine(String line, Map<String, List<ScramVerifier>> users) {
+  private static void addLine(
+      String line, Map<String, List<ScramVerifier>> users, Set<Salt> removed) {
     var fields = USER_LINE.matcher(line);
     if (!fields.matches()) {
       throw new IllegalArgumentException("a name, a mechanism and a verifier are expected");
+    }
+    if (fields.group(2).equals(REMOVED)) {
+      removed.add(new Salt(fields.group(1), fields.group(3)));
+      return;
     }
     var verifiers = users.computeIfAbsent(fields.group(1), _ -> new ArrayList<>());
     verifiers.add(ScramVerifier.parse(fields.group(2), fields.group(3)));
@@ -158,7 +175,8 @@ public final class UsersFile {
             verifiers.forEach(
                 it ->
                     text.append(String.join(" ", name, it.mechanism(), it.format())).append('\n')));
-    removed.forEach(name -> text.append(name).append(REMOVED).append('\n'));
+    removed.forEach(
+        salt -> text.append(String.join(" ", salt.user(), REMOVED, salt.base64())).append('\n'));
     return text.append(END).append('\n').toString();
   }
 
@@ -173,14 +191,16 @@ public final class UsersFile {
    * @throws IllegalArgumentException if the format cannot hold a name
    */
   public UsersFile withUsers(Map<String, List<ScramVerifier>> replacement) {
-    var known = new HashSet<>(removed);
-    known.addAll(users.keySet());
+    var known = new LinkedHashSet<>(removed);
+    known.addAll(saltsOf(users));
     return new UsersFile(decoyKey, replacement, known);
   }
 
-  /** Returns whether the file has had this user, and no longer does. */
-  public boolean wasRemoved(String user) {
-    return removed.contains(user);
+  /** Returns whether the file has had this user or one of these verifiers, and no longer does. */
+  public boolean wasRemoved(String user, List<ScramVerifier> verifiers) {
+    return users.containsKey(user)
+        ? verifiers.stream().anyMatch(it -> removed.contains(new Salt(user, it)))
+        : removed.stream().anyMatch(salt -> salt.user().equals(user));
   }
 
   List<ScramVerifier> verifiersOf(String user) {
